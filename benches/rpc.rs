@@ -29,7 +29,7 @@ const ROUNDS: usize = 5;
 const SUBSCRIBERS: usize = 500;
 const EVENTS: usize = 20;
 
-/// Sends requests over four connections for a second. Returns how many were answered.
+/// Sends requests over four connections for one second, and returns how many were answered.
 async fn requests(address: SocketAddr, method: &str) -> usize {
     let body = format!("{{\"jsonrpc\":\"2.0\",\"id\":1,\"method\":\"{method}\",\"params\":[]}}");
     let request = format!(
@@ -89,7 +89,7 @@ fn run(names: u32) -> std::sync::Arc<LiveRun> {
     LiveRun::start(run, RunClock::default(), true).unwrap()
 }
 
-/// Reads requests and answers each with the same text.
+/// Runs a bare HTTP server that answers every request with the same body.
 async fn serve_bare(listener: TcpListener, answer: Bytes) {
     loop {
         let (stream, _) = listener.accept().await.unwrap();

@@ -3,10 +3,11 @@
 //     cargo run --example epidemic -- cluster mesh-16
 //
 // *Push*: nodes that know the rumor send it. *Pull*: the others ask for it. *Push-pull*: both. All
-// run at the same time. The page Logs shows the round in which each node learned the rumor. To
+// run at the same time. The Logs page shows the round in which each node learned the rumor. To
 // count the nodes of each round:
 //
-//     cargo run --example epidemic -- cluster thousand --headless --duration 20s | grep -o 'push.* round .*' | sort | uniq -c
+//     cargo run --example epidemic -- cluster thousand --headless --duration 20s |
+//         grep -o 'push.* round .*' | sort | uniq -c
 
 use rumormill_node::chain::NodeId;
 use rumormill_node::proto::{Protocol, ProtocolContext, ProtocolFactories};
@@ -14,12 +15,14 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 const ROUND: Duration = Duration::from_millis(500);
-/// Time to connect before the nodes agree on where the rumor starts, and before the first round.
+/// How long the nodes have to connect before they agree on where the rumor starts.
 const CONNECT: Duration = Duration::from_secs(1);
+/// How long after a node starts the first round begins.
 const START: Duration = Duration::from_secs(3);
 
-/// Timers.
+/// The id of the timer on which a node offers itself as the rumor's origin.
 const CANDIDATE: u64 = 0;
+/// The id of the timer that begins each round.
 const NEXT_ROUND: u64 = 1;
 
 struct Epidemic {
@@ -28,7 +31,7 @@ struct Epidemic {
     pulls: bool,
     is_informed: bool,
     round: u32,
-    /// The lowest id among the candidates: the rumor starts there.
+    /// The node at which the rumor starts: the lowest id among the candidates seen so far.
     origin: Option<NodeId>,
 }
 

@@ -20,10 +20,10 @@ use tokio::sync::mpsc::{UnboundedReceiver, unbounded_channel};
 const PEERS: usize = 100;
 const BYTES: usize = 1_024;
 const MESSAGES: usize = 500;
-/// Most peers get only an announcement at first. Once they have requested a message, they get the
-/// next ones in full.
+/// The number of messages sent before measuring. Most peers get only an announcement at first, and
+/// receive later messages in full once they have requested one.
 const WARM_UP: usize = 5;
-/// Keeps the messages below the rate that a node accepts from one peer.
+/// The pause between messages, which keeps them below the rate that a node accepts from one peer.
 const PAUSE: Duration = Duration::from_millis(10);
 
 #[tokio::main(worker_threads = 2)]
@@ -109,7 +109,7 @@ async fn over_bare_tcp(messages: usize) -> Vec<Duration> {
     times
 }
 
-/// Waits until every peer has the message.
+/// Waits until every peer has the message, and returns when the last one received it.
 async fn last_arrival(arrivals: &mut UnboundedReceiver<Instant>) -> Instant {
     let mut last = None;
     for _ in 0..PEERS {
@@ -118,7 +118,7 @@ async fn last_arrival(arrivals: &mut UnboundedReceiver<Instant>) -> Instant {
     last.expect("the peers run")
 }
 
-/// The median and the 99th percentile.
+/// Returns the median and the 99th percentile of the times.
 fn percentiles(mut times: Vec<Duration>) -> (Duration, Duration) {
     times.sort_unstable();
     (times[times.len() / 2], times[times.len() * 99 / 100])

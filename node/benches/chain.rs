@@ -1,4 +1,4 @@
-//! The ledger: `cargo bench --bench chain`
+//! Benchmarks of the ledger: `cargo bench --bench chain`
 //!
 //! Compare `validate 5,000 transfers` with `batch of 5,000`, the cost of its signatures alone.
 
@@ -152,7 +152,7 @@ fn headers(c: &mut Criterion) {
             BatchSize::LargeInput,
         );
     });
-    // The reference.
+    // The baseline: hashing alone.
     group.bench_function("hash 2,000 headers", |b| {
         b.iter(|| headers.iter().map(Header::id).fold(0, |sum, id| sum ^ id.0[0]))
     });
@@ -230,11 +230,11 @@ fn reorg(c: &mut Criterion) {
     let before_reorg = || {
         let mut ledger = Ledger::new(Arc::clone(&spec));
         grow(&mut ledger, 100, 100, 1);
-        // Its blocks do not lead to a reorg before the last one.
+        // The branch causes no reorg until its last block is added.
         add(&mut ledger, &branch[..100], true);
         ledger
     };
-    // Nodes do not verify signatures of transactions again that were in their mempools.
+    // A node doesn't verify signatures again for transactions that were in its mempool.
     for (name, check_signatures) in
         [("100 blocks with 100 transfers each", true), ("the same with known transactions", false)]
     {

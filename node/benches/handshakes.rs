@@ -34,23 +34,24 @@ use tokio::net::TcpStream;
 use tokio::runtime::{Builder, Runtime};
 use tokio::task::JoinSet;
 
-/// Handshakes in a round.
+/// The number of handshakes in each round of the benchmark.
 const ROUND: usize = 2_000;
-/// Rounds of each kind.
+/// How many rounds each kind of handshake is measured for.
 const ROUNDS: usize = 7;
-/// Concurrent clients.
+/// The number of clients that connect at the same time.
 const CONCURRENT: usize = 32;
-/// Open connections for `memory`.
+/// The number of idle connections that the `memory` benchmark keeps open.
 const OPEN: usize = 5_000;
-/// Connections for `refusals` and `flood`.
+/// The number of connection attempts in the `refusals` and `flood` benchmarks.
 const CONNECTIONS: usize = 20_000;
-/// Slots for `flood`.
+/// The node's limit on inbound connections in the `refusals` and `flood` benchmarks.
 const LIMIT: usize = 50;
-/// Slots for evictions.
+/// The node's limit on inbound connections in the eviction benchmark.
 const SLOTS: usize = 125;
-/// New connections for evictions: fewer than the peers that are not protected.
+/// The number of new connections that each evict a peer. It's lower than the number of unprotected
+/// peers.
 const EVICTIONS: usize = 30;
-/// After this time, a peer can be evicted (see `proto::limits`).
+/// How long a peer must be connected before it can be evicted (see `proto::limits`).
 const EVICTION_AGE: Duration = Duration::from_secs(11);
 
 /// Creates a client with unique keys.
@@ -83,7 +84,7 @@ async fn start(transport: Transport, max_inbound: usize, admission: Option<Admis
         .expect("a node starts")
 }
 
-/// Runs `task` this many times, some of them concurrently. Returns how long that took.
+/// Runs `task` `total` times, `concurrent` at a time, and returns how long that took.
 async fn repeat<F, T>(
     total: usize,
     concurrent: usize,
@@ -208,7 +209,7 @@ fn memory() {
     }
 }
 
-/// The node's process for `memory`.
+/// Runs the node's side of the `memory` benchmark, in its own process.
 fn node_process(transport: Transport) {
     let runtime = runtime();
     let node = runtime.block_on(start(transport, 2 * OPEN, None));
@@ -240,7 +241,8 @@ fn node_process(transport: Transport) {
     runtime.block_on(node.stop()).unwrap();
 }
 
-/// The client's process for `memory`. Keeps its connections open until its standard input ends.
+/// Runs the client's side of the `memory` benchmark. It keeps its connections open until its
+/// standard input ends.
 fn client_process(transport: Transport, node: SocketAddr, count: usize) {
     runtime().block_on(async {
         let spec = ChainSpec::lab();
@@ -256,7 +258,7 @@ fn client_process(transport: Transport, node: SocketAddr, count: usize) {
     });
 }
 
-/// After this time without an answer, a connection is accepted.
+/// How long a client waits for a refusal before it considers its connection accepted.
 const ACCEPTED: Duration = Duration::from_millis(100);
 
 fn refusals() {
@@ -291,7 +293,7 @@ fn refusals() {
     evictions();
 }
 
-/// Connects to a node whose slots are all taken by peers that can be evicted.
+/// Measures how fast clients connect to a full node, which evicts a peer for each of them.
 fn evictions() {
     let runtime = runtime();
     let (took, processor) = runtime.block_on(async {

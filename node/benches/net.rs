@@ -27,17 +27,17 @@ use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::runtime::{Builder, Runtime};
 
-/// Bytes sent in a round.
+/// The number of bytes sent in each round of the benchmark.
 const ROUND: usize = 128 << 20;
-/// Transactions in a block.
+/// The number of transactions in the test block.
 const BLOCK: usize = 5_000;
-/// Rounds of each kind for the ratio.
+/// How many rounds are run with and without encryption to compute the throughput ratio.
 const ROUNDS: usize = 15;
 /// Maximum number of bytes that wait in the outbox: less than its limit, so that nothing is
 /// dropped.
 const MAX_QUEUED: usize = 4 << 20;
 
-/// A connection in one direction.
+/// The two ends of a connection that carries frames in one direction.
 struct Pipe {
     sender: Arc<ConnectionHandle>,
     receiver: Arc<ConnectionHandle>,
@@ -136,8 +136,8 @@ impl Pipe {
     }
 }
 
-/// Returns blocks and pings, and unknown frames, which are not decoded and so show the transport
-/// alone.
+/// Returns the named frames to measure: a block, transactions, a ping, and an unknown frame, which
+/// is not decoded and so shows the cost of the transport alone.
 fn frames() -> Vec<(&'static str, Bytes)> {
     let (genesis, _) = ChainSpec::lab().genesis();
     let transfer = Transfer {

@@ -15,7 +15,7 @@ const PEERS: u64 = 8;
 /// Messages in one measured batch.
 const BATCH: u64 = 1_000;
 
-/// A node with eight peers.
+/// A node's state machine with eight connected peers, and its virtual clock.
 struct Fixture {
     node: State,
     now: Time,

@@ -19,18 +19,18 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 const NODES: usize = 100;
-/// Connections that each node dials.
+/// The number of connections that each node dials.
 const DIALS: usize = 4;
 const BLOCKS: usize = 60;
 const TRANSACTIONS: usize = 6;
-/// Bytes of a block's frame.
+/// The size in bytes of the frame that carries one test block.
 const BYTES: usize = 4 + 1 + 169 + 8 + TRANSACTIONS * Transaction::SIZE;
 
 #[derive(Default)]
 struct Stats {
-    /// When each node had each block as its tip.
+    /// The times at which the nodes made each block their tip.
     tips: BTreeMap<BlockId, Vec<Instant>>,
-    /// Blocks with all transactions.
+    /// The mined blocks that contain the full number of transactions, which are the ones measured.
     mined: Vec<BlockId>,
 }
 

@@ -7,7 +7,7 @@ use rumormill_node::proto::{Config, Timing};
 use rumormill_node::testing::gossip::{Item, Link, Load, Network, random_links};
 use std::time::Duration;
 
-/// Items before the measurement, in which the nodes choose their pushers.
+/// The number of items sent before measuring, while the nodes choose their eager-push peers.
 const WARM_UP: usize = 150;
 const MEASURED: usize = 250;
 const MESSAGES: Load = Load { item: Item::Message(1_024), per_second: 10, sender: None };

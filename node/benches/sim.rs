@@ -17,12 +17,12 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-/// Connections that each node dials. About as many dial it.
+/// The number of connections that each node dials. It accepts about as many.
 const DIALS: usize = 4;
 const BLOCK_TIME: Duration = Duration::from_secs(10);
 const TRANSACTIONS_PER_SECOND: [u32; 2] = [0, 5];
 const MINERS: usize = 10;
-/// Tries per second of one miner: few, because mining is not measured.
+/// Each miner's hashes per second. The rate is low because mining is not what is measured.
 const TRIES: u64 = 50;
 
 fn build(nodes: usize, timing: Timing) -> Simulation {
@@ -57,7 +57,8 @@ fn build(nodes: usize, timing: Timing) -> Simulation {
     sim
 }
 
-/// Returns the cost of a message in seconds.
+/// Simulates one network, prints its statistics, and returns the CPU time per delivered message in
+/// seconds.
 fn run(
     nodes: usize,
     timing: Timing,
@@ -101,11 +102,11 @@ fn run(
     cost
 }
 
-/// Blocks in a run of the setting of SimBlock, on average.
+/// The default length of the SimBlock benchmark, in block times.
 const BLOCKS: u32 = 100;
 
-/// A setting of SimBlock (<https://github.com/dsg-titech/simblock>): every node mines and has about
-/// 17 links.
+/// Runs and reports the scenario of the SimBlock simulator
+/// (<https://github.com/dsg-titech/simblock>): every node mines and has about 17 links.
 fn simblock(blocks: u32) {
     const NODES: usize = 600;
     const LINKS: usize = 17;
@@ -127,7 +128,7 @@ fn simblock(blocks: u32) {
         ..LinkConditions::default()
     });
     sim.set_block_padding(535_000);
-    // Circles through all nodes in random order. Each gives a node two links, except the last,
+    // Build cycles through all nodes in random order. Each gives a node two links, except the last,
     // which has only every other link.
     let mut peers = vec![BTreeSet::new(); NODES];
     let mut seed = 0x1234_5678_9abc_def0;

@@ -16,11 +16,11 @@ use std::time::{Duration, Instant};
 
 const OPERATIONS: u64 = 2_000_000;
 const ROUNDS: usize = 7;
-/// Ids that a set remembers.
+/// How many ids the reference deduplication set remembers.
 const SEEN: usize = 50_000;
 const RATE: Rate = Rate { burst: 5_000, count: 1_000, per: Duration::from_secs(1) };
 
-/// An id that looks random.
+/// Returns a random-looking id derived from a number.
 fn id(number: u64) -> Hash256 {
     let mut bytes = [0; 32];
     bytes[..8].copy_from_slice(&number.wrapping_mul(0x9e37_79b9_7f4a_7c15).to_le_bytes());

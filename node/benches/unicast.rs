@@ -16,7 +16,8 @@ const BYTES: usize = 64;
 const MESSAGES: usize = 5_000;
 const ROUNDS: usize = 5;
 
-/// Sends the next message when the previous one is confirmed.
+/// A protocol that sends its next message when the previous one is confirmed, and times each round
+/// trip.
 struct Sender {
     to: Option<NodeId>,
     sent: Instant,
@@ -36,7 +37,7 @@ impl Protocol for Sender {
 
     fn on_delivery(&mut self, cx: &mut ProtocolContext<'_>, _: u64, is_delivered: bool) {
         assert!(is_delivered);
-        // Fails when enough are measured.
+        // Sending fails once enough round trips have been measured.
         if self.times.send(self.sent.elapsed()).is_ok()
             && let Some(to) = self.to
         {

@@ -26,7 +26,7 @@ impl Protocol for Chat {
     }
 }
 
-/// Publishes each line of `input`.
+/// Runs a chat node that publishes each line of `input` under the user's name.
 async fn chat(
     name: &str,
     port: u16,

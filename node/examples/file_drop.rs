@@ -14,12 +14,12 @@ use std::io::{self, Read, Seek, SeekFrom, Write};
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
-/// Bytes of the file in a message, after the offset.
+/// How many bytes of the file fit in one message, after the 8-byte offset.
 const PART: usize = rumormill_node::wire::limits::MAX_DATA - 8;
-/// Parts that are sent before the first one is confirmed.
+/// The send window: how many parts of the file may be unconfirmed at a time.
 const WINDOW: usize = 32;
 
-/// SHA-256 of a file.
+/// Returns the SHA-256 hash of a file.
 fn hash(path: &Path) -> io::Result<[u8; 32]> {
     let (mut file, mut hasher, mut buffer) = (File::open(path)?, Sha256::new(), vec![0; 1 << 20]);
     loop {
@@ -34,7 +34,7 @@ fn hash(path: &Path) -> io::Result<[u8; 32]> {
 struct Sender {
     file: File,
     size: u64,
-    /// Hash, size and name.
+    /// The payload of the `offer` message: the file's hash, size and name.
     offer: Vec<u8>,
     next: u64,
     unconfirmed: usize,
@@ -99,7 +99,7 @@ impl Protocol for Sender {
     }
 }
 
-/// Writes offered files to a directory.
+/// The receiving protocol, which writes offered files to a directory.
 struct Receiver {
     directory: PathBuf,
     /// The file that is being received: its name, size and hash.
@@ -107,11 +107,11 @@ struct Receiver {
 }
 
 impl Receiver {
-    /// Handles a message, and returns the answer.
+    /// Handles an offer or a part of a file, and returns the kind and payload of the reply, if any.
     fn handle(&mut self, kind: &str, data: &[u8]) -> io::Result<Option<(&'static str, Vec<u8>)>> {
         if let ("offer", Some((hash, rest))) = (kind, data.split_first_chunk())
             && let Some((size, name)) = rest.split_first_chunk()
-            // Not a path to another directory.
+            // Keep only the file name, so that the sender can't write to another directory.
             && let Some(name) = Path::new(&*String::from_utf8_lossy(name)).file_name()
         {
             self.current = Some((self.directory.join(name), u64::from_le_bytes(*size), *hash));
@@ -136,7 +136,7 @@ impl Receiver {
         if length < *size {
             return Ok((kind == "offer").then(|| ("have", length.to_le_bytes().to_vec())));
         }
-        // The node waits for this. A program for large files would do it in another thread.
+        // Hashing blocks the node. A program for large files would do it on another thread.
         if hash(&part)? != *expected {
             std::fs::remove_file(&part)?;
             return Ok(Some(("wrong", Vec::new())));

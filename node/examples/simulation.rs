@@ -12,7 +12,7 @@ use std::time::Duration;
 
 const NODES: usize = 100;
 const MINERS: usize = 5;
-/// Tries per second of one miner.
+/// Each miner's hash rate, in hashes per second.
 const RATE: u64 = 50;
 
 fn main() -> Result<(), Box<dyn Error>> {

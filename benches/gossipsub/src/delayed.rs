@@ -14,20 +14,20 @@ const SYSTEMS: [System; 3] = [System::Gossipsub, System::Rumormill, System::Rumo
 const DELAY_MS: RangeInclusive<usize> = 10..=110;
 const WARM_UP_SECONDS: u32 = 15;
 const MEASURED_SECONDS: u32 = 25;
-/// How long to wait for the next message that has reached all nodes.
+/// How long to wait for the next message to reach all nodes, before counting the rest as missed.
 const TIMEOUT: Duration = Duration::from_secs(30);
-/// One node in this many dies.
+/// The spacing of the nodes that are killed in the failure test: one node in this many dies.
 const DEATH_STRIDE: usize = 5;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Publishers {
     All,
     One,
-    /// All that are left, right after some have died.
+    /// All surviving nodes publish, right after a fifth of the nodes have been killed.
     Survivors,
 }
 
-/// Who publishes, and how many messages a second in total.
+/// The workloads to measure: which nodes publish, and how many messages a second in total.
 const LOADS: [(Publishers, u32); 6] = [
     (Publishers::All, 2),
     (Publishers::All, 10),
@@ -38,13 +38,13 @@ const LOADS: [(Publishers, u32); 6] = [
 ];
 
 struct Sample {
-    /// For each message, the time to the last node.
+    /// The time that each message took to reach the last node.
     times: Vec<Duration>,
-    /// The same over the shortest paths.
+    /// The time that each message would take to reach the last node over the shortest paths.
     shortest: Vec<Duration>,
     /// Bytes sent for each byte delivered.
     bytes: f64,
-    /// Messages that some node didn't get.
+    /// The number of messages that didn't reach every node.
     missed: usize,
 }
 

@@ -7,10 +7,11 @@ use std::sync::atomic::{AtomicU8, AtomicUsize, Ordering::Relaxed};
 use std::time::Instant;
 use tokio::sync::mpsc::UnboundedSender;
 
-/// A message begins with its number and its length.
+/// The length in bytes of a test message's header, which holds its number and its length.
 const HEADER: usize = 8;
 
-/// The rest of every message. It doesn't compress, and a receiver can check every byte.
+/// The payload that follows the header in every test message. It doesn't compress, and a receiver
+/// can check every byte.
 static BODY: LazyLock<Vec<u8>> = LazyLock::new(|| noise(LARGE_BYTES));
 
 pub fn message(number: usize, bytes: usize) -> Vec<u8> {
@@ -18,27 +19,27 @@ pub fn message(number: usize, bytes: usize) -> Vec<u8> {
     [&header, &BODY[HEADER..bytes]].concat()
 }
 
-/// The id of a message, for systems that take it from the data.
+/// Returns a message's id, which is its header, for systems that derive ids from the data.
 pub fn id(message: &[u8]) -> u64 {
     message.first_chunk().map_or(0, |header| u64::from_le_bytes(*header))
 }
 
 pub struct Deliveries {
     nodes: usize,
-    /// How many of them can receive a message.
+    /// How many nodes must receive a message for it to count as complete.
     expected: AtomicUsize,
-    /// For each message and node, how often it arrived there.
+    /// How many times each message arrived at each node.
     copies: Vec<AtomicU8>,
-    /// For each message, how many nodes have it.
+    /// How many nodes have received each message.
     receivers: Vec<AtomicUsize>,
-    /// Messages that have reached all nodes, and when.
+    /// The channel that reports each message that has reached all nodes, with the time.
     complete: UnboundedSender<(usize, Instant)>,
     damaged: AtomicUsize,
 }
 
 impl Deliveries {
     pub fn new(nodes: usize, messages: usize, complete: UnboundedSender<(usize, Instant)>) -> Self {
-        // Otherwise it would count as the heap of the first system.
+        // Allocate the body here, or it would count toward the heap of the first system.
         LazyLock::force(&BODY);
         Self {
             nodes,
@@ -50,12 +51,12 @@ impl Deliveries {
         }
     }
 
-    /// Nodes have died, so later messages are complete with fewer receivers.
+    /// Sets how many receivers make a message complete from here on, after some nodes have died.
     pub fn expect_receivers(&self, count: usize) {
         self.expected.store(count, Relaxed);
     }
 
-    /// A node received a message.
+    /// Records that a node received a message, and checks that the data is intact.
     pub fn record(&self, node: usize, data: &[u8]) {
         let header = id(data);
         let (number, length) = (header as u32 as usize, (header >> 32) as usize);
@@ -67,13 +68,13 @@ impl Deliveries {
         } else if self.copies[number * self.nodes + node].fetch_add(1, Relaxed) == 0
             && self.receivers[number].fetch_add(1, Relaxed) + 1 == self.expected.load(Relaxed)
         {
-            // Fails at the end of the round.
+            // Sending only fails once the round has ended.
             let _ = self.complete.send((number, Instant::now()));
         }
     }
 
-    /// How many deliveries are missing, and how many arrived again or damaged, among the first
-    /// `messages`.
+    /// Returns how many deliveries of the first `messages` messages are missing, and how many were
+    /// duplicated or damaged.
     pub fn errors(&self, messages: usize) -> (usize, usize) {
         let received: usize =
             self.receivers[..messages].iter().map(|count| count.load(Relaxed)).sum();

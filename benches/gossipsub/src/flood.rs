@@ -12,25 +12,26 @@ use tokio::net::tcp::{OwnedReadHalf, OwnedWriteHalf};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 
-/// The ciphers of Rumormill.
+/// The Noise handshake pattern, with the same ciphers that Rumormill uses.
 const PATTERN: &str = "Noise_NN_25519_AESGCM_SHA256";
 const TAG: usize = 16;
 /// Longest plaintext of a Noise message.
 const MAX_PLAIN: usize = 65_535 - TAG;
-/// Encrypted bytes after which a batch is written.
+/// How many encrypted bytes accumulate before they are written to the socket.
 const WRITE_BATCH: usize = 256 << 10;
 const READ_BUFFER: usize = 16 << 10;
 
 struct Node {
     index: usize,
     seen: Mutex<HashSet<u64>>,
-    /// Queues of the connections.
+    /// The send queue of the connection to each neighbor.
     neighbors: Vec<UnboundedSender<Arc<[u8]>>>,
     deliveries: Arc<Deliveries>,
 }
 
 impl Node {
-    /// Handles a message from the neighbor at this position, or from this node itself.
+    /// Delivers and forwards a message, unless it was seen before. `from` is the index of the
+    /// neighbor that sent it, or `None` if this node publishes it.
     fn relay(&self, message: &[u8], from: Option<usize>) {
         if !self.seen.lock().expect("no panic").insert(id(message)) {
             return;
@@ -42,7 +43,7 @@ impl Node {
         for (_, neighbor) in
             self.neighbors.iter().enumerate().filter(|(position, _)| Some(*position) != from)
         {
-            // Fails at the end of the round.
+            // Sending only fails once the round has ended.
             let _ = neighbor.send(Arc::clone(&message));
         }
     }
@@ -58,7 +59,7 @@ impl Node {
         for nonce in 0.. {
             record.resize(usize::from(socket.read_u16().await?), 0);
             socket.read_exact(&mut record).await?;
-            // Never shrinks, because growing writes zeros.
+            // The buffer never shrinks, because growing it again would write zeros.
             plain.resize(plain.len().max(end + record.len()), 0);
             end += noise.read_message(nonce, &record, &mut plain[end..])?;
             let mut rest = &plain[..end];
@@ -77,7 +78,7 @@ impl Node {
     }
 }
 
-/// Sends what is queued in as few records and writes as possible.
+/// Encrypts and sends the queued messages in as few Noise records and socket writes as possible.
 async fn send(
     mut queue: UnboundedReceiver<Arc<[u8]>>,
     mut socket: OwnedWriteHalf,
@@ -105,8 +106,8 @@ async fn send(
     Ok(())
 }
 
-/// Both ends of an encrypted connection. The handshake is not measured, so it does not use the
-/// socket.
+/// Opens an encrypted connection and returns both ends. The handshake is not measured, so it does
+/// not use the socket.
 async fn connect(listener: &TcpListener) -> Result<[(TcpStream, StatelessTransportState); 2]> {
     let address = listener.local_addr()?;
     let (dialed, (accepted, _)) = tokio::try_join!(TcpStream::connect(address), listener.accept())?;
@@ -149,7 +150,7 @@ pub async fn start(network: &Network, deliveries: &Arc<Deliveries>) -> Result<Ve
             let (reader, writer) = socket.into_split();
             let (node, noise) = (Arc::clone(&node), Arc::new(noise));
             let shared = Arc::clone(&noise);
-            // Both end with the round. An earlier error shows as missed messages.
+            // Both tasks end with the round. An earlier error shows up as missed messages.
             tokio::spawn(async move { node.receive(position, reader, &shared).await });
             tokio::spawn(async move { send(queue, writer, &noise).await });
         }

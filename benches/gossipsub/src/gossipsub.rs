@@ -16,7 +16,8 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::mpsc::unbounded_channel;
 
-/// Longer than a round: idle connections stay open, and a slow machine drops no messages.
+/// A timeout that is longer than a round, so that idle connections stay open and a slow machine
+/// drops no messages.
 const LONG: Duration = Duration::from_secs(60);
 
 fn behaviour(key: &Keypair, is_tuned: bool) -> Result<Behaviour> {
@@ -38,7 +39,7 @@ fn behaviour(key: &Keypair, is_tuned: bool) -> Result<Behaviour> {
     Ok(Behaviour::new(authenticity, config.build()?)?)
 }
 
-/// Starts the nodes, and returns once all know the subscriptions of their neighbors.
+/// Starts the gossipsub nodes, and returns once all know the subscriptions of their neighbors.
 pub async fn start(
     is_tuned: bool,
     network: &mut Network,
@@ -83,7 +84,7 @@ pub async fn start(
                         SwarmEvent::Behaviour(Event::Subscribed { .. }) => {
                             missing -= 1;
                             if missing == 0 {
-                                // Fails if the start was given up.
+                                // Sending only fails if the start was abandoned.
                                 let _ = ready.send(());
                             }
                         }

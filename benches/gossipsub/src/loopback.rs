@@ -1,4 +1,4 @@
-//! The comparison without any delay, which shows what the processor costs.
+//! The comparison over links without any delay, which shows the CPU cost of each system.
 
 use crate::deliveries::{Deliveries, message};
 use crate::network::Network;
@@ -14,19 +14,23 @@ use tokio::time::{sleep, timeout};
 
 const SYSTEMS: [System; 4] =
     [System::Rumormill, System::Flood, System::Gossipsub, System::GossipsubDefaults];
-/// Messages before the measurements, in which Rumormill chooses its pushers and gossipsub its mesh.
+/// The number of warm-up messages, during which Rumormill chooses its eager-push peers and
+/// gossipsub its mesh.
 const WARM_UP: usize = 100;
-/// Messages that are timed one after the other.
+/// The number of messages whose latency is measured, one at a time.
 const TIMED: usize = 100;
-/// Messages under load, and how many are on their way at any time.
+/// The number of messages in the load test, which measures CPU time.
 const LOAD: usize = 400;
+/// How many messages are in flight at any time during the load test.
 const IN_FLIGHT: usize = 16;
-/// How long to wait for the next message that has reached all nodes: longer than a relay needs to
+/// How long to wait for the next message to reach all nodes. It's longer than a relay needs to
 /// repair a loss.
 const TIMEOUT: Duration = Duration::from_secs(10);
-/// A node of Rumormill accepts 1,000 KiB of new messages from a peer at once, and then 250 KiB per
-/// second. A message counts 1 KiB more than its size. There is no setting for this, so each
-/// measurement stays below the burst, and waits until it is available.
+/// How long to wait between measurements for Rumormill's rate limit to refill.
+///
+/// A node accepts a burst of 1,000 KiB of new messages from a peer, and then 250 KiB per second. A
+/// message counts 1 KiB more than its size. There is no setting for this, so each measurement stays
+/// below the burst.
 const REFILL: Duration = Duration::from_millis(4_100);
 
 /// A row of the table: its name, its value, and the highest accepted ratios of Rumormill to the
@@ -42,16 +46,18 @@ const ROWS: [Row; 6] = [
     ("heap per node, KiB", |sample| sample.heap, None, None),
 ];
 
-/// What one round measured.
+/// The measurements of one system in one round of the benchmark.
 struct Sample {
-    /// Milliseconds until a small message has reached all nodes: median and 99th percentile.
+    /// The median time for a small message to reach all nodes, in milliseconds.
     median: f64,
+    /// The 99th percentile of the time for a small message to reach all nodes, in milliseconds.
     p99: f64,
     /// Microseconds of CPU time for each delivery of a small message under load.
     cpu: f64,
-    /// Milliseconds until a large message has reached all nodes: as one message if the system
-    /// allows it, and in pieces.
+    /// Milliseconds until a large payload has reached all nodes, as a single message if the system
+    /// allows it.
     large: f64,
+    /// Milliseconds until a large payload that is published in pieces has reached all nodes.
     pieces: f64,
     /// KiB of heap for each node after the warm-up.
     heap: f64,
@@ -62,13 +68,13 @@ struct Sample {
 struct Run {
     publish: Vec<Publish>,
     complete: UnboundedReceiver<(usize, Instant)>,
-    /// Number of messages so far.
+    /// The number of messages published so far.
     published: usize,
 }
 
 impl Run {
-    /// Publishes messages of these sizes, at most `in_flight` at a time. Returns how many
-    /// milliseconds each took to reach all nodes, in order. Gives up when one does not arrive.
+    /// Publishes messages of the given sizes, at most `in_flight` at a time, and returns how many
+    /// milliseconds each took to reach all nodes, sorted. Gives up when a message does not arrive.
     async fn publish(
         &mut self,
         sizes: &[usize],
@@ -87,7 +93,7 @@ impl Run {
             let Ok(Some((number, at))) = timeout(TIMEOUT, self.complete.recv()).await else {
                 break;
             };
-            // Otherwise it is late, and from an earlier call.
+            // A lower number is a late message from an earlier call.
             if number >= first {
                 times.push((at - started[number - first]).as_secs_f64() * 1e3);
             }

@@ -36,13 +36,13 @@ pub const LARGE_BYTES: usize = 1_000_000;
 
 pub type Result<T> = std::result::Result<T, Box<dyn std::error::Error + Send + Sync>>;
 
-/// Publishes a message from one node. Dropping it stops the node.
+/// A callback that publishes a message from one node. Dropping it stops the node.
 pub type Publish = Box<dyn Fn(Vec<u8>) + Send>;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum System {
     Rumormill,
-    /// With the timing of the public profile.
+    /// Rumormill with the timing of the public profile.
     RumormillPublic,
     Flood,
     Gossipsub,
@@ -96,7 +96,8 @@ impl Options {
         self.only.is_none_or(|only| only == system)
     }
 
-    /// Each measurement has its own runtime. Its end stops all tasks, so that only one system runs.
+    /// Runs a measurement on a runtime of its own. Dropping the runtime stops all tasks, so that
+    /// only one system runs at a time.
     fn run<T>(&self, measurement: impl Future<Output = Result<T>>) -> Result<T> {
         tokio::runtime::Builder::new_multi_thread()
             .worker_threads(self.threads)

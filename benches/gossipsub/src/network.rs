@@ -18,7 +18,7 @@ const READ_BUFFER: usize = 16 << 10;
 
 pub struct Network {
     pub nodes: usize,
-    /// A node dials only earlier ones.
+    /// The links between the nodes. A node only dials nodes with a lower index.
     pub links: Vec<Link>,
     proxies: Vec<(Link, JoinHandle<()>)>,
     bytes: Arc<AtomicUsize>,
@@ -33,12 +33,14 @@ impl Network {
         self.links.iter().filter(|link| link.has_end(node)).count()
     }
 
-    /// What has crossed the delayed links, with encryption but without the headers of TCP.
+    /// Returns how many bytes have crossed the delayed links, including encryption but not TCP
+    /// headers.
     pub fn bytes(&self) -> usize {
         self.bytes.load(Relaxed)
     }
 
-    /// The addresses that a node has to dial, given those on which the earlier nodes listen.
+    /// Returns the addresses that a node has to dial, given those on which the earlier nodes
+    /// listen. Starts a proxy for each link with a delay.
     pub async fn addresses_for(
         &mut self,
         dialer: usize,
@@ -102,7 +104,8 @@ async fn connect(
     }
 }
 
-/// Reading goes on while data waits, so the delay doesn't limit the throughput.
+/// Copies bytes from one socket to another after a delay. Reading goes on while data waits, so the
+/// delay doesn't limit the throughput.
 async fn forward(
     mut from: ReadHalf<'_>,
     mut to: WriteHalf<'_>,

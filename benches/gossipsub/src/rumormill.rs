@@ -28,7 +28,7 @@ impl Protocol for Receiver {
     }
 }
 
-/// Starts the nodes, and returns once all links are established.
+/// Starts the Rumormill nodes, and returns once all links are established.
 pub async fn start(
     timing: Timing,
     network: &mut Network,

@@ -4,14 +4,14 @@ use std::fs;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 
-/// The page with the table, from the root of the repository.
+/// The path of the manual page that holds the approved table, relative to the repository root.
 const PAGE: &str = "docs/reference/performance.md";
 const START: &str = "<!-- generated: scorecard -->\n";
 const END: &str = "<!-- end -->";
 
 struct Page {
     text: String,
-    /// Where the table is in `text`.
+    /// The byte range of the approved table within the page's text.
     table: Range<usize>,
 }
 
@@ -28,14 +28,14 @@ fn read() -> Result<Page, String> {
     Ok(Page { text, table: start..start + length })
 }
 
-/// Makes `table` the approved one.
+/// Writes `table` into the manual as the new approved scorecard.
 pub(crate) fn replace(table: &str) -> Result<(), String> {
     let mut page = read()?;
     page.text.replace_range(page.table, table);
     fs::write(path(), page.text).map_err(|error| format!("cannot write {PAGE}: {error}"))
 }
 
-/// Fails with the rows in which `table` differs from the approved one.
+/// Compares `table` with the approved scorecard in the manual, and fails with the rows that differ.
 pub(crate) fn compare(table: &str) -> Result<(), String> {
     let page = read()?;
     let approved = &page.text[page.table];

@@ -12,25 +12,26 @@ const KBIT: u64 = 125;
 const MBIT: u64 = 1_000 * KBIT;
 const KB: usize = 1_000;
 const MB: usize = 1_000 * KB;
-/// Two percent of the packets, in parts per million.
+/// A packet loss rate of two percent, in parts per million.
 const LOSS: u32 = 20_000;
 
-/// The items that a row times.
+/// The kind of item whose propagation time a scorecard row measures.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Subject {
     Blocks,
     Payments,
-    /// Only the payments of this node, which it makes at this interval besides the other traffic.
+    /// Measures only the payments of one node, which pays at a fixed interval on top of the other
+    /// traffic.
     OccasionalPayer {
         node: usize,
         interval: Duration,
     },
     Messages,
-    /// The prepared chain, as a single item.
+    /// Measures the download of the prepared chain, which counts as a single item.
     Download,
 }
 
-/// Items that random senders create at random times.
+/// Background traffic: payments or messages that random senders create at random times.
 #[derive(Clone)]
 pub(crate) struct Flow {
     pub(crate) item: Item,
@@ -46,7 +47,7 @@ pub(crate) enum Item {
 }
 
 impl Item {
-    /// The size of the payload, without the message that carries it.
+    /// Returns the size of the item's payload in bytes, without the message that carries it.
     pub(crate) fn bytes(self) -> usize {
         match self {
             Self::Payment => Transaction::SIZE,
@@ -55,7 +56,7 @@ impl Item {
     }
 }
 
-/// Miners of equal power.
+/// A group of miners of equal power, and their combined block time.
 #[derive(Clone)]
 pub(crate) struct Miners {
     pub(crate) nodes: Range<usize>,
@@ -82,21 +83,21 @@ pub(crate) struct Condition {
     pub(crate) name: &'static str,
     pub(crate) subject: Subject,
     pub(crate) graph: Graph,
-    /// Items from before this time aren't measured, because the nodes are still choosing their
-    /// pushers.
+    /// The warm-up period. Items created during it aren't measured, because the nodes are still
+    /// choosing their eager-push peers.
     pub(crate) warm_up: Duration,
-    /// When the traffic stops.
+    /// How long traffic is generated for, from the start of the run.
     pub(crate) duration: Duration,
     pub(crate) flow: Option<Flow>,
     pub(crate) miners: Option<Miners>,
     pub(crate) timing: Timing,
-    /// What a node sends to all its peers together.
+    /// Each node's upload bandwidth to all its peers together, in bytes per second.
     pub(crate) uplink: Option<u64>,
-    /// What a node receives from all its peers together.
+    /// Each node's download bandwidth from all its peers together, in bytes per second.
     pub(crate) downlink: Option<u64>,
-    /// What each link carries in each direction.
+    /// The bandwidth of each link in each direction, in bytes per second.
     pub(crate) link_bandwidth: Option<u64>,
-    /// Lost packets in a million.
+    /// The packet loss rate, in parts per million.
     pub(crate) loss: u32,
     /// Extra bytes that each block takes on a link.
     pub(crate) padding: usize,
@@ -135,24 +136,25 @@ impl Condition {
         }
     }
 
-    /// All nodes mine, and find a block every `block_time` between them.
+    /// Creates a condition that measures blocks: all nodes mine, and find a block every
+    /// `block_time` between them.
     fn blocks(name: &'static str, graph: &Graph, block_time: Duration) -> Self {
         Self::new(name, Subject::Blocks, graph).mined_by(0..graph.nodes, block_time)
     }
 
-    /// All nodes pay, and node 0 mines.
+    /// Creates a condition that measures payments: all nodes pay, and node 0 mines.
     fn payments(name: &'static str, graph: &Graph, mean_gap: Duration) -> Self {
         Self::new(name, Subject::Payments, graph)
             .with_flow(Item::Payment, mean_gap)
             .mined_by(0..1, seconds(5))
     }
 
-    /// All nodes publish, and none mines.
+    /// Creates a condition that measures published messages: all nodes publish, and none mines.
     fn messages(name: &'static str, graph: &Graph, bytes: usize, mean_gap: Duration) -> Self {
         Self::new(name, Subject::Messages, graph).with_flow(Item::Message { bytes }, mean_gap)
     }
 
-    /// All other nodes download the chain of node 0.
+    /// Creates a condition in which all other nodes download the chain of node 0.
     fn download(
         name: &'static str,
         graph: &Graph,
@@ -203,12 +205,12 @@ const fn minutes(count: u64) -> Duration {
     seconds(60 * count)
 }
 
-/// The mean gap between items that come at this rate.
+/// Returns the mean gap between items that arrive `count` times per second.
 fn per_second(count: u32) -> Duration {
     seconds(1) / count
 }
 
-/// The rows of the scorecard, in their order, with the graphs of this seed.
+/// Returns all rows of the scorecard in order, with graphs drawn from `seed`.
 pub(crate) fn all(seed: u64) -> Vec<Condition> {
     let wide = Graph::wide_area(30, 4, seed);
     let mesh = Graph::mesh(16, 20);
@@ -301,7 +303,8 @@ fn payments_on_slow_lines(mesh: &Graph, seed: u64) -> Vec<Condition> {
     vec![one_payer.with_uplink(256 * KBIT), busy, after_split]
 }
 
-/// The download fills the publisher's uplink for the first two minutes.
+/// Returns the condition in which a node publishes messages while a chain download fills its uplink
+/// for the first two minutes.
 fn messages_beside_a_download() -> Condition {
     let messages =
         Condition::messages("messages beside a download", &Graph::mesh(2, 20), 100, seconds(2))
@@ -346,8 +349,8 @@ fn downloads() -> Vec<Condition> {
     ]
 }
 
-/// The payer's only peer is a gateway, which is 60 ms from a group of ten nodes that pay each other
-/// all the time.
+/// Returns the condition of a node that pays rarely. Its only peer is a gateway, which is 60 ms
+/// from a group of ten nodes that pay each other all the time.
 fn occasional_payer() -> Condition {
     const GROUP: usize = 10;
     const GATEWAY: usize = 10;
@@ -369,8 +372,8 @@ fn occasional_payer() -> Condition {
     }
 }
 
-/// Two relays lie between the publisher and four receivers. The nearer one withholds, so its
-/// announcement always comes first.
+/// Returns the condition in which two relays lie between a publisher and four receivers. The nearer
+/// relay announces messages but never delivers them, and its announcement always comes first.
 fn withheld_messages() -> Condition {
     const PUBLISHER: Range<usize> = 0..1;
     const RECEIVERS: Range<usize> = 1..5;

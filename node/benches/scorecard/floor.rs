@@ -1,5 +1,5 @@
-//! The floor of a condition: the time that its links and lines need to carry a whole item to all
-//! nodes, without any queue.
+//! The floor, or lower bound, of a condition: the time that its latencies and bandwidths need to
+//! carry a whole item to all nodes, without any queueing.
 
 use crate::conditions::{Condition, Subject};
 use rumormill_node::testing::gossip::{Link, percentile, shortest_time};
@@ -29,8 +29,8 @@ pub(crate) fn floor(condition: &Condition) -> Duration {
     paths.max(upload * doublings + nearest)
 }
 
-/// The bytes of the item that a condition times. A block counts only with its padding, because
-/// peers may know its payments.
+/// Returns the size in bytes of the item that a condition measures. A block counts only its
+/// padding, because peers may already know its payments.
 pub(crate) fn item_bytes(condition: &Condition) -> usize {
     match condition.subject {
         Subject::Blocks => condition.padding,
@@ -46,15 +46,15 @@ fn upload_time(condition: &Condition) -> Duration {
     Duration::from_secs(item_bytes(condition) as u64) / bandwidth as u32
 }
 
-/// How often node 0 has to upload the chain: once, unless the newcomers have no links with each
-/// other.
+/// Returns how many times node 0 has to upload the chain: once, unless the newcomers have no links
+/// with each other.
 fn copies_from_source(condition: &Condition) -> u32 {
     let links = &condition.graph.links;
     if links.iter().all(|link| link.has_end(0)) { links.len() as u32 } else { 1 }
 }
 
-/// The median, over the nodes that create items, of the time to the farthest node. Each hop takes
-/// its delay and one upload.
+/// Returns the median, over the nodes that create items, of the time to reach the farthest node.
+/// Each hop takes its delay and one upload.
 fn median_path(condition: &Condition, upload: Duration) -> Duration {
     let usable = condition
         .graph

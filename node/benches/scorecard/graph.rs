@@ -16,13 +16,14 @@ pub(crate) struct Graph {
     pub(crate) links: Vec<Link>,
 }
 
-/// A generator for graphs only, so that the traffic of the same seed gets other numbers.
+/// Returns a random number generator for graphs only, so that traffic with the same seed draws
+/// different numbers.
 fn generator(seed: u64) -> ChaCha8Rng {
     ChaCha8Rng::seed_from_u64(seed ^ u64::from_le_bytes(*b"topology"))
 }
 
 impl Graph {
-    /// A wide-area network in which each node dials `dials` random earlier ones.
+    /// Builds a wide-area network in which each node dials `dials` random earlier ones.
     pub(crate) fn wide_area(nodes: usize, dials: usize, seed: u64) -> Self {
         let mut random = generator(seed);
         let mut graph = Self::default();
@@ -34,7 +35,7 @@ impl Graph {
         graph
     }
 
-    /// A wide-area network in which each node dials only the first `hubs` nodes.
+    /// Builds a wide-area network in which each node dials only the first `hubs` nodes.
     pub(crate) fn hubs(nodes: usize, hubs: usize, seed: u64) -> Self {
         let mut random = generator(seed);
         let mut graph = Self::default();
@@ -46,8 +47,8 @@ impl Graph {
         graph
     }
 
-    /// Random cycles through all nodes, which give each node up to `degree` peers, like a preset's
-    /// `random` topology.
+    /// Builds a graph from random cycles through all nodes, which give each node up to `degree`
+    /// peers, like a preset's `random` topology.
     pub(crate) fn random(nodes: usize, degree: usize, delay_ms: u64, seed: u64) -> Self {
         let mut random = generator(seed);
         let mut graph = Self::default();
@@ -65,7 +66,7 @@ impl Graph {
         (1..nodes).fold(Self::default(), |graph, node| graph.with_node(node, 0..node, delay_ms))
     }
 
-    /// A star around node 0.
+    /// Builds a star topology around node 0.
     pub(crate) fn star(nodes: usize, delay_ms: u64) -> Self {
         Self::default().with_node(0, 1..nodes, delay_ms)
     }

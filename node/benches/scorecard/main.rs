@@ -39,13 +39,13 @@ const USAGE: &str = "usage: cargo bench --profile dev --bench scorecard -- [--se
 /// The seed of the table in the manual.
 const APPROVED_SEED: u64 = 1;
 
-/// The quick row that `--test` runs.
+/// The name of the one quick scorecard row that `--test` runs.
 const TEST_ROW: &str = "messages beside a download";
 
 #[derive(Default, PartialEq)]
 struct Options {
     seed: Option<u64>,
-    /// Selects the rows whose names contain this text.
+    /// A filter that selects the scorecard rows whose names contain this text.
     word: Option<String>,
 }
 

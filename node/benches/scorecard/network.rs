@@ -29,7 +29,7 @@ pub(crate) struct Network {
     pub(crate) accounts: Vec<AccountId>,
 }
 
-/// Starts all nodes of a condition, which report to `events`.
+/// Builds a condition's simulation and starts all its nodes, which report to `events`.
 pub(crate) fn start(condition: &Condition, seed: u64, events: EventSink) -> Network {
     let keys: Vec<_> = (0..condition.graph.nodes).map(|node| keys(seed, node)).collect();
     let accounts: Vec<_> = keys.iter().map(KeyPair::account_id).collect();
@@ -65,7 +65,7 @@ pub(crate) fn start(condition: &Condition, seed: u64, events: EventSink) -> Netw
     Network { sim, accounts }
 }
 
-/// Derives the keys from the seed, so that the seed also draws the winners of the lottery.
+/// Derives a node's keys from the seed, so that the seed also decides who wins the block lottery.
 fn keys(seed: u64, node: usize) -> KeyPair {
     let mut secret = [0; 32];
     secret[..8].copy_from_slice(&seed.to_le_bytes());
@@ -100,7 +100,7 @@ fn chain_spec(condition: &Condition, accounts: &[AccountId]) -> ChainSpec {
     ChainSpec { seal: SealKind::Clock, block_time_ms, initial_difficulty, weights, ..lab }
 }
 
-/// A store with this many empty blocks, one block time apart.
+/// Returns an in-memory store with a chain of `blocks` empty blocks, one block time apart.
 fn store(spec: &Arc<ChainSpec>, blocks: usize) -> MemoryStore {
     let mut store = MemoryStore::new();
     if blocks == 0 {
@@ -141,8 +141,8 @@ fn config(condition: &Condition, node: usize) -> Config {
     }
 }
 
-/// The timing of a condition, with timeouts of at least three round trips, and without periodic
-/// reports.
+/// Returns the protocol timing for a condition, with timeouts of at least three round trips, and
+/// without periodic reports.
 fn timing(condition: &Condition) -> Timing {
     let longest_round_trip =
         condition.graph.links.iter().map(|link| 2 * link.delay).max().unwrap_or_default();

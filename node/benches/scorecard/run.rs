@@ -17,16 +17,17 @@ const LONGEST_DRAIN: Duration = Duration::from_secs(5 * 60);
 /// How long a download may take.
 const LONGEST_DOWNLOAD: Duration = Duration::from_secs(20 * 60);
 
-/// How often a draining network is checked.
+/// How often the run checks whether all items have arrived, once the traffic has stopped.
 const DRAIN_STEP: Duration = Duration::from_secs(1);
 
-/// How long a run goes on after the drain, so that late copies and penalties are counted too.
+/// How long a run continues after all items have arrived or timed out, so that late copies and
+/// penalties are counted too.
 const AFTERMATH: Duration = Duration::from_secs(10);
 
 pub(crate) struct Score {
     pub(crate) name: &'static str,
     pub(crate) floor: Duration,
-    /// The time to the last node, for each measured item.
+    /// The time that each measured item took to reach the last node.
     pub(crate) delays: Vec<Delay>,
     /// Bytes on the wire for each delivered byte, after the warm-up.
     pub(crate) bytes_per_byte: Option<f64>,
@@ -37,7 +38,7 @@ struct Run<'a> {
     sim: Simulation,
     events: mpsc::Receiver<NodeEvent>,
     tally: Tally<'a>,
-    /// The counters at the end of the warm-up.
+    /// The byte counters at the end of the warm-up, which are subtracted from the totals.
     baseline: Volume,
 }
 
@@ -119,8 +120,8 @@ impl Run<'_> {
         self.tally.volume()
     }
 
-    /// Returns `None` if nothing was delivered, or if a download beside the items would hide what
-    /// they cost.
+    /// Returns the bytes on the wire per delivered payload byte since the warm-up. It's `None` if
+    /// nothing was delivered, or if a concurrent download would hide what the items cost.
     fn bytes_per_byte(&mut self, condition: &Condition) -> Option<f64> {
         if condition.prepared_blocks > 0 && condition.subject != Subject::Download {
             return None;

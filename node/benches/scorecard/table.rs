@@ -9,7 +9,7 @@ const HEADER: &str = "\
 |---|---|---|---|---|---|---|---|
 ";
 
-/// The cell for a figure that a row doesn't have.
+/// The placeholder for a table cell whose figure a row doesn't have.
 const NO_FIGURE: &str = "–";
 
 pub(crate) fn format(scores: &[Score]) -> String {
@@ -37,8 +37,8 @@ fn row(score: &Score) -> String {
     format!("| {} |\n", cells.join(" | "))
 }
 
-/// The percentile by the nearest rank. A row without items has delivered nothing, so its delay is
-/// infinite.
+/// Returns a percentile of the delays, by the nearest-rank method. A row without items has
+/// delivered nothing, so its delay is infinite.
 fn percentile(delays: &[Delay], percent: usize) -> Delay {
     let mut sorted = delays.to_vec();
     sorted.sort_unstable();
@@ -46,8 +46,8 @@ fn percentile(delays: &[Delay], percent: usize) -> Delay {
     sorted.get(rank.saturating_sub(1)).copied().unwrap_or(Delay::Infinite)
 }
 
-/// The share of the items that reached all nodes. Rounding down keeps 100% for rows that lose
-/// nothing.
+/// Formats the share of the items that reached all nodes. It rounds down, so that only rows that
+/// lose nothing show 100%.
 fn share(delays: &[Delay]) -> String {
     let items = delays.len();
     let complete = delays.iter().filter(|delay| **delay != Delay::Infinite).count();

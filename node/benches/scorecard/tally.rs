@@ -18,11 +18,11 @@ const PREPARED_CHAIN: ItemId = [0; 32];
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Delay {
     Finite(Duration),
-    /// The item has missed some node.
+    /// The item never reached at least one node.
     Infinite,
 }
 
-/// How far an item has spread.
+/// The propagation of one item: when it was created, and which nodes still lack it.
 struct Spread {
     created: Time,
     last_arrival: Time,
@@ -50,21 +50,21 @@ struct MinedBlock {
     adopters: BTreeSet<usize>,
 }
 
-/// Counters since the start of a run.
+/// Byte counters since the start of a run: traffic on the wire, and payload delivered.
 #[derive(Clone, Copy, Default)]
 pub(crate) struct Volume {
-    /// All messages that the nodes have received, before compression.
+    /// The total size of all messages that the nodes have received, before compression.
     pub(crate) wire_bytes: u64,
-    /// The payload of the items, once for each node that they have reached.
+    /// The payload bytes of the items, counted once for each node that they have reached.
     pub(crate) delivered_bytes: u64,
 }
 
 pub(crate) struct Tally<'a> {
     condition: &'a Condition,
-    /// Blocks from before this time aren't measured.
+    /// When the warm-up ends. Blocks mined earlier aren't measured.
     warm_up_end: Time,
     spreads: BTreeMap<ItemId, Spread>,
-    /// Measured items that their own node has refused to send.
+    /// The number of measured items that their own node refused to send.
     refused: usize,
     blocks: BTreeMap<BlockId, MinedBlock>,
     /// The bytes received by each node on each of its connections, open or closed.
@@ -91,7 +91,7 @@ impl<'a> Tally<'a> {
         tally
     }
 
-    /// Begins to follow an item that `origin` has created.
+    /// Starts tracking the propagation of an item that `origin` has created.
     pub(crate) fn create(
         &mut self,
         id: ItemId,
@@ -171,7 +171,8 @@ impl<'a> Tally<'a> {
         }
     }
 
-    /// A new tip brings a node all blocks up to it, and their payments.
+    /// Records a node's new tip, which delivers to that node all blocks up to it and their
+    /// payments.
     fn note_tip(&mut self, tip: BlockId, height: u64, node: usize, at: Time) {
         if height >= self.condition.prepared_blocks as u64 {
             self.arrive(&PREPARED_CHAIN, node, at);
@@ -191,12 +192,13 @@ impl<'a> Tally<'a> {
         }
     }
 
-    /// The counters so far. `wire_bytes` is as recent as the last reading of the nodes' traffic.
+    /// Returns the byte counters so far. `wire_bytes` is as recent as the last reading of the
+    /// nodes' traffic.
     pub(crate) fn volume(&self) -> Volume {
         Volume { wire_bytes: self.received.values().sum(), delivered_bytes: self.delivered_bytes }
     }
 
-    /// The delay of each measured item so far, without stale blocks.
+    /// Returns the delay of each measured item so far, leaving out stale blocks.
     pub(crate) fn delays(&self, sim: &Simulation) -> Vec<Delay> {
         let counted = self
             .spreads
@@ -207,8 +209,8 @@ impl<'a> Tally<'a> {
         delays
     }
 
-    /// Whether an item is a block that isn't on the heaviest chain. While chains are tied, only
-    /// their common blocks count.
+    /// Returns whether an item is a block that isn't on the heaviest chain. While chains are tied,
+    /// only their common blocks are considered to be on it.
     fn is_stale(&self, sim: &Simulation, id: BlockId) -> bool {
         let Some(block) = self.blocks.get(&id) else { return false };
         let most_work = sim.nodes().map(|node| node.ledger().tip().work).max();

@@ -20,15 +20,15 @@ pub(crate) enum Action {
         bytes: usize,
         is_measured: bool,
     },
-    /// The links between these nodes and all others are cut.
+    /// Partitions the network by cutting the links between these nodes and all others.
     Split(Vec<usize>),
     Heal,
-    /// The warm-up ends.
+    /// Ends the warm-up and starts the measurement.
     StartMeasuring,
 }
 
 pub(crate) struct Step {
-    /// The time since the nodes started.
+    /// When the step happens, measured from the start of the nodes.
     pub(crate) at: Duration,
     pub(crate) action: Action,
 }
@@ -103,7 +103,7 @@ fn payment(random: &mut ChaCha8Rng, payer: usize, accounts: &[AccountId]) -> Com
     }
 }
 
-/// A message of random data, which doesn't compress.
+/// Returns a command that publishes random data, which doesn't compress.
 fn message(random: &mut ChaCha8Rng, bytes: usize) -> Command {
     let mut data = vec![0; bytes];
     random.fill_bytes(&mut data);

@@ -6,10 +6,12 @@ use rumormill_node::proto::{
 };
 use std::sync::Arc;
 
-/// Keeps the driver's reports from the node, as the buffers of its sockets would.
+/// A node behavior that hides the driver's backlog and drop reports from the node, as the buffers
+/// of real sockets would.
 struct Unaware(State);
 
-/// Replaces a node with one whose `config` has no limit. The simulation still applies it.
+/// Returns a wrapper that replaces a node with one that doesn't know its bandwidth limit. The
+/// simulation still applies the limit.
 pub(crate) fn unaware(config: Config, keys: KeyPair, seed: u64, now: Time) -> BehaviorWrapper {
     let config = Config { bandwidth: Bandwidth::default(), ..config };
     Arc::new(move |state| {

@@ -3,7 +3,7 @@
 use rumormill_node::proto::{Backlog, ConnectionId, Input, NodeBehavior, Output, State, Time};
 use rumormill_node::wire::Message;
 
-/// Behaves like an honest node, except that no published message leaves it.
+/// A node behavior that acts honestly, except that it never sends the body of a published message.
 pub(crate) struct Withholder(pub(crate) State);
 
 fn is_delivery(output: &Output) -> bool {

@@ -1,8 +1,8 @@
-//! Joining a chain: `cargo bench --bench sync`
+//! How long a new node takes to sync a chain: `cargo bench --bench sync`
 //!
-//! Each figure is followed by its reference from the same run. With `-- lines`, it only prints the
-//! table of shared lines, which is in virtual time, and so the same on every machine. With
-//! `-- newcomers`, it only prints their table.
+//! Each figure is followed by its baseline from the same run. With `-- lines`, it only prints the
+//! table for peers that share the node's downlink, which is in virtual time, and so the same on
+//! every machine. With `-- newcomers`, it only prints the table for new nodes with a single source.
 
 #![allow(clippy::disallowed_methods, reason = "benchmarks use the real clock")]
 
@@ -84,7 +84,7 @@ fn store(chain: &Chain) -> Box<dyn Store> {
     Box::new(store)
 }
 
-/// Nodes with this chain, which listen on loopback.
+/// Starts `count` nodes that have the given chain and listen on loopback.
 async fn start_peers(chain: &Chain, count: usize) -> Vec<Node> {
     let mut peers = Vec::new();
     for _ in 0..count {
@@ -106,8 +106,8 @@ async fn stop(nodes: Vec<Node>) {
     }
 }
 
-/// The time until a new node has this height, from four peers over Noise on loopback. It keeps its
-/// chain in memory.
+/// Returns how long a new node takes to sync the chain from four peers, over Noise on loopback. The
+/// node keeps its chain in memory.
 async fn join(chain: &Chain, mode: SyncMode) -> Duration {
     let peers = start_peers(chain, 4).await;
     let config = Config {
@@ -131,11 +131,11 @@ async fn reach(node: &Node, height: u64) {
     }
 }
 
-/// The argument of a process that runs [`join_alone`], before the height and the addresses of the
-/// peers.
+/// The command-line flag that makes a child process run [`join_alone`]. The target height and the
+/// addresses of the peers follow it.
 const JOIN: &str = "--join";
 
-/// What a process with a single node needs while the node joins and keeps its chain on disk.
+/// The peak memory and CPU time of a process whose single node syncs a chain and stores it on disk.
 struct Cost {
     most_mebibytes: u64,
     processor_time: Duration,
@@ -163,7 +163,8 @@ async fn join_in_own_process(chain: &Chain, peers: &[Node]) -> Cost {
     }
 }
 
-/// Joins, and prints the [`Cost`] of this process. Linux only.
+/// Syncs a single node to the height given in the arguments, and prints the [`Cost`] of this
+/// process. Linux only.
 async fn join_alone(mut arguments: impl Iterator<Item = String>) {
     let height = arguments.next().unwrap().parse().unwrap();
     let config = Config {
@@ -184,7 +185,8 @@ async fn join_alone(mut arguments: impl Iterator<Item = String>) {
     print!("{} {}", most.unwrap_or(0) / 1_024, processor_time().unwrap_or_default().as_millis());
 }
 
-/// The virtual time until a new node has the tip, from peers with links of 10 MB/s.
+/// Returns the virtual time that a new node takes to reach the tip, from peers with links of 10
+/// MB/s.
 fn join_over_slow_links(chain: &Chain, peers: usize) -> Duration {
     let mut simulation = Simulation::new(Arc::clone(&chain.spec), 1);
     simulation.set_links(LinkConditions {
@@ -215,8 +217,8 @@ fn join_over_slow_links(chain: &Chain, peers: usize) -> Duration {
     end.since(start)
 }
 
-/// The virtual time until a new node has a chain from peers that share its line. Meanwhile, they
-/// get payments and mine them.
+/// Returns the virtual time that a new node takes to sync a chain from peers that share its
+/// download bandwidth. Meanwhile, the peers receive payments and mine them.
 fn join_over_shared_line(
     chain: &Chain,
     peers: usize,
@@ -275,7 +277,8 @@ fn join_over_shared_line(
     STEP * steps as u32
 }
 
-/// Compares each time with the one that the headers and the blocks need on that line.
+/// Prints a table of sync times over a limited downlink, each relative to the time that the headers
+/// and blocks alone need at that bandwidth.
 fn print_shared_lines(scaled: impl Fn(usize) -> usize) {
     println!("| Line | Chain | Its time | 1 peer | With payments | 11 peers | With payments |");
     println!("|---|---|---|---|---|---|---|");

@@ -11,11 +11,11 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 const BLOCKS_PER_DAY: usize = 21_600;
-/// A megabit per second, in bytes.
+/// A megabit per second, in bytes per second.
 const MEGABIT: u64 = 125_000;
 const PROCESSOR_RUNS: usize = 5;
 
-/// What all nodes of a network have in common.
+/// The link latency and upload bandwidth that all nodes of a benchmark network have.
 #[derive(Clone, Copy)]
 struct Line {
     latency: Duration,
@@ -34,8 +34,8 @@ impl Line {
     }
 }
 
-/// The virtual time until all newcomers have the chain. Each is connected to the source and to all
-/// the others.
+/// Returns the virtual time until all new nodes have synced the chain. Each is connected to the
+/// source and to all the others.
 fn simulate(chain: &Chain, padding: usize, newcomers: usize, line: Line) -> Duration {
     let height = chain.batch.blocks.len() as u64;
     let mut simulation = Simulation::new(Arc::clone(&chain.spec), 1);
@@ -59,7 +59,8 @@ fn simulate(chain: &Chain, padding: usize, newcomers: usize, line: Line) -> Dura
     simulation.now().since(start)
 }
 
-/// The same for one newcomer over loopback, in real time. Both nodes delay what they send.
+/// Returns the real time that one new node takes to sync the chain over loopback sockets. Both
+/// nodes delay what they send.
 async fn join_on_sockets(chain: &Chain, line: Line) -> Duration {
     let source =
         Node::builder(Arc::clone(&chain.spec)).config(line.config()).listen(([127, 0, 0, 1], 0));
@@ -78,7 +79,7 @@ async fn join_on_sockets(chain: &Chain, line: Line) -> Duration {
     time
 }
 
-/// The median processor time of a node that downloads the chain over loopback, and stores it on
+/// Returns the median CPU time of a node that downloads the chain over loopback and stores it on
 /// disk.
 async fn processor_time(chain: &Chain) -> Duration {
     let peers = start_peers(chain, 1).await;

@@ -38,7 +38,7 @@ pub fn pay(from: u8, nonce: u64, amount: u64, fee: u64) -> Transaction {
     .sign(&keys_from)
 }
 
-/// Builds chains without a ledger.
+/// A test helper that builds chains of valid blocks without a ledger.
 #[derive(Clone)]
 pub struct Builder {
     pub spec: Arc<ChainSpec>,
@@ -107,19 +107,19 @@ impl Builder {
         block
     }
 
-    /// Adds a block on time.
+    /// Mines a block one block time after the last one.
     pub fn mine(&mut self, transactions: Vec<Transaction>, miner: u8) -> Arc<Block> {
         self.mine_after(transactions, miner, BLOCK_TIME)
     }
 
-    /// Adds empty blocks on time.
+    /// Mines `count` empty blocks, one block time apart.
     pub fn grow(&mut self, count: usize, miner: u8) {
         for _ in 0..count {
             self.mine(Vec::new(), miner);
         }
     }
 
-    /// The same chain up to this height.
+    /// Returns a builder with a copy of this chain up to `height`, from which a fork can be mined.
     pub fn fork_at(&self, height: usize) -> Self {
         let mut fork = Self::new(Arc::clone(&self.spec));
         for block in &self.blocks[1..=height] {
@@ -142,7 +142,8 @@ impl Builder {
     }
 }
 
-/// Changes a block's header. The seal stays valid on the chain of [`easy_spec`].
+/// Returns a copy of a block with a changed header. The seal stays valid on the chain of
+/// [`easy_spec`].
 pub fn with_header(block: &Block, change: impl FnOnce(&mut Header)) -> Arc<Block> {
     let mut block = block.clone();
     change(&mut block.header);

@@ -10,29 +10,29 @@ use tokio::task::JoinSet;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum GatewayBehavior {
     Normal,
-    /// The requested port is mapped to another machine.
+    /// The gateway refuses the requested port, as if it were mapped to another machine.
     Taken,
-    /// Supports no leases.
+    /// The gateway supports only permanent port mappings, not leases.
     PermanentOnly,
-    /// Allows no mappings.
+    /// The gateway refuses all port mappings.
     Forbidding,
-    /// Has a private external address.
+    /// The gateway reports a private IP address as its external one.
     PrivateAddress,
-    /// Sends a description of several megabytes.
+    /// The gateway sends a device description of several megabytes.
     HugeDescription,
-    /// Sends responses without end.
+    /// The gateway sends responses that never end.
     Endless,
-    /// Does not answer requests.
+    /// The gateway does not answer control requests.
     Silent,
-    /// Answers the search with the address of another host.
+    /// The gateway answers the discovery search with the address of another host.
     ForeignLocation,
-    /// Its description sends requests to another host.
+    /// The gateway's device description directs control requests to another host.
     ForeignControl,
-    /// Redirects to another host.
+    /// The gateway answers with an HTTP redirect to another host.
     Redirecting,
-    /// Sends deeply nested elements without end tags.
+    /// The gateway's device description has deeply nested XML elements without end tags.
     NestedDescription,
-    /// Answers the search with random bytes.
+    /// The gateway answers the discovery search with meaningless bytes.
     Garbage,
 }
 
@@ -40,7 +40,7 @@ pub enum GatewayBehavior {
 pub struct Mapping {
     pub port: u16,
     pub to: SocketAddr,
-    /// In seconds; 0: permanent.
+    /// The port mapping's lease time in seconds, or 0 if it is permanent.
     pub lease: u32,
 }
 
@@ -51,12 +51,12 @@ pub struct GatewayState {
     pub removed: Vec<u16>,
 }
 
-/// Runs until it is dropped.
+/// A fake UPnP gateway on loopback, which runs until it is dropped.
 pub struct TestGateway {
-    /// Receives searches.
+    /// The UDP address at which the fake gateway receives discovery searches.
     pub search: SocketAddr,
     pub state: Arc<Mutex<GatewayState>>,
-    /// Notified of each unanswered request.
+    /// Notified each time the fake gateway leaves a request unanswered.
     pub unanswered: Arc<Notify>,
     behavior: Arc<Mutex<GatewayBehavior>>,
     _tasks: JoinSet<()>,
@@ -157,7 +157,7 @@ async fn endless(mut stream: TcpStream) {
     }
 }
 
-/// Reads a request. Returns its head and body.
+/// Reads an HTTP request, and returns its head and body.
 async fn request(stream: &mut TcpStream) -> Option<(String, String)> {
     let mut bytes = Vec::new();
     let end = loop {
@@ -219,7 +219,7 @@ fn actions() -> String {
     format!("<?xml version=\"1.0\"?><scpd><actionList>{all}</actionList></scpd>")
 }
 
-/// The text between an element's tags.
+/// Returns the text between the tags of the first XML element with this name, or an empty string.
 fn element<'a>(body: &'a str, name: &str) -> &'a str {
     let (open, close) = (format!("<{name}>"), format!("</{name}>"));
     let rest = body.split_once(&open).map_or("", |(_, rest)| rest);

@@ -19,7 +19,7 @@ const GRACE: Duration = Duration::from_secs(20);
 pub struct Link {
     pub dialer: usize,
     pub listener: usize,
-    /// In each direction.
+    /// The link's one-way delay, which is the same in each direction.
     pub delay: Duration,
 }
 
@@ -29,7 +29,8 @@ impl Link {
     }
 }
 
-/// Each node dials random earlier ones. The result is the same in every run.
+/// Builds a graph in which each node dials `dials` random earlier ones. The result is the same in
+/// every run.
 pub fn random_links(nodes: usize, dials: usize, delay_ms: RangeInclusive<usize>) -> Vec<Link> {
     let mut graph_seed = 1;
     let mut delay_seed = 7;
@@ -47,7 +48,7 @@ pub fn random_links(nodes: usize, dials: usize, delay_ms: RangeInclusive<usize>)
     links
 }
 
-/// The time from a node to the farthest one over the shortest paths (Dijkstra's algorithm).
+/// Returns the time from a node to the farthest one over the shortest paths (Dijkstra's algorithm).
 pub fn shortest_time(links: &[Link], from: usize) -> Duration {
     let mut times = BTreeMap::new();
     let mut queue = BinaryHeap::from([Reverse((Duration::ZERO, from))]);
@@ -76,14 +77,14 @@ pub fn percentile(times: &[Duration], percent: usize) -> Duration {
         .unwrap_or_default()
 }
 
-/// Data that doesn't compress.
+/// Returns pseudorandom bytes, which don't compress.
 pub fn noise(bytes: usize) -> Vec<u8> {
     let mut seed = 0x9e37_79b9_7f4a_7c15;
     (0..bytes).map(|_| random(&mut seed, 256) as u8).collect()
 }
 
-/// Whose turn it is to send an item. The stride is a prime, so that all get a turn, but not in the
-/// order of the graph.
+/// Returns the node that sends the item with this number. The stride is a prime, so that all get a
+/// turn, but not in the order of the graph.
 pub fn sender(senders: &[usize], number: usize) -> usize {
     senders[number * 10_037 % senders.len()]
 }
@@ -91,7 +92,7 @@ pub fn sender(senders: &[usize], number: usize) -> usize {
 #[derive(Clone, Copy, Debug)]
 pub enum Item {
     Payment,
-    /// With this many bytes of data.
+    /// A published message with this many bytes of data.
     Message(usize),
 }
 
@@ -99,31 +100,31 @@ pub enum Item {
 pub struct Load {
     pub item: Item,
     pub per_second: u32,
-    /// `None` if all nodes take turns.
+    /// The only node that sends, or `None` if all nodes take turns.
     pub sender: Option<usize>,
 }
 
-/// Times are to the last node.
+/// The result of a gossip measurement. Its times are until an item reaches the last node.
 #[derive(Debug)]
 pub struct Outcome {
     pub median: Duration,
     pub p95: Duration,
     pub longest: Duration,
-    /// The median of the shortest paths.
+    /// The median time that items would need to reach the last node over the shortest paths.
     pub shortest: Duration,
-    /// All that the nodes have sent, without encryption.
+    /// All bytes that the nodes have sent, without encryption, divided by the number of deliveries.
     pub bytes_per_delivery: u64,
     pub missed: usize,
 }
 
 impl Outcome {
-    /// How many times as long as the shortest paths an item takes.
+    /// Returns the ratio of the median propagation time to that over the shortest paths.
     pub fn stretch(&self) -> f64 {
         self.median.div_duration_f64(self.shortest)
     }
 }
 
-/// How far one item has come.
+/// The propagation of one gossiped item: where and when it started, and how many nodes have it.
 struct Spread {
     origin: usize,
     first: Time,
@@ -134,7 +135,7 @@ struct Spread {
 #[derive(Default)]
 struct Observed {
     spreads: BTreeMap<[u8; 32], Spread>,
-    /// By node and connection.
+    /// The bytes sent, by node and connection.
     bytes_out: BTreeMap<(u32, u64), u64>,
 }
 
@@ -161,7 +162,7 @@ impl Observed {
     }
 }
 
-/// Nodes with fixed links, none of which mines.
+/// A simulated network with fixed links and no miners, for measuring gossip.
 pub struct Network {
     pub sim: Simulation,
     links: Vec<Link>,
@@ -201,7 +202,7 @@ impl Network {
         network
     }
 
-    /// Derives the conditions of each link from its present delay.
+    /// Sets the conditions of every link to what `change` derives from its current delay.
     pub fn change_links(&mut self, change: impl Fn(Duration) -> LinkConditions) {
         for link in &mut self.links {
             let conditions = change(link.delay);
@@ -216,7 +217,7 @@ impl Network {
         self.leave_out(node);
     }
 
-    /// The node stops, but its peers aren't told.
+    /// Pauses a node without closing its connections, so that its peers aren't told.
     pub fn freeze(&mut self, node: usize) {
         self.sim.set_paused(node, true);
         self.leave_out(node);

@@ -14,12 +14,12 @@ use std::time::{Duration, Instant};
 use tokio::sync::watch;
 use tokio::time::timeout;
 
-/// Timeout of every step: ten times what a busy machine needs.
+/// The timeout for every step of a test: ten times what a busy machine needs.
 pub const TIMEOUT: Duration = Duration::from_secs(60);
-/// Longer than any test.
+/// A duration that is longer than any test.
 pub const NEVER: Duration = Duration::from_secs(3_600);
-/// No timeout of a connection passes during a test. So if a connection ends, the node did not just
-/// wait, however slow the machine is.
+/// Timing in which no connection timeout expires during a test. So if a connection ends, the node
+/// did not just wait, however slow the machine is.
 pub const PATIENT: Timing = Timing {
     connect: NEVER,
     handshake: NEVER,
@@ -28,7 +28,7 @@ pub const PATIENT: Timing = Timing {
     pong: NEVER,
     ..Timing::LAB
 };
-/// Tries per second of a miner.
+/// The hash rate of a miner in tests, in hashes per second.
 pub const MINING_RATE: u64 = 20_000;
 
 /// Returns the keys of node `number`.
@@ -53,20 +53,20 @@ pub async fn stop(node: Node, events: &EventLog) {
     events.ends().await;
 }
 
-/// A configuration for tests.
+/// Returns a node configuration for tests, with the given bootstrap peers and optional mining.
 pub fn config(bootstrap: &[SocketAddr], mines: bool) -> Config {
     let mining = mines.then_some(Mining { tries_per_second: MINING_RATE });
     Config { bootstrap: bootstrap.to_vec(), mining, ..Config::default() }
 }
 
-/// A chain with the worker threads that its nodes share.
+/// A test environment: a chain specification, and the worker threads that its nodes share.
 pub struct Lab {
     pub spec: Arc<ChainSpec>,
     workers: Workers,
 }
 
 impl Lab {
-    /// One miner finds a block every 300 ms on average.
+    /// Creates a test environment whose chain gets a block every 300 ms on average from one miner.
     pub fn new() -> Self {
         Self::on(ChainSpec::lab().with_miners(300, MINING_RATE), 2)
     }
@@ -104,7 +104,8 @@ impl Lab {
     }
 }
 
-/// Replaces the node's [`Admission`].
+/// A node behavior that replaces the node's [`Admission`] rules for inbound connections with fixed
+/// ones.
 struct FixedAdmission {
     state: State,
     admission: Admission,
@@ -127,19 +128,19 @@ impl NodeBehavior for FixedAdmission {
     }
 }
 
-/// Makes a node accept connections by this admission only.
+/// Returns a wrapper that makes a node accept connections by the given rules only.
 pub fn with_admission(admission: Admission) -> BehaviorWrapper {
     Arc::new(move |state| Box::new(FixedAdmission { state, admission: admission.clone() }))
 }
 
 #[derive(Debug)]
 pub struct LoggedEvent {
-    /// When it was logged, by one clock for all nodes.
+    /// When the event was logged, by one clock for all nodes.
     pub at: Instant,
     pub event: Event,
 }
 
-/// All events of a node. Each new event, and the node's end, wakes the methods that wait.
+/// A log of all events of a node. Each new event, and the node's end, wakes the methods that wait.
 #[derive(Clone)]
 pub struct EventLog(watch::Receiver<Vec<LoggedEvent>>);
 
@@ -167,7 +168,7 @@ impl EventLog {
         self.read(|log| log[from..].iter().map(|logged| &logged.event).filter_map(map).collect())
     }
 
-    /// Whether an event from number `from` on matches.
+    /// Returns whether any logged event from index `from` on matches.
     pub fn contains(&self, from: usize, mut matches: impl FnMut(&Event) -> bool) -> bool {
         self.read(|log| log[from..].iter().any(|logged| matches(&logged.event)))
     }
@@ -203,7 +204,7 @@ impl EventLog {
         self.find_after(0, what, find).await
     }
 
-    /// Like [`Self::find`], from event number `from` on.
+    /// Waits until `find` returns a result for an event at index `from` or later.
     pub async fn find_after<T>(
         &self,
         mut from: usize,
@@ -223,7 +224,7 @@ impl EventLog {
         self.wait_for_after(0, what, matches).await;
     }
 
-    /// Like [`Self::wait_for`], from event number `from` on.
+    /// Waits for a matching event at index `from` or later.
     pub async fn wait_for_after(
         &self,
         from: usize,
@@ -253,7 +254,7 @@ impl EventLog {
         .await;
     }
 
-    /// The node's tip and its height.
+    /// Returns the node's latest tip and its height, according to the logged events.
     pub fn tip(&self) -> (BlockId, u64) {
         let tip = |logged: &LoggedEvent| match &logged.event {
             Event::TipChanged { id, height, .. } | Event::Started { tip: id, height, .. } => {
@@ -264,7 +265,7 @@ impl EventLog {
         self.read(|log| log.iter().rev().find_map(tip)).expect("the first event has a tip")
     }
 
-    /// The last few events.
+    /// Returns the last few logged events.
     pub fn last(&self) -> Vec<Event> {
         self.read(|log| {
             log[log.len().saturating_sub(12)..].iter().map(|logged| logged.event.clone()).collect()

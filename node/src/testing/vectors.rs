@@ -1,9 +1,9 @@
 //! The test vectors of protocol version 1.
 
-/// The file with the vectors.
+/// The path of the file with the protocol's test vectors.
 pub const FILE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/vectors/protocol-1.txt");
 
-/// Returns the bytes of a vector, if there is one with this name.
+/// Returns the bytes of the test vector with this name, if there is one.
 pub fn find_vector(name: &str) -> Option<Vec<u8>> {
     let text = std::fs::read_to_string(FILE).unwrap();
     let mut lines = text.lines();
@@ -11,7 +11,7 @@ pub fn find_vector(name: &str) -> Option<Vec<u8>> {
     Some(unhex(&lines.take_while(|line| line.starts_with(' ')).collect::<String>()))
 }
 
-/// The same for one that must exist.
+/// Returns the bytes of the test vector with this name, and panics if there is none.
 pub fn vector(name: &str) -> Vec<u8> {
     find_vector(name).unwrap_or_else(|| panic!("there is no vector {name:?}"))
 }

@@ -4,7 +4,7 @@ use crate::chain::{BlockId, ChainId, KeyPair, NodeId, Signature};
 use std::fmt;
 use std::net::{IpAddr, SocketAddr};
 
-/// An IP address in its encoded form: IPv6, or IPv4 mapped into it.
+/// Encodes an IP address as 16 bytes for the wire: IPv6 as it is, and IPv4 mapped into IPv6.
 pub fn mapped(ip: IpAddr) -> [u8; 16] {
     match ip {
         IpAddr::V4(v4) => v4.to_ipv6_mapped().octets(),
@@ -12,77 +12,82 @@ pub fn mapped(ip: IpAddr) -> [u8; 16] {
     }
 }
 
-/// The socket address of an encoded IP address and a port.
+/// Decodes a 16-byte IP address and a port into a socket address. Mapped IPv4 addresses become IPv4
+/// again.
 pub(crate) fn unmapped(ip: [u8; 16], port: u16) -> SocketAddr {
     SocketAddr::new(IpAddr::from(ip).to_canonical(), port)
 }
 
-/// An address that a peer reports. Not authenticated.
+/// A node's address as a peer reports it, which is not authenticated.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, bincode::Encode, bincode::Decode)]
 pub struct PeerAddress {
-    /// IPv6, or IPv4 mapped into it.
+    /// The node's IP address: IPv6, or IPv4 mapped into IPv6.
     pub ip: [u8; 16],
-    /// TCP port.
+    /// The TCP port on which the node listens.
     pub port: u16,
-    /// The node expected there.
+    /// The id of the node that is expected at this address.
     pub node: NodeId,
     /// Seconds since the node was last seen.
     pub age: u32,
 }
 
 impl PeerAddress {
-    /// Encodes a socket address.
+    /// Creates the wire form of a node's socket address. `age` is the seconds since it was last
+    /// seen.
     pub fn new(address: SocketAddr, node: NodeId, age: u32) -> Self {
         Self { ip: mapped(address.ip()), port: address.port(), node, age }
     }
 
-    /// The socket address. Mapped IPv4 addresses become IPv4 again.
+    /// Returns the socket address. Mapped IPv4 addresses become IPv4 again.
     pub fn socket(&self) -> SocketAddr {
         unmapped(self.ip, self.port)
     }
 }
 
-/// Where and when to dial a node behind a router, which dials the receiver at the same moment.
+/// Instructions for hole punching: where and when to dial a node behind a router, which dials the
+/// receiver at the same moment.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, bincode::Encode, bincode::Decode)]
 pub struct Introduction {
-    /// The node.
+    /// The id of the node to dial.
     pub node: NodeId,
-    /// The IP address that its connection with the sender comes from: IPv6, or IPv4 mapped into it.
+    /// The introduced node's IP address as the introducer sees it: IPv6, or IPv4 mapped into IPv6.
     pub ip: [u8; 16],
-    /// The port that this connection comes from.
+    /// The source port of the introduced node's connection with the introducer.
     pub port: u16,
-    /// Whether that is the port on which the node listens. It only explains a failure.
+    /// Whether the introduced node's source port is also the one it listens on. It is only used to
+    /// explain a failure.
     pub keeps_port: bool,
-    /// Whether the receiver has the role of the dialer in the handshakes.
+    /// Whether the receiver of the introduction has the role of the dialer in the handshakes.
     pub initiator: bool,
-    /// Milliseconds until the receiver dials.
+    /// How many milliseconds the receiver of the introduction waits before it dials.
     pub delay: u16,
 }
 
 impl Introduction {
-    /// The socket address. Mapped IPv4 addresses become IPv4 again.
+    /// Returns the socket address to dial. Mapped IPv4 addresses become IPv4 again.
     pub fn socket(&self) -> SocketAddr {
         unmapped(self.ip, self.port)
     }
 }
 
-/// Starts the signed bytes, so that no other signature of the same key is valid for a record.
+/// The domain separation prefix of a node record's signed bytes, so that no other signature by the
+/// same key is valid for a record.
 const DOMAIN: &[u8] = b"rumormill/node-record/1";
 
 /// A node's address, signed by the node: what Kademlia lookups return. Like the signed records of
 /// Ethereum (EIP-778), in another format.
 #[derive(Clone, Copy, PartialEq, Eq, bincode::Encode, bincode::Decode)]
 pub struct NodeRecord {
-    /// The node, which is also the signer.
+    /// The id of the node that the record describes, which is also its signer.
     pub node: NodeId,
-    /// IPv6, or IPv4 mapped into it.
+    /// The node's IP address: IPv6, or IPv4 mapped into IPv6.
     pub ip: [u8; 16],
-    /// TCP port.
+    /// The TCP port on which the node listens.
     pub port: u16,
     /// Unix time of the signature in seconds. Of two records of a node, the one with the higher
     /// number is valid.
     pub sequence: u64,
-    /// Covers the other fields, and the chain that the node is on.
+    /// The node's signature over the record's other fields and the chain that it is on.
     pub signature: Signature,
 }
 
@@ -101,12 +106,12 @@ impl NodeRecord {
         record
     }
 
-    /// Whether the node signed this record for this chain.
+    /// Returns whether the record's node signed it for this chain.
     pub fn verify(&self, chain: ChainId, genesis: &BlockId) -> bool {
         self.signature.verify(&self.node.account(), &self.signed_bytes(chain, genesis))
     }
 
-    /// The socket address. Mapped IPv4 addresses become IPv4 again.
+    /// Returns the socket address. Mapped IPv4 addresses become IPv4 again.
     pub fn socket(&self) -> SocketAddr {
         unmapped(self.ip, self.port)
     }

@@ -5,49 +5,51 @@
 pub struct Capabilities(pub u64);
 
 impl Capabilities {
-    /// Relays transactions.
+    /// The node relays transactions.
     pub const RELAY: Self = Self(1 << 0);
-    /// Answers Kademlia queries.
+    /// The node answers Kademlia queries.
     pub const DHT: Self = Self(1 << 1);
-    /// Connected for a single query: takes no slot and receives no announcements.
+    /// The node is connected for a single query, so it takes no slot and receives no announcements.
     pub const QUERY: Self = Self(1 << 2);
-    /// Relays published messages, and may run custom protocols.
+    /// The node relays published messages, and may run custom protocols.
     pub const PROTOCOLS: Self = Self(1 << 3);
-    /// Accepts large messages in chunks.
+    /// The node accepts large messages in chunks.
     pub const CHUNKS: Self = Self(1 << 4);
-    /// Sends and receives compact blocks.
+    /// The node sends and receives compact blocks.
     pub const COMPACT_BLOCKS: Self = Self(1 << 5);
-    /// Answers `GetPeersExcept`, `GetBlocks`, `GetHeadersUntil` and `GetMempool`.
+    /// The node answers the `GetPeersExcept`, `GetBlocks`, `GetHeadersUntil` and `GetMempool`
+    /// requests.
     pub const RANGES: Self = Self(1 << 6);
-    /// Accepts compressed messages.
+    /// The node accepts compressed messages.
     pub const COMPRESSION: Self = Self(1 << 7);
-    /// Answers `GetStatePart`.
+    /// The node serves state snapshots, by answering `GetStatePart`.
     pub const SNAPSHOTS: Self = Self(1 << 8);
-    /// Accepts `ProofSubmission` and `BlockAccepted`.
+    /// The node accepts the `ProofSubmission` and `BlockAccepted` messages.
     pub const ACCEPTANCE: Self = Self(1 << 9);
-    /// Accepts the addresses of other nodes from a node without a free slot, before its `Goodbye`.
+    /// The node accepts the addresses of other nodes from a peer without a free slot, before that
+    /// peer's `Goodbye`.
     pub const REFERRALS: Self = Self(1 << 10);
-    /// Takes new transactions without a request, until it sends `AnnounceOnly`.
+    /// The node accepts new transactions without requesting them, until it sends `AnnounceOnly`.
     pub const ANNOUNCE_ONLY: Self = Self(1 << 11);
-    /// Answers `CheckAddress`.
+    /// The node dials peers back to check their reachability, in answer to `CheckAddress`.
     pub const ADDRESS_CHECKS: Self = Self(1 << 12);
-    /// The sender does not know that the port of this Hello can be dialed. A receiver that checks
-    /// addresses waits for the result.
+    /// The sender does not know whether the port in its `Hello` can be dialed. A receiver that
+    /// checks addresses waits for the result.
     pub const UNCHECKED_PORT: Self = Self(1 << 13);
-    /// Takes part in hole punching, and introduces its peers to each other.
+    /// The node takes part in hole punching, and introduces its peers to each other.
     pub const PUNCHING: Self = Self(1 << 14);
-    /// Exchanges local addresses through a common peer, and introduces peers that it sees at one IP
-    /// address.
+    /// The node exchanges private addresses through a common peer, and introduces peers that it
+    /// sees at one IP address.
     pub const LOCAL_ADDRESSES: Self = Self(1 << 15);
-    /// Accepts a `TipPong` in place of a `Pong`.
+    /// The node accepts a `TipPong` in place of a `Pong`.
     pub const TIP_PONGS: Self = Self(1 << 16);
-    /// Fetches announced published messages at once, so large ones needn't be pushed to it. Only
-    /// its empty requests ask for pushes.
+    /// The node fetches announced published messages at once, so large ones needn't be pushed to
+    /// it. Only its empty requests ask for pushes.
     pub const PROMPT_FETCHES: Self = Self(1 << 17);
-    /// Queues requests for blocks and answers them in order, so a `NotFound` out of turn only means
-    /// that it is busy.
+    /// The node queues requests for blocks and answers them in order, so a `NotFound` out of turn
+    /// only means that it is busy.
     pub const QUEUED_BLOCKS: Self = Self(1 << 18);
-    /// What every peer of this version supports.
+    /// The capabilities that every peer of this version supports.
     pub const PEER: Self = Self(
         Self::RELAY.0
             | Self::PROTOCOLS.0
@@ -59,7 +61,7 @@ impl Capabilities {
             | Self::REFERRALS.0,
     );
 
-    /// Whether `self` contains all bits of `other`.
+    /// Returns whether `self` contains all capabilities of `other`.
     pub const fn has(self, other: Self) -> bool {
         self.0 & other.0 == other.0
     }

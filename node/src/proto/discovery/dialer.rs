@@ -32,10 +32,10 @@ pub(super) struct Dialer {
     next: Option<Time>,
     /// When a dial last failed.
     last_failure: Time,
-    /// Until then only anchors and bootstrap addresses are dialed, because the network seems to be
-    /// down.
+    /// The time until which only bootstrap addresses and peers of the previous run are dialed,
+    /// because the network seems to be down.
     paused_until: Time,
-    /// Bootstrap addresses that were dialed.
+    /// The bootstrap addresses that have been dialed at least once, so that redials can be counted.
     bootstrap_dialed: SmallSet<SocketAddr>,
 }
 
@@ -182,12 +182,12 @@ fn outbound_groups(peers: &Peers, book: &AddressBook) -> SmallSet<IpAddr> {
 }
 
 impl Discovery {
-    /// Adds the time during which this node itself did not run to deadlines.
+    /// Pushes the dial timer's deadline back by the time for which this node was paused.
     pub(crate) fn extend_deadlines(&mut self, pause: Duration) {
         self.dialer.next = self.dialer.next.map(|next| next + pause);
     }
 
-    /// The dial of an address from the address book succeeded.
+    /// Records that the dial of an address from the address book succeeded.
     pub(crate) fn on_dialed(
         &mut self,
         cx: &mut Context,
@@ -201,7 +201,8 @@ impl Discovery {
         self.book.connected(address, connection, id);
     }
 
-    /// A dial outside of the address book has found a node, which can be dialed there again.
+    /// Adds a node that was reached by a dial outside the address book, so that it can be dialed
+    /// there again.
     pub(crate) fn adopt(
         &mut self,
         cx: &mut Context,
@@ -213,7 +214,8 @@ impl Discovery {
         self.book.connected(address, connection, id);
     }
 
-    /// A peer sent `Goodbye`.
+    /// Handles a peer's `Goodbye` message, which may show that it is alive, or that it refuses this
+    /// node as a duplicate.
     pub(crate) fn on_goodbye(
         &mut self,
         cx: &mut Context,
@@ -227,7 +229,8 @@ impl Discovery {
         }
     }
 
-    /// A handshake completed: there is a new peer.
+    /// Updates discovery for a new peer whose handshake has completed: confirms its address if it
+    /// was dialed, or learns it if it is inbound.
     pub(crate) fn on_new_peer(
         &mut self,
         cx: &mut Context,
@@ -275,7 +278,7 @@ impl Discovery {
         self.dial_due(cx, peers);
     }
 
-    /// Outbound slots that connections have taken, or dials have reserved.
+    /// Returns the number of outbound slots that connections have taken or dials have reserved.
     pub(crate) fn taken_slots(&self, cx: &Context, peers: &Peers) -> usize {
         peers.outbound_slots() + self.book.dials() + cx.dials.reserved_slots
     }
@@ -327,7 +330,7 @@ impl Discovery {
         }
     }
 
-    /// Runs the dialer after the shortest pause between dials.
+    /// Schedules the dialer to run after the shortest redial pause.
     pub(crate) fn dial_soon(&mut self, cx: &mut Context) {
         let time = cx.now + cx.config.timing.first_redial_pause();
         self.dialer.schedule(cx, time);
@@ -364,7 +367,8 @@ impl Discovery {
         cx.warn(format!("{address} is not dialed yet: {reason}"));
     }
 
-    /// The dial of an address from the address book failed.
+    /// Handles a failed dial of an address from the address book: backs off, reports the failure,
+    /// and tries other addresses.
     pub(crate) fn on_dial_failed(
         &mut self,
         cx: &mut Context,
@@ -397,7 +401,8 @@ impl Discovery {
         self.continue_lookups(cx, peers);
     }
 
-    /// A connection ended: its address may be dialed again some time, and its slot is free.
+    /// Handles the end of a connection: schedules when its address may be dialed again, and refills
+    /// its slot.
     pub(crate) fn on_disconnected(&mut self, cx: &mut Context, peers: &mut Peers, peer: &Peer) {
         self.note_end(peer, cx.now);
         let book = &mut self.book;
@@ -434,7 +439,8 @@ impl Discovery {
         self.continue_lookups(cx, peers);
     }
 
-    /// Sets the time of the next feeler, with enough jitter to make it unpredictable.
+    /// Schedules the next feeler (a probe of a known address), with enough jitter to make it
+    /// unpredictable.
     pub(super) fn schedule_feeler(&mut self, cx: &mut Context) {
         if !cx.config.discovery.learns() {
             return;
@@ -446,7 +452,8 @@ impl Discovery {
         cx.set_timer(interval + jitter, Timer::Feeler);
     }
 
-    /// Sends a feeler, unless one is pending. It needs no free slot.
+    /// Opens a feeler, a short connection that tests an address, unless one is pending. It needs no
+    /// free slot.
     pub(crate) fn on_feeler_timer(&mut self, cx: &mut Context, peers: &mut Peers) {
         self.schedule_feeler(cx);
         let book = &mut self.book;
@@ -478,7 +485,8 @@ impl Discovery {
         }
     }
 
-    /// The handshake of a feeler completed. The address answers, so the connection is closed.
+    /// Handles the completed handshake of a feeler (probe connection): records that the address
+    /// answers, and closes the connection.
     pub(crate) fn on_feeler_ready(
         &mut self,
         cx: &mut Context,
@@ -498,8 +506,8 @@ impl Discovery {
     }
 }
 
-/// Dials an address. A feeler is not reported: it is no connection to a peer, and its failure no
-/// problem.
+/// Dials an address and updates the address book and metrics. A feeler (probe connection) emits no
+/// event, since it isn't a connection to a peer and its failure is no problem.
 fn dial(
     cx: &mut Context,
     book: &mut AddressBook,
@@ -526,7 +534,7 @@ fn dial(
     }
 }
 
-/// How a connection that this node dialed ended.
+/// Classifies how an outbound connection ended, which decides the backoff of its address.
 fn connection_end(peer: &Peer, now: Time) -> ConnectionEnd {
     match peer.times.ready {
         Some(_) if peer.was_evicted() => ConnectionEnd::Evicted,

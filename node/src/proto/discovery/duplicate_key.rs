@@ -22,7 +22,8 @@ pub(super) struct DuplicateKey {
     /// Peers that refuse this node as a duplicate although it has no other connection with them,
     /// and since when.
     pub(super) refusing: SmallMap<NodeId, Time>,
-    /// Peers whose answers were too slow, and until when their refusals do not count.
+    /// Peers whose last connection timed out, each with the time until which its refusals are not
+    /// taken as a sign of a duplicate key.
     slow: SmallMap<NodeId, Time>,
     warnings: LogThrottle,
 }
@@ -40,9 +41,10 @@ impl DuplicateKey {
 }
 
 impl Discovery {
-    /// A new connection leads to this node's own id. If the node dialed itself, both ends of the
-    /// connection arrive here. If the other end has not arrived by the deadline of the handshake,
-    /// it belongs to another node.
+    /// Handles a new connection whose remote id is this node's own.
+    ///
+    /// If the node dialed itself, both ends of the connection arrive here. If the other end has not
+    /// arrived by the handshake deadline, it belongs to another node with the same key.
     pub(crate) fn on_own_id(
         &mut self,
         cx: &mut Context,
@@ -68,7 +70,8 @@ impl Discovery {
         }
     }
 
-    /// A connection with this node's own id ended, and the node had not dialed itself.
+    /// Warns about another node with this node's key, once a connection with this node's own id has
+    /// ended without being a self-dial.
     pub(crate) fn on_duplicate_key(&mut self, cx: &mut Context, peer: &Peer) {
         match peer.direction {
             Direction::Outbound => {
@@ -81,7 +84,8 @@ impl Discovery {
         }
     }
 
-    /// A peer refused a connection because it keeps another one with the same id.
+    /// Handles a peer that refused this node because it already has a connection with the same id.
+    /// Reports a duplicate key if the refusals last too long.
     pub(super) fn on_refused_as_duplicate(
         &mut self,
         cx: &mut Context,
@@ -109,8 +113,8 @@ impl Discovery {
         }
     }
 
-    /// A connection has ended. If its answers were too slow, the peer learns of that late, and may
-    /// refuse others until then.
+    /// Remembers a peer whose connection ended in a timeout. Such a peer learns of the end late,
+    /// and may refuse new connections as duplicates until then.
     pub(super) fn note_end(&mut self, peer: &Peer, now: Time) {
         let is_slow = matches!(
             &peer.phase,
@@ -125,9 +129,9 @@ impl Discovery {
         }
     }
 
-    /// A connection that this node dialed has ended. If the peer has just begun to refuse this node
-    /// as a duplicate, it may hold a connection from before a restart, which only a dial replaces.
-    /// That must not wait for a long back-off.
+    /// Redials a peer soon if it has just begun to refuse this node as a duplicate. It may hold a
+    /// connection from before a restart, which only a dial replaces, and that must not wait for a
+    /// long backoff.
     pub(super) fn redial_if_refused(&mut self, peer: &Peer, now: Time) {
         if self
             .duplicate_key

@@ -30,19 +30,22 @@ use std::time::Duration;
 
 struct Answer {
     addresses: Vec<SocketAddr>,
-    /// Size of the address book when they were selected.
+    /// How many candidate addresses the address book had when this cached answer was drawn.
     drawn_from: usize,
     until: Time,
 }
 
-/// The answers to `GetPeers`. All peers in the same kind of network get the same one for a while.
-/// With a new random answer each time, a node that asks often enough would learn the whole address
-/// book. (Bitcoin Core caches its answers in the same way.) There is one for each kind of network,
-/// so that two addresses of this node cannot be linked by the same answer.
+/// The cache of answers to `GetPeers` requests.
+///
+/// All peers in the same kind of network get the same answer for a while. With a new random answer
+/// each time, a node that asks often enough would learn the whole address book. (Bitcoin Core
+/// caches its answers in the same way.) There is one for each kind of network, so that two
+/// addresses of this node cannot be linked by the same answer.
 #[derive(Default)]
 pub(super) struct Answers(SmallMap<NetworkKind, Answer>);
 
-/// The range, and whether it is IPv4 on the Internet.
+/// The kind of network that a peer is in: its address range, and whether it is IPv4 on the
+/// Internet.
 type NetworkKind = (Range, bool);
 
 impl Answers {
@@ -50,8 +53,8 @@ impl Answers {
         self.0.values().map(|answer| answer.addresses.len()).max().unwrap_or(0)
     }
 
-    /// The answer for a kind of network. A new one is selected when it expires or when the address
-    /// book has doubled since.
+    /// Returns the cached `GetPeers` answer for a kind of network. A new one is drawn when it has
+    /// expired or the address book has doubled since.
     fn get(&mut self, cx: &mut Context, book: &AddressBook, kind: NetworkKind) -> &[SocketAddr] {
         let known = candidates(cx, book, kind.0).count();
         let is_current =
@@ -68,14 +71,14 @@ impl Answers {
     }
 }
 
-/// The addresses that peers in this range may get.
+/// Returns the known addresses that may be shared with peers in this address range.
 fn candidates(cx: &Context, book: &AddressBook, range: Range) -> impl Iterator<Item = SocketAddr> {
     book.known()
         .filter(move |known| known.node != cx.id && range.carries(known.address.ip()))
         .map(|known| known.address)
 }
 
-/// A random share of the address book, and never all of a large one.
+/// Draws a random sample of the address book to share with peers. It is never all of a large book.
 fn draw(cx: &mut Context, book: &AddressBook, range: Range) -> Vec<SocketAddr> {
     let mut known: Vec<_> =
         candidates(cx, book, range).filter(|address| book.known_at(address).is_some()).collect();
@@ -154,7 +157,8 @@ impl Discovery {
         }
     }
 
-    /// This node has no free slot. Tells the peer which other nodes it can ask.
+    /// Sends the addresses of other nodes to a peer that is being turned away for lack of a free
+    /// slot.
     pub(crate) fn refer(&mut self, cx: &mut Context, peers: &mut Peers, connection: ConnectionId) {
         if cx.config.discovery.exchange
             && let Some(message) =
@@ -170,8 +174,8 @@ impl Discovery {
         }
     }
 
-    /// Whether a dialed node may send addresses before the handshake completes: once, if it has no
-    /// free slot.
+    /// Returns whether a dialed node may send addresses before the handshake completes, and uses up
+    /// that permission. A node without a free slot does so once, to refer this one elsewhere.
     pub(crate) fn expects_referral(&self, peers: &mut Peers, connection: ConnectionId) -> bool {
         let Some(peer) = peers.get_mut(&connection).filter(|peer| peer.purpose == Purpose::Peer)
         else {
@@ -205,7 +209,8 @@ impl Discovery {
         Some(Message::Peers { answer: true, addresses })
     }
 
-    /// Addresses arrived: the answer to a request, or gossip. Gossip beyond the limit is ignored.
+    /// Handles addresses from a peer, either the answer to a request or gossip. Gossip beyond the
+    /// rate limit is ignored.
     pub(crate) fn on_peers(
         &mut self,
         cx: &mut Context,
@@ -268,7 +273,7 @@ impl Discovery {
         }
     }
 
-    /// Sends the pending announcements.
+    /// Sends each peer its batch of queued address announcements.
     pub(crate) fn on_gossip_timer(&mut self, cx: &mut Context, peers: &mut Peers) {
         let (interval, repeat) = cx.config.timing.gossip;
         let batches: Vec<_> = peers
@@ -286,8 +291,8 @@ impl Discovery {
         cx.set_timer_with_jitter(interval, Timer::Gossip);
     }
 
-    /// Disconnects from all other peers, except those that the user gave, and dials the neighbors
-    /// where they listen.
+    /// Restricts the node's peers to `neighbors`, or lifts the restriction with `None`. Disconnects
+    /// all other peers, except those that the user gave, and dials the neighbors where they listen.
     pub(crate) fn set_neighbors(
         &mut self,
         cx: &mut Context,
@@ -313,7 +318,7 @@ impl Discovery {
     }
 }
 
-/// Queues an announcement for random peers other than the one that it came `from`.
+/// Queues an address announcement for a few random peers, other than the one that it came `from`.
 pub(super) fn announce(
     cx: &mut Context,
     peers: &mut Peers,

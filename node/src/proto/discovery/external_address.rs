@@ -16,20 +16,22 @@ use std::net::{IpAddr, SocketAddr};
 
 #[derive(Default)]
 pub(super) struct ExternalAddress {
-    /// Where [`Config::announce`](crate::proto::Config) leads.
+    /// The address that [`Config::announce`](crate::proto::Config) resolves to, which the user
+    /// wants peers to dial.
     announced: Option<SocketAddr>,
     /// The address that a gateway forwards to this node.
     mapped: Option<SocketAddr>,
-    /// The IP address that several peers observed.
+    /// This node's IP address as several of its peers observe it.
     observed: Option<IpAddr>,
 }
 
 /// What NAT traversal has found out about this node's address.
 #[derive(Clone, Copy, Default)]
 pub(crate) struct Exposure {
-    /// The widest range from which nodes are known to reach this node at the port that it names.
+    /// The widest address range (machine, local network or Internet) from which nodes are known to
+    /// reach this node at its advertised port.
     pub(crate) reachable_from: Option<Range>,
-    /// Until then the node must not sign its address.
+    /// The time before which the node must not sign a record of its address.
     pub(crate) hidden_until: Time,
 }
 
@@ -38,8 +40,8 @@ impl Exposure {
         Some(range) <= self.reachable_from
     }
 
-    /// Whether a peer is dialed from the listening port, so that it sees the port which the router
-    /// gives to that.
+    /// Returns whether to dial an address from the listening port, so that the peer sees the
+    /// external port that the NAT maps it to.
     pub(super) fn dials_from_port(self, cx: &Context, address: SocketAddr) -> bool {
         let range = Range::of(address.ip());
         let may_need_it = range != Range::Machine && !self.is_reachable_from(range);
@@ -48,7 +50,7 @@ impl Exposure {
 }
 
 impl Discovery {
-    /// Where others can dial this node, if that is known and in scope.
+    /// Returns the address at which others can dial this node, if it is known and in scope.
     pub(crate) fn own_address(&self, cx: &Context) -> Option<SocketAddr> {
         let observed = || self.external.observed.map(|ip| SocketAddr::new(ip, cx.config.port));
         let address = self
@@ -60,15 +62,15 @@ impl Discovery {
         cx.config.address_scope.takes(&address).then_some(address)
     }
 
-    /// The port that peers in this range can dial. Those inside the router's network do not use the
-    /// port that it forwards.
+    /// Returns the port at which peers in this address range can dial this node. Peers inside the
+    /// router's network do not use the port that it forwards.
     pub(crate) fn port(&self, cx: &Context, range: Range) -> u16 {
         let outer = self
             .external
             .announced
             .or(self.external.mapped)
             .map(|address| (Range::of(address.ip()), address.port()));
-        // The port of a name is known before its address.
+        // The port of an announced host name is known before its IP address.
         let outer = outer.or(cx.config.announce.as_ref().map(|(_, port)| (Range::Internet, *port)));
         outer.filter(|(outside, _)| range >= *outside).map_or(cx.config.port, |(_, port)| port)
     }
@@ -106,7 +108,7 @@ impl Discovery {
                     .iter()
                     .map(|ip| SocketAddr::new(*ip, *port))
                     .filter(|address| cx.config.address_scope.takes(address));
-                // Routers forward ports of IPv4.
+                // Prefer IPv4, which is what routers forward ports for.
                 usable
                     .min_by_key(|address| (address.is_ipv6(), *address))
                     .ok_or("it cannot be dialed from outside".to_owned())
@@ -127,8 +129,8 @@ impl Discovery {
         peers.iter_mut().for_each(|(_, peer)| self.announce_to(cx, peer));
     }
 
-    /// Tells a peer the announced address, if it sees this node at another IP address. Otherwise
-    /// its check finds that address.
+    /// Gossips this node's announced address to a peer that sees it at another IP address. Any
+    /// other peer finds that address through its dial-back check.
     pub(super) fn announce_to(&self, cx: &Context, peer: &mut Peer) {
         let is_unknown = |address: &SocketAddr| {
             peer.discovery.observed_ip.is_some_and(|seen| seen != address.ip())
@@ -142,7 +144,7 @@ impl Discovery {
         }
     }
 
-    /// A gateway forwards a port to this node.
+    /// Handles a new port mapping, by which a gateway forwards an external address to this node.
     pub(crate) fn on_mapped(&mut self, cx: &mut Context, address: SocketAddr) {
         if !cx.config.address_scope.takes(&address) {
             let error = format!(
@@ -159,7 +161,7 @@ impl Discovery {
         self.book.add_own(&address);
     }
 
-    /// The gateway no longer forwards the port.
+    /// Handles the loss of the gateway's port mapping.
     pub(crate) fn on_unmapped(&mut self, cx: &mut Context) {
         if let Some(address) = self.external.mapped {
             cx.event(Event::Unmapped { address });
@@ -179,9 +181,8 @@ impl Discovery {
         }
     }
 
-    /// A peer reports the IP address at which it sees this node. Only peers that this node dialed
-    /// count, and only if several agree, because an attacker can open any number of inbound
-    /// connections.
+    /// Records the IP address at which a peer sees this node, and adopts it if several peers agree.
+    /// Only outbound peers count, because an attacker can open any number of inbound connections.
     pub(crate) fn on_observed_ip(
         &mut self,
         cx: &mut Context,

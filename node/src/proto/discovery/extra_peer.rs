@@ -1,13 +1,12 @@
-//! Finds the other part of a network that was split.
+//! Finds the other part of a network after a partition.
 //!
-//! During a split, each part fills its outbound slots from its own side, and then has no reason to
-//! dial. So every other feeler goes to any known address. If it finds a sign of a split, the node
-//! dials that address as an *extra peer*, beyond its slots:
+//! During a partition, each part fills its outbound slots from its own side, and then has no reason
+//! to dial. So every other feeler goes to any known address. If it finds a sign of a partition, the
+//! node dials that address as an *extra peer*, beyond its slots. There are two signs:
 //!
-//! | Sign | The extra peer earns a slot |
-//! |---|---|
-//! | Its tip is unknown | by proving more work |
-//! | It was unreachable, and is back | at once, because the first new link levels the chains, and one link isn't enough |
+//! - The peer's tip is unknown. It then earns a slot by proving more work.
+//! - The peer was unreachable, and is back. It earns a slot at once, because the first new link
+//!   levels the chains, and one link isn't enough.
 //!
 //! An attacker can fake both signs. So all extra peers compete for the same slot, and the others
 //! never change hands in this way. A network without faults keeps its links.
@@ -31,13 +30,15 @@ use std::time::Duration;
 
 #[derive(Default)]
 pub(super) struct ExtraPeer {
-    /// Whether the next feeler looks for one.
+    /// Whether the next feeler (probe connection) looks for a peer beyond a network partition.
+    /// Every other one does.
     has_turn: bool,
     trial: Option<Trial>,
-    /// The holder of the slot that extra peers compete for, once one has taken it.
+    /// The connection in the one outbound slot that peers from beyond a partition compete for, once
+    /// one has taken it.
     contested: Option<ConnectionId>,
-    /// When that last happened. Addresses that were unreachable before then belong to a split that
-    /// has healed.
+    /// When an extra peer last took over an outbound slot. Addresses that were unreachable before
+    /// then belong to a partition that has healed.
     swapped: Time,
 }
 
@@ -50,7 +51,8 @@ struct Trial {
 
 #[derive(Clone, Copy)]
 enum Sign {
-    /// With the work of the node's own chain at that time.
+    /// The peer has a chain tip that this node doesn't know. Holds the total work of the node's own
+    /// chain at that time.
     UnknownTip(u128),
     Return,
 }
@@ -72,7 +74,8 @@ impl ExtraPeer {
         self.trial.is_some_and(|trial| trial.address == address)
     }
 
-    /// The address for a feeler, if it's to look for an extra peer.
+    /// Returns an address that may lie beyond a network partition, if it is this feeler's turn to
+    /// look for one.
     pub(super) fn choose(
         &mut self,
         cx: &Context,
@@ -90,8 +93,8 @@ impl ExtraPeer {
         })
     }
 
-    /// Whoever refills the contested slot holds it from then on. Otherwise an attacker could leave
-    /// it, and contest another one.
+    /// Makes a new outbound peer the holder of the contested slot, if that is vacant. Otherwise an
+    /// attacker could leave the slot, and contest another one.
     pub(super) fn on_outbound_peer(&mut self, peers: &Peers, connection: ConnectionId) {
         let is_vacant =
             self.contested.is_some_and(|holder| !peers.get(&holder).is_some_and(is_replaceable));
@@ -100,7 +103,8 @@ impl ExtraPeer {
         }
     }
 
-    /// The peer that would give way to an extra one. At first, that is the newest.
+    /// Returns the outbound peer that an extra peer would replace: the holder of the contested
+    /// slot, or at first the newest.
     fn incumbent<'a>(&self, peers: &'a Peers) -> Option<(ConnectionId, &'a Peer)> {
         let replaceable =
             peers.ready().filter(|(_, peer)| is_replaceable(peer) && !self.is_at(peer.address));
@@ -110,8 +114,8 @@ impl ExtraPeer {
         Some((*connection, peer))
     }
 
-    /// Whether the outbound peers would be in as many network groups as now, with this address in
-    /// the incumbent's place.
+    /// Returns whether the outbound peers would still cover as many network groups if this address
+    /// replaced the incumbent.
     fn keeps_groups(&self, peers: &Peers, address: SocketAddr) -> bool {
         !shares_group(peers, address)
             || self
@@ -121,8 +125,9 @@ impl ExtraPeer {
 }
 
 impl Discovery {
-    /// A feeler has the Hello of the node at an address. If its tip or its return is a sign of a
-    /// split, it's dialed once the feeler has ended.
+    /// Checks the `Hello` that a feeler received for signs of a network partition: an unknown tip,
+    /// or a node that is back. If there is one, the node is dialed as an extra peer once the feeler
+    /// has ended.
     pub(super) fn consider_extra_peer(
         &mut self,
         cx: &Context,
@@ -151,7 +156,8 @@ impl Discovery {
         extra.trial = Some(Trial { address, since: cx.now, sign });
     }
 
-    /// Gives the extra peer a slot or disconnects it, once that is decided.
+    /// Decides the trial of the extra peer, which was dialed to heal a partition: gives it an
+    /// outbound slot, disconnects it, or keeps waiting.
     pub(crate) fn judge_extra_peer(
         &mut self,
         cx: &mut Context,
@@ -196,8 +202,8 @@ impl Discovery {
     }
 }
 
-/// While the chain grows, an unknown tip near the node's own is usually just a block that is still
-/// spreading.
+/// Returns whether a peer's `Hello` suggests that it is on another branch of the chain. While the
+/// chain grows, an unknown tip near the node's own is usually just a block that is still spreading.
 fn has_other_chain(cx: &Context, ledger: &Ledger, hello: &Hello) -> bool {
     let tip = ledger.tip();
     let stall = ledger.spec().block_time_ms.saturating_mul(STALLED_BLOCK_TIMES.into());
@@ -213,12 +219,13 @@ fn chooses_peers(config: &Config) -> bool {
         && config.max_outbound > 0
 }
 
-/// A peer stays if the user has given it, or if it took hole punching to reach it.
+/// Returns whether an outbound peer may be evicted for another. A peer stays if the user gave it,
+/// or if it took hole punching to reach it.
 fn is_replaceable(peer: &Peer) -> bool {
     peer.takes_outbound_slot() && peer.given.is_none() && peer.listens.is_some()
 }
 
-/// Whether another outbound peer is in the network group of an address.
+/// Returns whether another outbound peer is in the same network group as an address.
 fn shares_group(peers: &Peers, address: SocketAddr) -> bool {
     let Some(own) = group(address.ip()) else { return false };
     peers.values().any(|peer| {

@@ -27,7 +27,8 @@ impl Discovery {
         }
     }
 
-    /// Returns whether the address book had any of them. Open connections stay.
+    /// Removes addresses from the address book, and returns whether it had any of them. Open
+    /// connections stay.
     fn remove_addresses(
         &mut self,
         cx: &mut Context,

@@ -25,26 +25,26 @@ use std::time::Duration;
 
 pub(super) struct Host {
     peer: HostPeer,
-    /// Those that the last lookup found, without the ones that turned out to be superfluous. They
-    /// outlast a failed lookup, because only the name server may be down.
+    /// The addresses that the host name last resolved to, without those that turned out to be
+    /// superfluous. They outlast a failed lookup, because only the name server may be down.
     addresses: Vec<SocketAddr>,
-    /// Whether an answer is expected.
+    /// Whether a DNS lookup of the host name is pending.
     queried: bool,
-    /// Those that the name has left, while a dial or a connection may still lead to another node
-    /// there.
+    /// Addresses that the host name no longer resolves to, kept while a dial or a connection may
+    /// still lead to another node there.
     left: Vec<SocketAddr>,
-    /// The node that was found first, or else confirmed, at each of the current and the left
-    /// addresses.
+    /// The node that was found first, or else confirmed, at each of the host name's current and
+    /// former addresses.
     owners: Vec<(SocketAddr, NodeId)>,
-    /// Whom the node is connected to for this name.
+    /// The connected peer that the host name currently leads to, if any.
     contact: Option<NodeId>,
-    /// When the contact last changed, other than by a new answer.
+    /// When the host name's connected peer last changed, other than by a new DNS answer.
     since: Time,
-    /// The node that lookups have last confirmed.
+    /// The node that DNS lookups have last confirmed as the one behind the host name.
     confirmed: Option<NodeId>,
-    /// When the name may be resolved next.
+    /// The earliest time at which the host name may be resolved again.
     next: Time,
-    /// Why the last lookup failed.
+    /// The error of the last DNS lookup, if it failed.
     error: Option<String>,
     has_worked: bool,
 }
@@ -66,7 +66,8 @@ pub(super) fn hosts(peers: &[HostPeer], now: Time) -> Vec<Host> {
     peers.iter().map(host).collect()
 }
 
-/// Whether a peer is at an address, or was found there while it was connected from its own side.
+/// Returns whether a peer is at an address: connected there, listening there, or found there while
+/// it was connected from its own side.
 fn is_at(peer: &Peer, address: SocketAddr) -> bool {
     peer.address == address || peer.listens == Some(address) || peer.given == Some(address)
 }
@@ -94,8 +95,8 @@ impl Host {
         self.note_owners(peers);
     }
 
-    /// Whether the name has left a healthy node, and the contact isn't lost. That is no reason to
-    /// hurry the lookups.
+    /// Returns whether DNS has merely rotated away from a healthy node, without the connected peer
+    /// being lost. That is no reason to resolve the name sooner.
     fn has_only_rotated(&self, peers: &Peers) -> bool {
         let has_kept_contact =
             self.contact.is_none_or(|contact| peers.ready().any(|(_, peer)| peer.id == contact));
@@ -118,8 +119,8 @@ impl Host {
         }
     }
 
-    /// Returns those of some addresses that another node has taken over. If the name returns to
-    /// one, that node becomes its owner.
+    /// Returns which of `addresses` another node has taken over, and forgets their owners. If the
+    /// host name returns to one, that node becomes its owner.
     fn remove_taken_over(&mut self, peers: &Peers, addresses: &[SocketAddr]) -> Vec<SocketAddr> {
         let taken = self.owners.extract_if(.., |(address, owner)| {
             addresses.contains(address)
@@ -136,8 +137,8 @@ impl Host {
         !self.has_lasting_contact(now) || self.contact != self.confirmed || self.error.is_some()
     }
 
-    /// A name that has led nowhere for long is resolved less often, and a few lookups are enough to
-    /// confirm a node.
+    /// Returns how long to wait before resolving the host name again. A name that has led nowhere
+    /// for long is resolved less often, and a few lookups are enough to confirm a node.
     fn pause(&self, now: Time) -> Duration {
         let time = now.since(self.since);
         let pause = if self.contact.is_none() || self.error.is_some() { time / 8 } else { time };
@@ -169,8 +170,8 @@ impl Discovery {
         self.hosts.iter().map(|host| &host.peer)
     }
 
-    /// Removes the host names that match, by themselves or by their addresses. Returns their
-    /// addresses, if there was any such name.
+    /// Removes the host names for which `matches` holds, given the name and its addresses. Returns
+    /// their addresses, or `None` if none matched.
     pub(super) fn remove_hosts(
         &mut self,
         cx: &mut Context,
@@ -191,7 +192,7 @@ impl Discovery {
         }
     }
 
-    /// Notes which host names lead to the peers at given addresses.
+    /// Records on each user-given peer which host names resolve to its address.
     pub(crate) fn note_given_hosts(&self, peers: &mut Peers) {
         for peer in peers.iter_mut().map(|(_, peer)| peer).filter(|_| !self.hosts.is_empty()) {
             let Some(given) = peer.given else { continue };
@@ -200,7 +201,7 @@ impl Discovery {
         }
     }
 
-    /// Resolves the names whose peers are not connected, or have not been for long.
+    /// Resolves the host names whose peers are not connected, or have only been connected briefly.
     pub(crate) fn on_hosts_timer(&mut self, cx: &mut Context, peers: &Peers) {
         if self.hosts.is_empty() || cx.stopping {
             return;
@@ -250,7 +251,8 @@ impl Discovery {
         }
     }
 
-    /// Has the addresses that a name leads to dialed. Returns those that it no longer leads to.
+    /// Applies a successful DNS lookup: schedules dials of the addresses found, and returns those
+    /// that the host name no longer resolves to.
     fn take_addresses(
         &mut self,
         cx: &mut Context,
@@ -306,7 +308,8 @@ impl Discovery {
         left
     }
 
-    /// Returns the addresses that turn out to be another node's.
+    /// Records a failed DNS lookup of a host name. Removes and returns those of its addresses that
+    /// turn out to be another node's.
     fn note_failed_lookup(
         &mut self,
         cx: &mut Context,
@@ -329,8 +332,9 @@ impl Discovery {
         host.addresses.extract_if(.., is_taken).collect()
     }
 
-    /// Stops dialing addresses that a name has left, unless another name or the user leads there. A
-    /// node that dials only its given peers also drops whoever has taken one over.
+    /// Stops dialing addresses that a host name no longer resolves to, unless another name or the
+    /// user leads there. A node that dials only its given peers also disconnects any node that has
+    /// taken one over.
     fn release(&mut self, cx: &mut Context, peers: &mut Peers, left: &[SocketAddr]) {
         let is_given = |address: &SocketAddr| {
             cx.config.bootstrap.contains(address)
@@ -353,8 +357,8 @@ impl Discovery {
         }
     }
 
-    /// A dialed address answered. If its host has addresses of the other IP version too, they
-    /// probably lead to the same nodes.
+    /// Once an address of a host name has answered, drops the name's addresses of the other IP
+    /// version, which probably lead to the same nodes.
     pub(super) fn settle_host(&mut self, address: SocketAddr) {
         for host in self.hosts.iter_mut().filter(|host| host.addresses.contains(&address)) {
             let (kept, other) =

@@ -1,27 +1,30 @@
-//! Discovery: which addresses are known, where they come from, and which are dialed.
+//! Peer discovery: which addresses are known, where they come from, and which are dialed.
 //!
 //! There are five sources of addresses. They run side by side and fill one address book, which
 //! remembers each address's source.
 //!
-//! | Source | When it runs | Turned off by |
-//! |---|---|---|
-//! | bootstrap list | from the start, until each address has answered | `Discovery::bootstrap` |
-//! | host names of peers | whenever none of their addresses is connected | `Discovery::bootstrap` |
-//! | DNS seeds | when the other sources find no address that can be dialed | an empty `Discovery::dns_seeds` |
-//! | peer exchange | with each new peer and at intervals; gossip in between | `Discovery::exchange` |
-//! | Kademlia | with the first peer that answers lookups, then at growing intervals while nothing changes | `Discovery::kademlia` |
+//! - The bootstrap list is dialed from the start, until each address has answered.
+//!   `Discovery::bootstrap` turns it off.
+//! - Host names of peers are resolved whenever none of their addresses is connected.
+//!   `Discovery::bootstrap` turns that off too.
+//! - DNS seeds are queried when the other sources find no address that can be dialed. An empty
+//!   `Discovery::dns_seeds` turns them off.
+//! - Peer exchange runs with each new peer and at intervals, with gossip in between.
+//!   `Discovery::exchange` turns it off.
+//! - Kademlia starts with the first peer that answers lookups, and then runs at growing intervals
+//!   while nothing changes. `Discovery::kademlia` turns it off.
 //!
 //! | File | Topic |
 //! |---|---|
 //! | `address_book` | the known addresses |
 //! | `dialer` | which addresses are dialed for a connection, and which are only tested |
 //! | `extra_peer` | the connection beyond the slots, which joins the parts of a split network |
-//! | `exchange` | addresses requested from peers, and announced by them; neighbors that the user names |
+//! | `exchange` | addresses that peers send on request or announce; neighbors that the user names |
 //! | `hosts` | peers with host names |
 //! | `seeds` | DNS seeds |
-//! | `kademlia` | lookups of nodes by their ids |
+//! | `kademlia` | DHT lookups of nodes by their ids |
 //! | `external_address` | this node's own address as others reach it |
-//! | `duplicate_key` | connections to this node's own id: to itself, or to a node with a copy of its key |
+//! | `duplicate_key` | connections to this node's own id: to itself, or to a copy of its key |
 //! | `forgetting` | addresses that the user removes |
 //! | `persistence` | saves the address book |
 
@@ -59,7 +62,7 @@ use persistence::AddressBookSaver;
 use seeds::Seed;
 use std::net::SocketAddr;
 
-/// Finds and dials other nodes.
+/// A node's peer discovery state, which finds the addresses of other nodes and dials them.
 pub(crate) struct Discovery {
     pub(crate) book: AddressBook,
     external: ExternalAddress,
@@ -95,17 +98,19 @@ impl Discovery {
         }
     }
 
-    /// Whether the node knows an address of another node, or a DNS seed.
+    /// Returns whether the node has any way to find others: a known address, a DNS seed or a host
+    /// name.
     pub(crate) fn knows_others(&self) -> bool {
         self.book.len() > 0 || !self.seeds.is_empty() || !self.hosts.is_empty()
     }
 
-    /// Whether the node was given peers.
+    /// Returns whether the user gave the node any bootstrap peers, by address or by host name.
     pub(crate) fn has_bootstrap(&self) -> bool {
         self.book.has_bootstrap() || !self.hosts.is_empty()
     }
 
-    /// Whether this node may dial an address: it is in scope and not its own.
+    /// Returns whether this node may dial an address: it is within the configured scope and not the
+    /// node's own.
     pub(crate) fn is_wanted(&self, cx: &Context, address: &SocketAddr) -> bool {
         cx.config.address_scope.takes(address) && self.own_address(cx) != Some(*address)
     }
@@ -133,7 +138,8 @@ impl Discovery {
         true
     }
 
-    /// Sets the timers of all that is repeated.
+    /// Starts the periodic discovery timers: saving, feelers, peer exchange, address gossip and
+    /// Kademlia refreshes.
     pub(crate) fn start_timers(&mut self, cx: &mut Context, peers: &Peers) {
         self.start_saving(cx, peers);
         self.schedule_feeler(cx);
@@ -152,7 +158,7 @@ impl Discovery {
         self.start_seeds(cx, peers);
     }
 
-    /// Sizes against their limits: name, size, limit.
+    /// Returns the name, current size and limit of each bounded collection in discovery.
     pub(crate) fn sizes(
         &self,
         peers: &Peers,

@@ -16,7 +16,7 @@ use std::net::SocketAddr;
 pub(super) struct AddressBookSaver {
     /// When stale addresses were last removed.
     cleaned: Time,
-    /// The anchors that were last saved.
+    /// The anchors (peers to redial first after a restart) that were last saved.
     anchors: Vec<SocketAddr>,
 }
 
@@ -27,8 +27,8 @@ impl Discovery {
         self.saver.cleaned = now;
     }
 
-    /// Removes the anchors from the saved address book as soon as they are read: if they crash this
-    /// node, they do it only once.
+    /// Starts the timer that saves the address book. It first rewrites the saved book without its
+    /// anchors, so that if those peers crash this node, they do it only once.
     pub(super) fn start_saving(&mut self, cx: &mut Context, peers: &Peers) {
         if std::mem::take(&mut self.book.changed) {
             self.write(cx, peers, Vec::new());
@@ -59,7 +59,7 @@ impl Discovery {
         }
     }
 
-    /// Saves a ban immediately, so that it survives a crash.
+    /// Saves the address book with its bans immediately, so that a new ban survives a crash.
     pub(crate) fn save_bans(&mut self, cx: &mut Context, peers: &Peers) {
         self.book.changed = true;
         self.save(cx, peers);
@@ -72,8 +72,8 @@ impl Discovery {
         cx.out.push(Output::SaveAddresses(Box::new(saved)));
     }
 
-    /// The peers to dial first after a restart: dialed by this node, with a good reputation,
-    /// connected for longest.
+    /// Returns the peers to dial first after a restart: outbound ones with a good reputation that
+    /// have been connected for longest.
     fn best_anchors(&self, cx: &Context, peers: &Peers) -> Vec<SocketAddr> {
         if !cx.config.timing.anchors {
             return Vec::new();
@@ -99,7 +99,8 @@ impl Discovery {
         best.into_iter().take(ANCHORS).map(|(.., address)| address).collect()
     }
 
-    /// The address book was saved or not. A failed attempt is repeated at the next interval.
+    /// Handles the result of saving the address book. A failed attempt is reported, and repeated at
+    /// the next interval.
     pub(crate) fn on_saved(&mut self, cx: &mut Context, result: Result<(), String>) {
         let Err(error) = result else {
             return cx.recover(Failure::ADDRESS_BOOK, "the address book is saved again".to_owned());

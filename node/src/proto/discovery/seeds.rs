@@ -17,17 +17,18 @@ use std::net::{IpAddr, SocketAddr};
 pub(super) struct Seed {
     host: String,
     ports: Vec<u16>,
-    /// Whether an answer is expected.
+    /// Whether a DNS lookup of this seed is pending.
     queried: bool,
-    /// Failures in a row.
+    /// The number of failed DNS lookups of this seed in a row.
     failures: u32,
-    /// When it may be queried next.
+    /// The earliest time at which this DNS seed may be queried again.
     next: Time,
-    /// Whether the user was warned that it does not answer.
+    /// Whether the user has been warned that this DNS seed does not answer.
     warned: bool,
 }
 
-/// From names such as `host` or `host:port`. A host with two ports is resolved once.
+/// Parses DNS seeds from names such as `host` or `host:port`. A host with two ports is resolved
+/// once.
 pub(super) fn seeds(names: &[String]) -> Vec<Seed> {
     let mut seeds: Vec<Seed> = Vec::new();
     for (host, port) in names.iter().map(|name| host_and_port(name)) {
@@ -41,7 +42,8 @@ pub(super) fn seeds(names: &[String]) -> Vec<Seed> {
     seeds
 }
 
-/// An IPv6 address without brackets has no port.
+/// Splits a DNS seed's name into host and port, with a default port if it has none. An IPv6 address
+/// without brackets has no port.
 fn host_and_port(name: &str) -> (&str, u16) {
     match name.rsplit_once(':') {
         Some((host, port)) if !host.contains(':') || host.ends_with(']') => match port.parse() {
@@ -53,8 +55,8 @@ fn host_and_port(name: &str) -> (&str, u16) {
 }
 
 impl Discovery {
-    /// Queries the seeds immediately if no address is known, otherwise after the known ones had
-    /// time to answer.
+    /// Queries the DNS seeds immediately if no address is known, and otherwise after the known ones
+    /// have had time to answer.
     pub(super) fn start_seeds(&mut self, cx: &mut Context, peers: &Peers) {
         if self.seeds.is_empty() {
             return;
@@ -82,7 +84,8 @@ impl Discovery {
         cx.set_timer_with_jitter(cx.config.timing.dns, Timer::Seeds);
     }
 
-    /// Whether there is no outbound peer; or too few, and few addresses left to try.
+    /// Returns whether the DNS seeds should be queried: there is no outbound peer, or there are too
+    /// few and few addresses are left to try.
     fn needs_seeds(&self, cx: &Context, peers: &Peers) -> bool {
         let outbound =
             peers.ready().filter(|(_, peer)| peer.direction == Direction::Outbound).count();

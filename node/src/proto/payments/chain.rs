@@ -1,4 +1,4 @@
-//! Follows payments into the blocks of the main chain, and out of those that a reorg drops.
+//! Tracks payments into the blocks of the main chain, and out of those that a reorg drops.
 
 use super::earlier::report_downloaded;
 use super::review::{Spending, Spent};
@@ -15,8 +15,8 @@ use crate::small_set::SmallSet;
 use std::sync::Arc;
 
 impl Payments {
-    /// The main chain has a new tip. `is_recent`: the node is not far behind, so its user wants to
-    /// hear of single payments.
+    /// Updates the tracked payments for a new tip of the main chain. `is_recent` means that the
+    /// node is not far behind, so its user wants to hear of single payments.
     ///
     /// Returns the transactions that came back to the mempool, which have to be announced.
     pub(crate) fn on_new_tip(
@@ -71,7 +71,8 @@ impl Payments {
         returned
     }
 
-    /// Blocks were read from the store. `has_failed`: a block that is missing may still exist.
+    /// Updates the tracked payments with blocks that were read from the store. `has_failed` means
+    /// that a missing block may still exist.
     ///
     /// Returns the transactions that came back to the mempool, which have to be announced.
     pub(crate) fn on_loaded(
@@ -113,8 +114,8 @@ impl Payments {
         self.update(cx, ledger, mempool, &main, &dropped)
     }
 
-    /// Blocks below the tip were downloaded or read from the store. Returns the transactions that
-    /// came back to the mempool.
+    /// Updates the tracked payments with blocks below the tip that were downloaded or read from the
+    /// store. Returns the transactions that came back to the mempool.
     pub(crate) fn on_old_blocks(
         &mut self,
         cx: &mut Context,
@@ -127,7 +128,8 @@ impl Payments {
         if spent.is_empty() { Vec::new() } else { self.review(cx, ledger, mempool, &spent, false) }
     }
 
-    /// The store has recovered from failed reads, at least in part.
+    /// Retries the blocks that the store failed to read, now that it has recovered at least in
+    /// part.
     pub(crate) fn read_again(&mut self, cx: &mut Context) {
         self.unread.extend(self.unreadable.drain(..));
         self.load_unread(cx);
@@ -158,14 +160,15 @@ impl Payments {
         }
     }
 
-    /// Reviews the stored blocks of the main chain from a height on.
+    /// Starts reading the stored blocks of the main chain from a height on, to update the status of
+    /// payments.
     pub(super) fn read_main_chain(&mut self, cx: &mut Context, ledger: &Ledger, from: u64) {
         let heights = from.max(ledger.first_kept_block())..=ledger.tip().height;
         self.add_unread(ledger, &mut heights.filter_map(|height| ledger.at_height(height)));
         self.load_unread(cx);
     }
 
-    /// Queues the blocks that have transactions.
+    /// Queues blocks to be read from the store, skipping those without transactions.
     fn add_unread(&mut self, ledger: &Ledger, ids: &mut dyn Iterator<Item = BlockId>) {
         let no_transactions = transaction_root(&[]);
         self.unread.extend(ids.filter(|id| {
@@ -173,7 +176,8 @@ impl Payments {
         }));
     }
 
-    /// Reads a few blocks at a time, because a deep reorg drops more than fit into memory.
+    /// Requests the next few queued blocks from the store. A deep reorg drops more than fit into
+    /// memory at once.
     fn load_unread(&mut self, cx: &mut Context) {
         if self.loading.is_none() && !self.unread.is_empty() {
             let request = *self.loading.insert(cx.next_request());
@@ -202,8 +206,8 @@ impl Payments {
         back
     }
 
-    /// Follows the payments of dropped blocks. If there are too many, those that the mempool does
-    /// not hold come first.
+    /// Starts tracking the payments of blocks that a reorg dropped. If there are too many, those
+    /// that the mempool does not hold come first.
     fn follow_dropped(
         &mut self,
         cx: &Context,
@@ -232,7 +236,7 @@ impl Payments {
             .for_each(|(transaction, status)| self.follow_new(cx, transaction, status));
     }
 
-    /// The transactions in these blocks that use the nonces of followed payments.
+    /// Returns the transactions in these blocks that use the nonces of tracked payments.
     fn spent_in<'a>(&self, blocks: &'a [Arc<Block>]) -> Spent<'a> {
         let mut spent = Spent::new();
         for block in blocks.iter().filter(|_| !self.entries.is_empty()) {

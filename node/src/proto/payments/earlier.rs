@@ -14,17 +14,17 @@ use std::sync::Arc;
 
 #[derive(Default)]
 pub(crate) struct EarlierPayments {
-    /// The highest first.
+    /// The blocks that remain to be searched for the node's earlier payments, the highest first.
     unread: VecDeque<BlockId>,
-    /// The request with which some blocks are read from the store.
+    /// The id of the pending store request for blocks to search for earlier payments.
     pub(crate) loading: Option<u64>,
-    /// The payments of all accounts in the blocks so far.
+    /// How many payments, of all accounts, the search has gone through so far.
     searched: usize,
     room: Room,
 }
 
-/// How many more payments may be reported. Automatic ones are counted apart, or a few minutes of
-/// them would hide all others.
+/// How many more earlier payments may be reported. Small, automatic ones are counted apart, or a
+/// few minutes of them would hide all others.
 #[derive(Default)]
 struct Room {
     small: usize,
@@ -77,8 +77,8 @@ impl EarlierPayments {
     }
 }
 
-/// Reports what was paid while the node was away for long. It doesn't follow single payments in
-/// such blocks.
+/// Reports the node's payments in blocks that it downloaded after a long absence. It doesn't track
+/// single payments in such blocks.
 pub(super) fn report_downloaded(cx: &mut Context, blocks: &[Arc<Block>]) {
     let mut room = Room { small: 0, others: EARLIER_PAYMENTS };
     for block in blocks.iter().rev() {

@@ -1,18 +1,20 @@
-//! Follows payments from the mempool into the chain and through reorgs, and reports what becomes of
-//! them.
+//! Tracks payments from the mempool into the chain and through reorgs, and reports their status.
 //!
 //! The mempool holds only what is valid at the tip, and forgets the rest. This component remembers
-//! what must not be forgotten:
+//! three kinds of payments that must not be forgotten:
 //!
-//! | Payments | Followed until | Stored |
-//! |---|---|---|
-//! | *Kept* ones, which a user submitted to this node | they are deep in the chain | yes |
-//! | Those that a reorg took out of the chain | they are in a block again | yes |
-//! | Those from or to the node's account; with [`Config::reports_transfers`](super::Config) all | they leave the mempool | no |
+//! - *Kept* payments, which a user submitted to this node. They are stored, and tracked until they
+//!   are deep in the chain.
+//! - Payments that a reorg took out of the chain. They are stored, and tracked until they are in a
+//!   block again.
+//! - Payments from or to the node's account, or all payments with
+//!   [`Config::reports_transfers`](super::Config). They are not stored, and are tracked until they
+//!   leave the mempool.
 //!
-//! The first two return to the mempool whenever they are valid, and are announced again at growing
-//! intervals. Any payment that loses against a rival leaves a record, so that users can name a
-//! payment by any of its versions, and a later block can correct it.
+//! The first two kinds return to the mempool whenever they are valid, and are announced again at
+//! growing intervals. Any payment that loses against a rival (a transaction with the same payer and
+//! nonce) leaves a record, so that users can name a payment by any of its versions, and a later
+//! block can correct it.
 //!
 //! `chain` follows the changes of the main chain, `reorgs` remembers those that are unfinished, and
 //! `review` derives the status of each payment. For a dashboard, `earlier` finds the node's
@@ -47,21 +49,22 @@ use std::time::Duration;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Origin {
     Peer,
-    /// A user of this node, for whom it is kept.
+    /// A user submitted the transaction to this node, which stores and rebroadcasts it until it is
+    /// confirmed.
     User,
-    /// The generated traffic of this node.
+    /// The transaction is part of this node's generated traffic.
     Traffic,
 }
 
-/// Payer, nonce and id. Rivals are neighbors in this order, and the payments of an account follow
-/// their nonces.
+/// The sort key of a tracked payment: payer, nonce and id. Conflicting payments are adjacent in
+/// this order, and those of one account follow their nonces.
 type Key = (AccountId, u64, TxId);
 
 fn key(id: TxId, transaction: &Transaction) -> Key {
     (transaction.transfer.from, transaction.transfer.nonce, id)
 }
 
-/// The keys of an account's payments with these nonces.
+/// Returns the range of keys that covers an account's payments with these nonces.
 fn keys(from: AccountId, nonces: RangeInclusive<u64>) -> RangeInclusive<Key> {
     (from, *nonces.start(), TxId([0; 32]))..=(from, *nonces.end(), TxId([u8::MAX; 32]))
 }
@@ -69,18 +72,20 @@ fn keys(from: AccountId, nonces: RangeInclusive<u64>) -> RangeInclusive<Key> {
 #[derive(Clone, Copy)]
 struct Entry {
     payment: Payment,
-    /// When it was last announced, or entered the mempool.
+    /// When the payment was last announced, or entered the mempool.
     announced: Time,
-    /// The time from then until the next announcement.
+    /// How long after its last announcement the payment is announced again.
     interval: Duration,
 }
 
-/// Whether the node stores a payment, returns it to the mempool and announces it again.
+/// Returns whether the node stores a payment, restores it to the mempool and announces it again.
+/// That applies to users' payments and to those that a reorg dropped.
 fn is_stored(payment: &Payment) -> bool {
     payment.is_kept || payment.dropped_at.is_some()
 }
 
-/// Whether a payment concerns the node's users.
+/// Returns whether a payment concerns the node's users: it was submitted here, or is from or to the
+/// node's account.
 fn is_own(cx: &Context, payment: &Payment) -> bool {
     let (account, transfer) = (cx.id.account(), &payment.transaction.transfer);
     payment.is_kept || transfer.from == account || transfer.to == account
@@ -89,18 +94,19 @@ fn is_own(cx: &Context, payment: &Payment) -> bool {
 #[derive(Default)]
 pub(super) struct Payments {
     entries: BTreeMap<Key, Entry>,
-    /// Number of kept payments among them.
+    /// How many of the tracked payments were submitted by this node's users.
     kept: usize,
-    /// What the store does not have yet.
+    /// Changes to the tracked payments that have not been written to the store yet.
     changes: PaymentChanges,
-    /// The stored mempool, until the node starts.
+    /// The mempool transactions that an earlier run stored, held until the node starts.
     restored: Vec<Transaction>,
-    /// Blocks that no review has seen, because they were not in memory.
+    /// Blocks that still have to be read from the store to update the status of payments, because
+    /// they were not in memory.
     unread: VecDeque<BlockId>,
-    /// The request with which some of them are read from the store.
+    /// The id of the pending store request for blocks whose payments have to be reviewed.
     pub(super) loading: Option<u64>,
-    /// The unread blocks that the store has failed to read. While there are any, the reorgs stay
-    /// unfinished, and nothing is pruned.
+    /// The blocks that the store has failed to read for a review of payments. While there are any,
+    /// the reorgs stay unfinished, and nothing is pruned.
     unreadable: Vec<BlockId>,
     pub(super) reorgs: UnfinishedReorgs,
     pub(super) earlier: EarlierPayments,
@@ -110,13 +116,14 @@ pub(super) struct Payments {
 }
 
 impl Payments {
-    /// Takes what an earlier run has stored.
+    /// Loads the payments and the mempool that an earlier run stored.
     pub(super) fn restore(&mut self, stored: StoredPayments, now: Time) {
         stored.payments.into_iter().for_each(|(id, payment)| self.follow(id, payment, now));
         self.restored = stored.mempool;
     }
 
-    /// Returns the stored payments to the mempool, and reports those that still need attention.
+    /// Puts the stored payments back into the mempool at startup, and reports those that still need
+    /// attention.
     pub(super) fn start(&mut self, cx: &mut Context, ledger: &Ledger, mempool: &mut Mempool) {
         for ((.., id), Entry { payment, .. }) in &self.entries {
             let age = cx.now.since(Time::from_millis(payment.since));
@@ -147,8 +154,8 @@ impl Payments {
         }
     }
 
-    /// Reports the latest kept payments that are no longer open. Blocks show neither those that
-    /// failed, nor whose wallet paid.
+    /// Reports the latest payments of this node's users that are already settled. Blocks show
+    /// neither those that failed, nor whose wallet paid.
     fn report_settled(&self, cx: &mut Context) {
         let mut settled: Vec<_> = self
             .iter()
@@ -166,7 +173,8 @@ impl Payments {
         }
     }
 
-    /// Stores the transactions of the mempool that are not stored as payments.
+    /// Queues the mempool's transactions for storing at shutdown, except those that are already
+    /// stored as payments.
     pub(super) fn stop(&mut self, mempool: &Mempool) {
         let is_new = |(id, transaction): &(TxId, &Transaction)| {
             self.entries.get(&key(*id, transaction)).is_none_or(|entry| !is_stored(&entry.payment))
@@ -178,7 +186,7 @@ impl Payments {
         }
     }
 
-    /// All payments, by payer and nonce.
+    /// Iterates over all tracked payments, ordered by payer and nonce.
     pub(super) fn iter(&self) -> impl Iterator<Item = (TxId, &Payment)> {
         self.entries.iter().map(|((.., id), entry)| (*id, &entry.payment))
     }
@@ -187,27 +195,27 @@ impl Payments {
         !self.changes.is_empty() || self.reorgs.has_changed()
     }
 
-    /// What has to be stored since the last call.
+    /// Takes the payment changes that have to be written to the store.
     pub(super) fn take_changes(&mut self) -> PaymentChanges {
         std::mem::take(&mut self.changes)
     }
 
-    /// The open kept payments of an account with these nonces, whether they are in the mempool or
-    /// not.
+    /// Returns the unsettled payments with these nonces that users submitted for an account,
+    /// whether they are in the mempool or not.
     fn open(&self, from: AccountId, nonces: RangeInclusive<u64>) -> impl Iterator<Item = &Payment> {
         let payments = self.entries.range(keys(from, nonces)).map(|(_, entry)| &entry.payment);
         payments.filter(|payment| payment.is_kept && payment.status.is_open())
     }
 
-    /// The payments with the payer and the nonce of a transfer.
+    /// Returns the tracked payments that have the same payer and nonce as a transfer.
     fn with_nonce(&self, transfer: &Transfer) -> impl Iterator<Item = (TxId, &Payment)> {
         self.entries
             .range(keys(transfer.from, transfer.nonce..=transfer.nonce))
             .map(|((.., id), entry)| (*id, &entry.payment))
     }
 
-    /// The lowest fee that replaces a transfer and all its known rivals, of which peers can hold
-    /// any.
+    /// Returns the lowest fee that replaces a transfer and all known transactions with its nonce,
+    /// since peers may hold any of them.
     pub(super) fn replacement_fee(&self, mempool: &Mempool, transfer: &Transfer) -> u64 {
         let followed = self.with_nonce(transfer).map(|(_, payment)| &payment.transaction);
         let rivals = followed
@@ -217,7 +225,8 @@ impl Payments {
         )
     }
 
-    /// The first nonce of an account that neither the mempool nor a kept payment uses.
+    /// Returns the first nonce of an account that neither the mempool nor a user's unsettled
+    /// payment uses.
     pub(super) fn next_nonce(&self, mempool: &Mempool, from: &AccountId) -> u64 {
         let is_taken = |nonce: u64| {
             mempool.with_nonce(from, nonce).is_some()
@@ -226,7 +235,8 @@ impl Payments {
         (mempool.next_nonce(from)..u64::MAX).find(|nonce| !is_taken(*nonce)).unwrap_or(u64::MAX)
     }
 
-    /// Adds a transaction with a valid signature to the mempool, and follows it if necessary.
+    /// Adds a transaction with a valid signature to the mempool, and tracks it as a payment if
+    /// necessary.
     pub(super) fn submit(
         &mut self,
         cx: &mut Context,
@@ -307,8 +317,8 @@ impl Payments {
         }
     }
 
-    /// Updates all payments without a change of the chain. Returns those that came back to the
-    /// mempool.
+    /// Recomputes the status of all payments while the chain is unchanged. Returns those that came
+    /// back to the mempool.
     pub(super) fn refresh(
         &mut self,
         cx: &mut Context,
@@ -338,7 +348,7 @@ impl Payments {
         due
     }
 
-    /// Sizes against their limits: name, size, limit.
+    /// Returns the name, current size and limit of the bounded collection of other users' payments.
     pub(super) fn sizes(&self) -> [(&'static str, usize, usize); 1] {
         [("followed payments of others", self.unkept(), RETURNED_PAYMENTS)]
     }
@@ -347,7 +357,8 @@ impl Payments {
         self.entries.len() - self.kept
     }
 
-    /// Follows a payment without a report, unless it is followed already.
+    /// Starts tracking a payment without reporting it, unless it is already tracked or the limit is
+    /// reached.
     fn follow_new(&mut self, cx: &Context, transaction: &Transaction, status: PaymentStatus) {
         let id = transaction.id();
         if self.unkept() < RETURNED_PAYMENTS && !self.entries.contains_key(&key(id, transaction)) {
@@ -370,7 +381,7 @@ impl Payments {
         }
     }
 
-    /// Reports and stores a new status.
+    /// Reports a payment's new status, and queues it for storing if the node stores that payment.
     fn record(&mut self, cx: &mut Context, id: TxId, payment: &Payment) {
         report(cx, id, payment);
         if is_stored(payment) {

@@ -9,18 +9,19 @@ use crate::store::ProtocolChanges;
 
 #[derive(Default)]
 pub(crate) struct UnfinishedReorgs {
-    /// The tip before each reorg.
+    /// The chain tip before each reorg whose dropped blocks are still being read.
     old_tips: Vec<BlockId>,
     has_changed: bool,
 }
 
-/// The empty name stands for the node itself.
+/// Returns the store key of the list of unfinished reorgs. Its empty protocol name stands for the
+/// node itself.
 fn key() -> (String, String) {
     (String::new(), "unfinished-reorgs".to_owned())
 }
 
 impl UnfinishedReorgs {
-    /// Takes the record out of what an earlier run has stored.
+    /// Loads the list of unfinished reorgs that an earlier run stored, and removes it from `data`.
     pub(crate) fn restore(&mut self, data: &mut ProtocolData) {
         let record = data.remove(&key()).unwrap_or_default();
         self.old_tips = record.as_chunks().0.iter().copied().map(BlockId).collect();
@@ -44,7 +45,7 @@ impl UnfinishedReorgs {
         self.has_changed
     }
 
-    /// Adds the record to the next batch, if it has changed.
+    /// Adds the list of unfinished reorgs to the next store batch, if it has changed.
     pub(crate) fn save(&mut self, changes: &mut ProtocolChanges) {
         if std::mem::take(&mut self.has_changed) {
             let record: Vec<u8> = self.old_tips.iter().flat_map(|id| id.0).collect();

@@ -6,28 +6,30 @@
 //! node. A payment has *lost its block* from the reorg that drops that block until it is in another
 //! one.
 //!
-//! A review applies the first row that matches. No status is final, because a reorg can change what
-//! holds the nonce.
+//! A review applies the first case that matches, by what holds the payment's nonce. No status is
+//! final, because a reorg can change that.
 //!
-//! | What holds the nonce | Condition | New status |
-//! |---|---|---|
-//! | the payment, in a block | | `Confirmed` |
-//! | a version, in a block or in the mempool | | `Replaced` |
-//! | another rival, in a block or in the mempool | the payment has lost its block | `Reversed` |
-//! | another rival, in the mempool | | `Replaced` |
-//! | another rival, in a block | the payment is not kept, and this rival has replaced it in the mempool | `Replaced` |
-//! | | otherwise | `Conflict` |
-//! | a block that this review does not see | the payment was open, or in a block that has just been dropped | `Unknown` |
-//! | | otherwise | unchanged |
-//! | the payment, in the mempool | it has lost its block | `Returned` |
-//! | | an earlier nonce is missing | `Queued` |
-//! | | otherwise | `Pending` |
-//! | nothing | a kept rival has a higher fee | as if that rival were in the mempool |
-//! | | the payment is not stored, or is not kept and has waited for an hour | `Dropped` |
-//! | | the payer has the coins | as if it were in the mempool, to which it returns |
-//! | | a returned payment will bring the coins | `Returned` or `Pending` |
-//! | | the payment has lost its block | `Reversed` |
-//! | | otherwise | `Unaffordable` |
+//! - The payment itself, in a block: `Confirmed`.
+//! - A version, in a block or in the mempool: `Replaced`.
+//! - Another rival, in a block or in the mempool, and the payment has lost its block: `Reversed`.
+//! - Another rival, in the mempool: `Replaced`.
+//! - Another rival, in a block:
+//!   - `Replaced` if the payment is not kept, and this rival has replaced it in the mempool;
+//!   - otherwise `Conflict`.
+//! - A block that this review does not see:
+//!   - `Unknown` if the payment was open, or in a block that has just been dropped;
+//!   - otherwise unchanged.
+//! - The payment itself, in the mempool:
+//!   - `Returned` if it has lost its block;
+//!   - `Queued` if an earlier nonce is missing;
+//!   - otherwise `Pending`.
+//! - Nothing:
+//!   - if a kept rival has a higher fee, as if that rival were in the mempool;
+//!   - `Dropped` if the payment is not stored, or is not kept and has waited for an hour;
+//!   - if the payer has the coins, as if it were in the mempool, to which it returns;
+//!   - `Returned` or `Pending` if a returned payment will bring the coins;
+//!   - `Reversed` if the payment has lost its block;
+//!   - otherwise `Unaffordable`.
 //!
 //! Blocks that a review did not see get a review of their own when they are downloaded or read from
 //! the store.
@@ -44,34 +46,37 @@ use crate::shared_sort::SharedSort;
 use crate::small_set::SmallSet;
 use std::collections::BTreeMap;
 
-/// A transaction in a block of the main chain that a review sees.
+/// A transaction that uses a tracked payment's nonce, with the main-chain block that contains it.
 pub(super) struct Spending<'a> {
     pub(super) transaction: &'a Transaction,
     pub(super) block: BlockId,
     pub(super) height: u64,
 }
 
-/// By payer and nonce.
+/// The transactions in main-chain blocks that use the nonces of tracked payments, by payer and
+/// nonce.
 pub(super) type Spent<'a> = BTreeMap<(AccountId, u64), Spending<'a>>;
 
-/// What the payments of one account have in common during a review.
+/// The state of one paying account while the status of its payments is recomputed.
 struct Payer {
     account: AccountId,
-    /// The next nonce on the main chain.
+    /// The account's next nonce on the main chain.
     nonce: u64,
     /// The first nonce that is neither on the main chain nor in the mempool.
     gap: u64,
-    /// Whether one of its payments so far is not covered. The later ones depend on it.
+    /// Whether the account cannot afford one of its payments so far, which blocks the later ones
+    /// too.
     lacks_funds: bool,
-    /// Whether a returned payment will bring it coins.
+    /// Whether a payment that a reorg returned to the mempool will bring the account coins.
     awaits_funds: bool,
 }
 
 impl Payments {
-    /// Updates the status of all payments. Returns those that it has added to the mempool.
+    /// Recomputes the status of all tracked payments, and returns those that it has added to the
+    /// mempool.
     ///
-    /// `has_returned`: transactions of dropped blocks have just entered the mempool, where they may
-    /// have replaced others.
+    /// `has_returned` means that transactions of dropped blocks have just entered the mempool,
+    /// where they may have replaced others.
     pub(super) fn review(
         &mut self,
         cx: &mut Context,
@@ -134,8 +139,8 @@ impl Payments {
         added
     }
 
-    /// All payments but those that only wait for their turn in the mempool, as thousands do when
-    /// blocks are full.
+    /// Returns the tracked payments whose status may have changed. It skips those that only wait
+    /// for their turn in the mempool, as thousands do when blocks are full.
     fn possibly_changed(
         &self,
         ledger: &Ledger,
@@ -160,8 +165,8 @@ impl Payments {
         payments
     }
 
-    /// The status of a payment whose nonce the main chain has not used. Adds it to the mempool and
-    /// to `added` if it is valid again.
+    /// Returns the status of a payment whose nonce the main chain has not used. Adds it to the
+    /// mempool and to `added` if it is valid again.
     fn status_of_unspent(
         &self,
         cx: &Context,
@@ -221,8 +226,8 @@ impl Payments {
         }
     }
 
-    /// The kept payment with which the user replaced this one. It holds even while it is not in the
-    /// mempool.
+    /// Returns the higher-fee transaction with which the user replaced a payment, if any. The
+    /// replacement holds even while it is not in the mempool.
     fn replacement(&self, payment: &Payment) -> Option<(TxId, Transaction)> {
         let transfer = &payment.transaction.transfer;
         let kept = self
@@ -233,9 +238,11 @@ impl Payments {
             .max_by_key(|(_, rival)| rival.transfer.fee)
     }
 
-    /// A transaction entered the mempool. Payments with the same nonce have lost their place.
+    /// Updates the status of payments that lost their place to a new mempool transaction with the
+    /// same nonce.
     ///
-    /// `keeps_them`: a user has replaced them on purpose, and waits for whichever version wins.
+    /// `keeps_them` means that a user has replaced them on purpose, and waits for whichever version
+    /// wins.
     pub(super) fn displace_rivals(
         &mut self,
         cx: &mut Context,
@@ -253,7 +260,8 @@ impl Payments {
         }
     }
 
-    /// The status of a payment whose nonce a rival has taken, in a block or in the mempool.
+    /// Returns the status of a payment whose nonce another transaction has taken, in a block or in
+    /// the mempool.
     fn displaced(
         &self,
         payment: &Payment,
@@ -279,7 +287,8 @@ impl Payments {
         }
     }
 
-    /// `is_spent`: the main chain has used the payment's nonce.
+    /// Decides whether to keep tracking a payment, keep only a record of it, or forget it.
+    /// `is_spent` means that the main chain has used its nonce.
     fn retention(&self, ledger: &Ledger, payment: &Payment, is_spent: bool) -> Retention {
         match payment.status {
             PaymentStatus::Confirmed { .. } | PaymentStatus::Dropped if !payment.is_kept => {
@@ -302,7 +311,7 @@ impl Payments {
         }
     }
 
-    /// Reports and stores the status if it has changed.
+    /// Sets a payment's status, and reports and stores it if it has changed.
     fn set_status(
         &mut self,
         cx: &mut Context,
@@ -324,13 +333,14 @@ impl Payments {
     }
 }
 
-/// The status of a valid payment that is in no block.
+/// Returns the status of a valid payment that is in no block: `Returned` after a reorg, and
+/// otherwise `Pending`.
 pub(super) fn waiting(payment: &Payment) -> PaymentStatus {
     if payment.dropped_at.is_some() { PaymentStatus::Returned } else { PaymentStatus::Pending }
 }
 
-/// The height of a payment's block, if it counts as confirmed although that block has left the main
-/// chain.
+/// Returns the height of a payment's block, if the payment is marked as confirmed although that
+/// block has left the main chain.
 fn dropped_height(ledger: &Ledger, payment: &Payment) -> Option<u64> {
     let PaymentStatus::Confirmed { block, height } = payment.status else { return None };
     (ledger.at_height(height) != Some(block)).then_some(height)
@@ -338,7 +348,7 @@ fn dropped_height(ledger: &Ledger, payment: &Payment) -> Option<u64> {
 
 enum Retention {
     Follow,
-    /// It remains among the last [`FAILED_PAYMENTS`].
+    /// Keep the settled payment only as a record, while it is among the last [`FAILED_PAYMENTS`].
     Record,
     Forget,
 }

@@ -9,11 +9,13 @@ use crate::proto::context::Context;
 use crate::small_set::SmallSet;
 use std::sync::Arc;
 
-/// The losses whose fees aren't all known yet.
+/// The mining rewards lost in reorgs that can't be reported yet, because some of their fees are
+/// still unknown.
 #[derive(Default)]
 pub(super) struct LostRewards(Vec<Loss>);
 
-/// [`Event::RewardsLost`] describes the fields.
+/// The mining rewards that one reorg took from the node's account. [`Event::RewardsLost`] describes
+/// the fields.
 #[derive(Default)]
 struct Loss {
     depth: u64,
@@ -22,11 +24,14 @@ struct Loss {
     amount: u64,
     is_lower_bound: bool,
     has_more_work: bool,
-    /// The blocks whose fees `amount` still lacks.
+    /// The dropped blocks whose fees still have to be read and added to the loss.
     unread: SmallSet<BlockId>,
 }
 
 impl LostRewards {
+    /// Adds up the rewards that a reorg took from the node, and reports them once the fees are
+    /// known.
+    ///
     /// The caller reads the [missing](Reorg::missing) blocks anyway, and passes them to
     /// [`LostRewards::on_loaded`].
     pub(super) fn on_reorg(&mut self, cx: &mut Context, ledger: &Ledger, reorg: &Reorg) {

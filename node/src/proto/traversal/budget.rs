@@ -14,7 +14,8 @@ fn rate(cx: &Context, dials: u64) -> Rate {
 }
 
 impl Traversal {
-    /// Whether both budgets allow a dial that this peer causes.
+    /// Returns whether the peer's rate limit and the global one both allow another dial caused by
+    /// this peer's introduction.
     pub(super) fn has_budget(&self, cx: &Context, connection: ConnectionId) -> bool {
         let is_left = |bucket: &TokenBucket, most| bucket.used(&rate(cx, most), cx.now) < most;
         let of_peer = self
@@ -31,7 +32,8 @@ impl Traversal {
         self.budget.take(1, &rate(cx, PUNCH_BUDGET), cx.now);
     }
 
-    /// A dial that this peer has caused has reached its node.
+    /// Gives back the rate limit tokens for a dial that this peer caused, because it reached its
+    /// node.
     pub(super) fn refund(&mut self, connection: ConnectionId) {
         self.budget.give_back(1);
         self.peers.get_mut(&connection).into_iter().for_each(|peer| peer.budget.give_back(1));

@@ -1,5 +1,5 @@
-//! Checks for a peer whether it can be dialed. The peer chooses only the port: the IP address is
-//! that of its connection.
+//! Dial-back checks: tests for a peer whether it can be dialed. The peer chooses only the port,
+//! since the IP address is that of its connection.
 
 use super::Traversal;
 use crate::chain::NodeId;
@@ -28,8 +28,8 @@ fn answer(
 }
 
 impl Traversal {
-    /// A peer asks for a check. A request beyond the limits gets no answer, and the peer repeats it
-    /// later.
+    /// Handles a peer's request to be dialed back at `port`. A request beyond the limits gets no
+    /// answer, and the peer repeats it later.
     pub(crate) fn on_check_address(
         &mut self,
         cx: &mut Context,
@@ -61,8 +61,8 @@ impl Traversal {
         }
     }
 
-    /// The dial of a check has reached `node` at `port`. Returns whether that is the peer that
-    /// asked.
+    /// Handles a dial-back that has reached `node` at `port`, and returns whether that is the peer
+    /// that asked for it.
     pub(crate) fn on_check_connected(
         &mut self,
         cx: &mut Context,
@@ -78,7 +78,8 @@ impl Traversal {
         is_asking
     }
 
-    /// The handshake of a check completed. Only now the peer's address is stored and announced.
+    /// Handles the completed handshake of a dial-back: tells the peer that it is reachable, and
+    /// only then stores and announces its address.
     pub(crate) fn on_check_ready(
         &mut self,
         cx: &mut Context,
@@ -102,7 +103,8 @@ impl Traversal {
         discovery.learn_from_inbound(cx, peers, asking, address, node);
     }
 
-    /// The dial of a check has failed.
+    /// Handles a failed dial-back, and tells the peer that it is unreachable unless a full node
+    /// refused the dial.
     pub(crate) fn on_check_failed(
         &mut self,
         cx: &mut Context,

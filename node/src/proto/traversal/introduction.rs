@@ -1,5 +1,5 @@
-//! The common peer of hole punching. It names to each of two peers the address at which it sees the
-//! other, and relays nothing else.
+//! The rendezvous side of hole punching. It tells each of two peers the address at which it sees
+//! the other, and relays nothing else.
 
 use super::Traversal;
 use crate::chain::NodeId;
@@ -11,7 +11,8 @@ use rand::seq::IndexedRandom;
 use std::time::Duration;
 
 impl Traversal {
-    /// A peer asks for another one. This node chooses it, among those that it has failed to dial.
+    /// Handles a peer's request for a hole-punching partner: picks one among the peers that this
+    /// node has failed to dial, and introduces the two.
     pub(crate) fn on_get_introduction(
         &mut self,
         cx: &mut Context,

@@ -18,18 +18,20 @@ use crate::wire::{Capabilities, Message, mapped};
 use rand::seq::IndexedRandom;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 
-/// What the common peer remembers about a connection.
+/// What a rendezvous peer remembers about one connection, in order to introduce nodes behind the
+/// same router.
 #[derive(Default)]
 pub(super) struct LocalIntroduction {
-    /// When the peer is introduced to an older one next.
+    /// When this peer is next introduced to an earlier peer at the same IP address.
     due: Time,
-    /// The connection to which the peer may send its local address, once.
+    /// The connection to which this peer may send its private address, once.
     partner: Option<ConnectionId>,
-    /// Until then its introduction may still be in progress.
+    /// The time until which this peer's local introduction may still be in progress.
     busy_until: Time,
 }
 
-/// Whether this node takes part. One that exchanges no addresses keeps its own to itself too.
+/// Returns whether this node takes part in introductions over the local network. A node that
+/// exchanges no addresses keeps its own to itself too.
 pub(super) fn is_enabled(cx: &Context) -> bool {
     cx.config.traversal != NatTraversal::Off
         && cx.config.discovery.exchange
@@ -111,7 +113,7 @@ impl Traversal {
         peers.send(cx, partner, Message::GetLocalAddress { node });
     }
 
-    /// This node's private address, if it has dialed this peer through a router.
+    /// Returns this node's private IP address, if it has dialed this peer through a router.
     fn address_behind_router(
         &self,
         cx: &Context,
@@ -152,8 +154,8 @@ impl Traversal {
         peers.send(cx, via, local_address(node, address.into()));
     }
 
-    /// A local address has arrived. Over an inbound connection it is the peer's own, for `node`.
-    /// Otherwise it is that of `node`.
+    /// Handles a private address from a peer. Over an inbound connection it is the peer's own, to
+    /// be forwarded to `node`. Otherwise it is that of `node`, to be dialed.
     pub(crate) fn on_local_address(
         &mut self,
         cx: &mut Context,
@@ -194,8 +196,8 @@ impl Traversal {
         }
     }
 
-    /// The dial of the local address of `node` has ended. If it has not reached that node, the node
-    /// may try the other way.
+    /// Handles the result of dialing the private address of `node`. If that failed, sends this
+    /// node's own address, so that `node` can try the other direction.
     pub(crate) fn on_local_dial(
         &mut self,
         cx: &mut Context,

@@ -3,9 +3,9 @@
 //!
 //! | File | Topic |
 //! |---|---|
-//! | `reachability` | this node asks peers to dial it, and concludes whether it is behind a router |
+//! | `reachability` | this node asks peers to dial it, to learn whether it is behind a router |
 //! | `dial_back` | this node does that for its peers |
-//! | `punching` | this node connects through its router |
+//! | `punching` | this node connects through its router by hole punching |
 //! | `introduction` | this node tells two of its peers where and when to dial each other |
 //! | `local_network` | two nodes behind one router exchange their private addresses |
 //! | `budget` | limits the dials that other nodes can cause |
@@ -31,35 +31,38 @@ use punching::Punching;
 use reachability::{Check, Verdict};
 use std::net::{IpAddr, SocketAddr};
 
-/// Finds out who can dial this node, and connects it to other nodes behind routers.
+/// A node's NAT traversal state, which finds out who can dial it, and connects it to other nodes
+/// behind routers.
 #[derive(Default)]
 pub(crate) struct Traversal {
     peers: SmallMap<ConnectionId, PeerState>,
-    /// What the checks of this node's address have shown. It outlasts the peers that made them.
+    /// Whether this node is reachable, according to its peers' dial-back checks. The result
+    /// outlasts the peers that made them.
     verdict: Option<Verdict>,
-    /// When the address is checked again.
+    /// When peers are next asked to check whether this node can be dialed.
     next_checks: Time,
-    /// Where this node listens, if it has had a peer that uses the other address family.
+    /// The address at which this node listens, recorded if it has had a peer that uses the other IP
+    /// version.
     wrong_family: Option<SocketAddr>,
     punching: Punching,
-    /// Dials that peers have caused, and that have not succeeded.
+    /// The rate limit on failed dials that all peers together cause through introductions.
     budget: TokenBucket,
 }
 
-/// What is remembered about one connection.
+/// The NAT traversal state of one connection.
 #[derive(Default)]
 struct PeerState {
-    /// The peer's check of this node's address.
+    /// The progress of this peer's check of whether this node can be dialed.
     check: Check,
-    /// Checks that the peer may request.
+    /// The rate limit on the dial-back checks that this peer may request.
     dial_backs: TokenBucket,
-    /// The port at which this node could not dial the peer.
+    /// The port at which this node failed to dial the peer back, if it did.
     blocked_port: Option<u16>,
-    /// The peer is not introduced to another one before this time.
+    /// The time before which this peer is not introduced to another one for hole punching.
     introduced_until: Time,
-    /// Whether this node has asked the peer for an introduction.
+    /// Whether this node has asked the peer for a hole-punching introduction.
     awaits_introduction: bool,
-    /// Dials that the peer has caused, and that have not succeeded.
+    /// The rate limit on failed dials that this peer causes through introductions.
     budget: TokenBucket,
     /// Whether hole punching made the connection.
     is_punched: bool,
@@ -77,7 +80,7 @@ impl Traversal {
         self.peers.get(&connection).is_some_and(|peer| peer.is_punched)
     }
 
-    /// Sizes against their limits: name, size, limit.
+    /// Returns the name, current size and limit of each bounded collection in NAT traversal.
     pub(crate) fn sizes(&self, cx: &Context) -> [(&'static str, usize, usize); 2] {
         [
             ("checks of addresses", cx.dials.checks().count(), DIAL_BACKS),
@@ -107,7 +110,7 @@ impl Traversal {
         }
     }
 
-    /// There is a new inbound connection.
+    /// Handles a new inbound connection, which may complete a hole punch or a reachability check.
     pub(crate) fn on_accepted(
         &mut self,
         cx: &mut Context,
@@ -125,7 +128,8 @@ impl Traversal {
         }
     }
 
-    /// A handshake completed: there is a new peer.
+    /// Starts NAT traversal for a peer whose handshake has completed: requests a reachability check
+    /// if one is due, and introduces it to peers behind the same router.
     pub(crate) fn on_new_peer(
         &mut self,
         cx: &mut Context,
@@ -140,7 +144,8 @@ impl Traversal {
         self.introduce_locally(cx, peers, connection);
     }
 
-    /// A connection has ended.
+    /// Drops the NAT traversal state of a connection that has ended, and updates what discovery
+    /// knows of this node's reachability.
     pub(crate) fn on_disconnected(&mut self, discovery: &mut Discovery, connection: ConnectionId) {
         if self.peers.remove(&connection).is_some() {
             discovery.exposure = self.exposure();

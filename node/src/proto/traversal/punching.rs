@@ -25,17 +25,17 @@ use std::time::Duration;
 
 #[derive(Default)]
 pub(super) struct Punching {
-    /// By the number of their timers.
+    /// The hole-punching attempts in progress, by the number of their timers.
     attempts: SmallMap<u64, Attempt>,
-    /// Failed attempts with each node, and when they are forgotten.
+    /// The number of failed hole-punching attempts with each node, and when they are forgotten.
     failures: SmallMap<NodeId, (u32, Time)>,
 }
 
 struct Attempt {
     introduction: Introduction,
-    /// The connection with the common peer, and its id.
+    /// The connection and the id of the peer that made the introduction.
     via: (ConnectionId, NodeId),
-    /// When the dial began.
+    /// When the hole-punching dial began, or `None` while it waits for the agreed moment.
     dialed: Option<Time>,
 }
 
@@ -48,14 +48,14 @@ impl Punching {
         self.attempts.iter().find(|(_, attempt)| matches(attempt)).map(|(number, _)| *number)
     }
 
-    /// Ends an attempt, and frees its outbound slot.
+    /// Ends a hole-punching attempt, and frees its outbound slot.
     fn end(&mut self, cx: &mut Context, number: u64) -> Option<Attempt> {
         let attempt = self.attempts.remove(&number)?;
         cx.dials.reserved_slots -= usize::from(attempt.introduction.initiator);
         Some(attempt)
     }
 
-    /// Nodes with which no further attempt is made for now.
+    /// Returns the nodes with which hole punching is paused after too many failures.
     fn paused(&self) -> impl Iterator<Item = NodeId> {
         self.failures
             .iter()
@@ -69,7 +69,8 @@ fn direction(introduction: &Introduction) -> Direction {
 }
 
 impl Traversal {
-    /// Whether this node needs hole punching, and a peer can introduce it to others.
+    /// Returns whether this node needs hole punching, and the given peer can introduce it to
+    /// others.
     fn is_introducer(&self, cx: &Context, connection: ConnectionId, peer: &Peer) -> bool {
         let is_wanted =
             cx.config.traversal == NatTraversal::Punching && cx.config.neighbors.is_none();
@@ -80,7 +81,7 @@ impl Traversal {
             && self.is_blocked_from(peer.range())
     }
 
-    /// An attempt has failed.
+    /// Ends a failed hole-punching attempt, and reports its likely cause.
     pub(crate) fn on_punch_failed(&mut self, cx: &mut Context, number: u64, error: DialError) {
         let Some(Attempt { introduction, via: (_, via), .. }) = self.punching.end(cx, number)
         else {
@@ -103,8 +104,8 @@ impl Traversal {
         cx.event(Event::PunchFailed { peer, address, direction, via, reason, pause });
     }
 
-    /// Whether an outbound slot is free for hole punching. Half of them are left for nodes that can
-    /// introduce this one.
+    /// Returns whether an outbound slot is free for hole punching. Half of the slots are left for
+    /// nodes that can introduce this one.
     fn has_slot_to_punch(&self, cx: &Context, peers: &Peers, discovery: &Discovery) -> bool {
         let (slots, reserved) = (cx.config.max_outbound, cx.dials.reserved_slots);
         let punched = peers.iter().filter(|(connection, peer)| {
@@ -113,7 +114,8 @@ impl Traversal {
         punched.count() + reserved < slots / 2 && discovery.taken_slots(cx, peers) < slots
     }
 
-    /// Asks one peer for an introduction, if this node is behind a router and has room.
+    /// Asks one peer for a hole-punching introduction, if this node is behind a router and has a
+    /// free slot.
     pub(super) fn request_introduction(
         &mut self,
         cx: &mut Context,
@@ -142,7 +144,8 @@ impl Traversal {
         peers.send(cx, connection, Message::GetIntroduction { except });
     }
 
-    /// A peer introduces another node.
+    /// Handles a peer's introduction of another node, and schedules a hole-punching dial if it is
+    /// acceptable.
     pub(crate) fn on_introduce(
         &mut self,
         cx: &mut Context,
@@ -203,7 +206,8 @@ impl Traversal {
         );
     }
 
-    /// The moment of an attempt has come, or its deadline.
+    /// Handles the timer of a hole-punching attempt: dials at the agreed moment, or fails the
+    /// attempt at its deadline.
     pub(crate) fn on_punch_timer(&mut self, cx: &mut Context, number: u64) {
         let Some(attempt) = self.punching.attempts.get_mut(&number).filter(|_| !cx.stopping) else {
             return;
@@ -220,7 +224,8 @@ impl Traversal {
         cx.set_timer(cx.config.timing.connect + cx.config.timing.handshake, Timer::Punch(number));
     }
 
-    /// Ends the attempt that a new inbound connection belongs to, if there is one.
+    /// Completes the hole-punching attempt that a new inbound connection belongs to, if there is
+    /// one.
     pub(super) fn on_punch_accepted(
         &mut self,
         cx: &mut Context,
@@ -238,7 +243,8 @@ impl Traversal {
         }
     }
 
-    /// An attempt has made a connection. Returns false if it has reached another node.
+    /// Completes a hole-punching attempt that has made a connection. Returns false if it reached
+    /// the wrong node.
     pub(crate) fn on_punch_connected(
         &mut self,
         cx: &mut Context,

@@ -16,12 +16,12 @@ use crate::wire::{Capabilities, Message};
 use std::cmp::Reverse;
 use std::net::SocketAddr;
 
-/// A peer's check of this node's address.
+/// The progress of one peer's dial-back check, which tests whether this node is reachable.
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
 pub(super) enum Check {
     #[default]
     None,
-    /// It is requested when the handshake completes.
+    /// The reachability check will be requested when the handshake completes.
     Due,
     Requested {
         /// Whether the peer has made a connection to this node.
@@ -31,24 +31,26 @@ pub(super) enum Check {
     Done(Verdict),
 }
 
-/// The result of a check. Of several results the greatest one counts.
+/// The result of a reachability check. Of several results, the greatest in the derived order
+/// counts.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Verdict {
-    /// Where the peer is. That a neighbor in the same network can dial this node says nothing about
-    /// the Internet.
+    /// The address range of the peer that made the check. That a neighbor in the same network can
+    /// dial this node says nothing about the Internet.
     pub(super) range: Range,
     pub(super) is_reachable: bool,
-    /// Whether `address` has the port that this node names to its peers.
+    /// Whether the address that the peer saw has the port that this node advertises.
     pub(super) keeps_port: bool,
-    /// Where the peer dialed this node, or else where it sees this node's connection come from.
+    /// The address at which the peer dialed this node, or else the one that it sees this node's
+    /// connection come from.
     pub(super) address: SocketAddr,
-    /// Whether that is not the address of this machine, so that a router is in between. If the
-    /// driver does not tell, one is assumed.
+    /// Whether the address that the peer saw differs from this machine's, so that a NAT is in
+    /// between. If the driver does not tell, one is assumed.
     pub(super) is_translated: bool,
 }
 
-/// Whether this node listens far enough out for a peer: on loopback, it does so only for peers on
-/// its machine.
+/// Returns whether this node listens on an interface that the peer's network can reach. On
+/// loopback, that is only true for peers on the same machine.
 fn listens_in_range(cx: &Context, peer: &Peer) -> bool {
     let is_on_loopback = cx
         .config
@@ -58,19 +60,20 @@ fn listens_in_range(cx: &Context, peer: &Peer) -> bool {
     cx.config.port != 0 && (!is_on_loopback || peer.range() == Range::Machine)
 }
 
-/// Whether this node listens where a peer could dial it, unless something is in between.
+/// Returns whether this node listens on an interface and IP version that a peer could dial, unless
+/// something is in between.
 fn listens_for(cx: &Context, peer: &Peer) -> bool {
     listens_in_range(cx, peer)
         && cx.config.listen.is_none_or(|listen| accepts_family(listen, peer.address.ip()))
 }
 
 impl Traversal {
-    /// Whether nodes in this range are known not to reach this node.
+    /// Returns whether nodes in this address range are known to be unable to dial this node.
     pub(super) fn is_blocked_from(&self, range: Range) -> bool {
         self.verdict.is_some_and(|verdict| !verdict.is_reachable && range >= verdict.range)
     }
 
-    /// The last deadline of the checks that have no result.
+    /// Returns the latest deadline among the pending reachability checks.
     fn checks_deadline(&self) -> Time {
         let deadlines = self.peers.values().filter_map(|peer| match peer.check {
             Check::Requested { deadline, .. } => Some(deadline),
@@ -79,8 +82,8 @@ impl Traversal {
         deadlines.max().unwrap_or(Time(0))
     }
 
-    /// What discovery has to know of the checks. If no peer can check the address, the node signs
-    /// it on trust.
+    /// Summarizes this node's reachability for discovery. If no peer can check the address, the
+    /// node signs it on trust.
     pub(super) fn exposure(&self) -> Exposure {
         match self.verdict {
             None => Exposure { reachable_from: None, hidden_until: self.checks_deadline() },
@@ -91,7 +94,8 @@ impl Traversal {
         }
     }
 
-    /// The node's address or port has changed.
+    /// Makes the reachability checks run again soon, because the node's address or port has
+    /// changed.
     pub(crate) fn check_soon(&mut self) {
         self.next_checks = Time(0);
     }
@@ -111,8 +115,8 @@ impl Traversal {
         }
     }
 
-    /// Reports that a new peer cannot dial this node for its address family, unless other peers
-    /// have checked the node.
+    /// Reports that a new peer cannot dial this node because it uses the other IP version, unless
+    /// other peers have checked the node.
     pub(super) fn note_family(&mut self, cx: &mut Context, peer: &Peer) {
         let is_wrong = cx.config.traversal != NatTraversal::Off
             && listens_in_range(cx, peer)
@@ -123,7 +127,8 @@ impl Traversal {
         }
     }
 
-    /// The port and the capabilities that a Hello to this peer has.
+    /// Returns the port and the NAT traversal capabilities to advertise in the `Hello` to this
+    /// peer, and marks a reachability check as due if one is needed.
     pub(crate) fn offer(
         &mut self,
         cx: &Context,
@@ -174,7 +179,8 @@ impl Traversal {
         peers.send(cx, connection, Message::CheckAddress { port });
     }
 
-    /// Repeats the checks at long intervals, because a user can forward the port at any time.
+    /// Repeats the reachability checks at long intervals, because a user can forward the port at
+    /// any time.
     pub(super) fn renew_checks(
         &mut self,
         cx: &mut Context,
@@ -209,7 +215,8 @@ impl Traversal {
         }
     }
 
-    /// A node has dialed this one, perhaps for a check.
+    /// Records that a node has dialed this one, which backs up a reachability check that it was
+    /// asked for.
     pub(super) fn note_dialed_by(&mut self, peers: &Peers, node: NodeId) {
         for (connection, state) in &mut self.peers {
             if let Check::Requested { has_dialed, .. } = &mut state.check {
@@ -218,7 +225,7 @@ impl Traversal {
         }
     }
 
-    /// A peer reports the result of its check.
+    /// Handles a peer's report of whether it could dial this node back.
     pub(crate) fn on_address_checked(
         &mut self,
         cx: &mut Context,
@@ -260,7 +267,8 @@ impl Traversal {
         discovery.exposure = self.exposure();
     }
 
-    /// The verdict that the current results support, if they support one.
+    /// Returns the reachability verdict that the current check results support, if they support
+    /// one.
     fn conclude(&self, cx: &Context, peers: &Peers) -> Option<Verdict> {
         let results = self.peers.values().filter_map(|peer| {
             if let Check::Done(verdict) = peer.check { Some(verdict) } else { None }

@@ -27,21 +27,22 @@ use bytes::Bytes;
 /// itself: fields are padded in memory.
 const MEMORY_FACTOR: usize = 2;
 
-/// The limit of bincode counts bytes in memory, not those of the payload.
+/// The bincode configuration of the wire format. Its limit counts bytes in memory, not those of the
+/// payload.
 type Layout = Configuration<LittleEndian, Fixint, Limit<{ MEMORY_FACTOR * MAX_PAYLOAD }>>;
 const LAYOUT: Layout = bincode::config::legacy().with_limit();
 
 pub(crate) type Decoder<'a> = DecoderImpl<SliceReader<'a>, Layout, ()>;
 
-/// A frame or payload that is not valid.
+/// The error for a frame or payload that is not valid.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum WireError {
     /// The frame exceeds the size cap.
     #[error("the payload has {length} bytes; at most {max} are allowed")]
     TooLong {
-        /// Size of the payload in bytes.
+        /// The size of the rejected payload in bytes.
         length: usize,
-        /// Size cap in bytes.
+        /// The largest allowed payload in bytes.
         max: usize,
     },
     /// The frame has no message code.
@@ -53,9 +54,9 @@ pub enum WireError {
     /// The payload cannot be decoded.
     #[error("malformed {} message: {error}", kind.name())]
     Malformed {
-        /// Kind of the message.
+        /// The kind of message that could not be decoded.
         kind: MessageKind,
-        /// What is wrong.
+        /// Why the payload could not be decoded.
         error: DecodeError,
     },
 }
@@ -63,21 +64,21 @@ pub enum WireError {
 /// Why bytes cannot be decoded.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum DecodeError {
-    /// The bytes end within a value.
+    /// The input ends in the middle of a value.
     #[error("unexpected end")]
     Truncated,
-    /// Bytes follow the last field.
+    /// This many extra bytes follow the last field.
     #[error("{0} bytes after the last field")]
     TrailingBytes(usize),
     /// A list has too many elements, or a text too many bytes.
     #[error("a list or text of length {length}; at most {max} is allowed")]
     TooLong {
-        /// Encoded length.
+        /// The length that the encoded list or text claims to have.
         length: u64,
-        /// Longest allowed length.
+        /// The greatest length that the list or text may have.
         max: usize,
     },
-    /// A byte or number that does not stand for a value of its type.
+    /// A byte or number does not stand for any value of its type.
     #[error("invalid value")]
     InvalidValue,
     /// A text is not UTF-8.
@@ -110,12 +111,13 @@ pub fn append(message: &Message, out: &mut Vec<u8>) -> usize {
     size
 }
 
-/// Size of the message's frame in bytes, in constant time.
+/// Returns the size of the message's frame in bytes, in constant time.
 pub fn encoded_len(message: &Message) -> usize {
     FRAME_HEADER + message.payload_size()
 }
 
-/// Largest payload of a block on a chain that allows this many transactions in a block.
+/// Returns the largest payload of a block, in bytes, on a chain that allows this many transactions
+/// in a block.
 pub fn block_payload(max_transactions: usize) -> usize {
     let bytes =
         max_transactions.saturating_mul(Transaction::MAX_SIZE).saturating_add(Block::MAX_SIZE);

@@ -29,7 +29,7 @@ pub(crate) trait Encoding: Sized {
     /// Size of the longest encoding in bytes.
     const MAX_SIZE: usize;
 
-    /// Size of the encoding in bytes, in constant time.
+    /// Returns the size of the value's encoding in bytes, in constant time.
     fn encoded_size(&self) -> usize;
 
     fn write(&self, out: &mut Vec<u8>);
@@ -43,8 +43,8 @@ fn write(value: impl Encode, out: &mut Vec<u8>) {
     debug_assert!(written.is_ok(), "a vector accepts all bytes, and every value has an encoding");
 }
 
-/// Reads a value without checking it first: it contains no list, or [`check_length`] has accepted
-/// the list.
+/// Decodes a value without checking lengths first. It must contain no list, or [`check_length`]
+/// must have accepted the list.
 #[inline]
 fn read<T: Decode<()>>(decoder: &mut Decoder<'_>) -> Result<T, DecodeError> {
     T::decode(decoder).map_err(|error| match error {
@@ -163,7 +163,8 @@ impl Fixed for Seal {
     const ENCODED_SIZE: usize = u32::ENCODED_SIZE + u64::ENCODED_SIZE;
 }
 
-/// Not derived: a zero follows the code of [`Seal::Clock`], so that all headers have the same size.
+/// Encodes a seal by hand, with a zero after the code of [`Seal::Clock`], so that all headers have
+/// the same size.
 impl Encode for Seal {
     fn encode<E: bincode::enc::Encoder>(&self, encoder: &mut E) -> Result<(), EncodeError> {
         (self.kind() as u32, self.number()).encode(encoder)
@@ -197,7 +198,7 @@ impl<T: Fixed> Encoding for Option<T> {
     }
 }
 
-/// Size of the length before a list or text in bytes.
+/// The size in bytes of the length prefix before a list or text.
 const LIST_HEADER: usize = u64::ENCODED_SIZE;
 
 /// Checks that the next list has at most `max` elements, and that the bytes of all of them are
@@ -222,9 +223,9 @@ fn read_list<T: Fixed>(decoder: &mut Decoder<'_>, max: usize) -> Result<Vec<T>, 
     read(decoder)
 }
 
-/// An element of lists.
+/// A fixed-size type that can be an element of a list in a message.
 pub(crate) trait Element: Fixed {
-    /// Longest list in a message.
+    /// The most elements of this type that a list in a message may have.
     const MAX_COUNT: usize;
 }
 
@@ -298,14 +299,15 @@ impl Encoding for String {
     }
 }
 
-/// At most [`MAX_TEXT`] bytes of a text, cut at a character boundary.
+/// Returns at most the first [`MAX_TEXT`] bytes of a text, cut at a character boundary.
 fn truncated(text: &str) -> &str {
     text.get(..text.floor_char_boundary(MAX_TEXT)).unwrap_or_default()
 }
 
-/// A block does not derive `Decode`, which would not check the length of its list.
+/// Encodes and decodes a block by hand, because a derived `Decode` would not check the length of
+/// its transaction list.
 impl Encoding for Block {
-    /// Without transactions: the size cap of the message limits them.
+    /// The size of a block without its transactions, which the message's size cap limits instead.
     const MAX_SIZE: usize = Header::ENCODED_SIZE + LIST_HEADER;
 
     fn encoded_size(&self) -> usize {
@@ -339,8 +341,8 @@ impl<T: Encoding> Encoding for Arc<T> {
     }
 }
 
-/// Implements [`Encoding`] for a struct with a text, whose limit a derived implementation would
-/// ignore: the fields in this order.
+/// Implements [`Encoding`] field by field, in the given order, for a struct that contains a text. A
+/// derived implementation would ignore the text's limit.
 macro_rules! field_by_field {
     ($type:ident { $($field:ident),* }) => {
         impl Encoding for $type {

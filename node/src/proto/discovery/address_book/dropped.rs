@@ -6,9 +6,9 @@ use crate::proto::limits::{DROPPED_ADDRESSES, STALE_NEW};
 use crate::small_map::SmallMap;
 use std::net::SocketAddr;
 
-/// The back-off that an address had when it was removed.
+/// The backoff state that an address had when it was removed from the address book.
 struct BackOff {
-    /// It cannot be added again before this time.
+    /// The time before which the removed address cannot be added again.
     until: Time,
     failures: u32,
     failing: Time,
@@ -19,7 +19,8 @@ struct BackOff {
 pub(super) struct Dropped(SmallMap<SocketAddr, BackOff>);
 
 impl Dropped {
-    /// Keeps an address out until its next dial would have been due.
+    /// Remembers a removed address, and keeps it out of the book until its next dial would have
+    /// been due.
     pub(super) fn insert(&mut self, address: SocketAddr, entry: &AddressEntry) {
         let AddressEntry { next: until, failures, failing, answered, .. } = *entry;
         self.0.insert(address, BackOff { until, failures, failing, answered });
@@ -38,7 +39,7 @@ impl Dropped {
         self.0.get(address).is_some_and(|back_off| back_off.until > now)
     }
 
-    /// Lets the new entry of an address continue with the back-off of its old one.
+    /// Copies the backoff state that an address had when it was removed into its new entry.
     pub(super) fn resume(&self, address: &SocketAddr, entry: &mut AddressEntry) {
         if let Some(back_off) = self.0.get(address) {
             entry.failures = back_off.failures;

@@ -17,39 +17,41 @@ pub(super) enum ConnectionState {
 }
 
 pub(super) struct AddressEntry {
-    /// From the bootstrap list. Never removed.
+    /// Whether the address is on the bootstrap list, in which case it is never evicted.
     pub(super) bootstrap: bool,
-    /// Whether it ever answered.
+    /// Whether the address counts as tried, meaning that a dial to it has succeeded.
     pub(super) tried: bool,
-    /// The node that was found there or is expected.
+    /// The id of the node that was found at the address, or is expected there.
     pub(super) node: Option<NodeId>,
-    /// The source whose limit it counts against.
+    /// The source whose share of the address book this address counts against.
     pub(super) origin: AddressSource,
-    /// Previous sources, oldest first, at most [`crate::proto::limits::PREVIOUS_SOURCES`].
+    /// The sources that this address counted against before, oldest first, at most
+    /// [`crate::proto::limits::PREVIOUS_SOURCES`].
     pub(super) previous: Vec<AddressSource>,
-    /// Completed dials, and those with a completed handshake. Both are halved together when there
-    /// are many.
+    /// The number of completed dials of this address. It is halved together with the successes when
+    /// it gets large.
     pub(super) attempts: u16,
+    /// The number of dials of this address that ended in a completed handshake.
     pub(super) successes: u16,
-    /// When a failure last counted; `Time(0)` for never.
+    /// When a failed dial last counted against the address's quality; `Time(0)` for never.
     pub(super) counted_failure: Time,
-    /// Failed dials and short connections in a row.
+    /// The number of failed dials and short connections in a row, which sets the backoff.
     pub(super) failures: u32,
-    /// When the first of them happened.
+    /// When the current run of consecutive failures began.
     pub(super) failing: Time,
     /// When a dial last failed, unless one has succeeded since; `Time(0)` otherwise.
     pub(super) unreachable: Time,
-    /// Earliest time of the next dial.
+    /// The earliest time at which the address may be dialed again.
     pub(super) next: Time,
     pub(super) connection: ConnectionState,
-    /// When it was last known alive; `Time(0)` for never.
+    /// When the node at this address was last known to be alive; `Time(0)` for never.
     pub(super) seen: Time,
-    /// When a connection with it last worked, whichever side had dialed, since the node started;
-    /// `Time(0)` for never.
+    /// When a connection with this address last worked, in either direction, since the node
+    /// started; `Time(0)` for never.
     pub(super) answered: Time,
-    /// When it was added.
+    /// When the address was added to the book.
     pub(super) since: Time,
-    /// Its position in the random order.
+    /// A random sort key that gives the address its position in the dial queue.
     pub(super) order: u64,
 }
 
@@ -82,7 +84,7 @@ impl AddressEntry {
         }
     }
 
-    /// Successes per thousand attempts.
+    /// Returns the address's success rate, in successful dials per thousand attempts.
     pub(super) fn quality(&self) -> u16 {
         let thousands = u32::from(self.successes) * 1_000;
         match thousands.checked_div(u32::from(self.attempts)) {
@@ -91,12 +93,13 @@ impl AddressEntry {
         }
     }
 
-    /// Whether it has failed too often to be worth recommending.
+    /// Returns whether the address has failed too often to be worth recommending to peers.
     pub(super) fn is_unreliable(&self) -> bool {
         !self.bootstrap && self.attempts >= LEAST_ATTEMPTS && self.quality() < LEAST_QUALITY
     }
 
-    /// Ranks addresses: first by quality, then by when they were last alive.
+    /// Returns the key by which addresses are ranked for eviction: first the success rate, then
+    /// when they were last alive.
     pub(super) fn rank(&self) -> Rank {
         (self.quality(), self.seen)
     }
@@ -109,13 +112,14 @@ impl AddressEntry {
         }
     }
 
-    /// A source with fewer addresses sent it as well.
+    /// Reassigns the address to a smaller source that has sent it as well, and remembers the
+    /// previous one.
     pub(super) fn move_to(&mut self, origin: AddressSource) {
         self.previous.retain(|previous| *previous != origin);
         self.previous.push(std::mem::replace(&mut self.origin, origin));
     }
 
-    /// A dial was completed.
+    /// Counts a completed dial toward the address's success rate.
     pub(super) fn attempted(&mut self, succeeded: bool) {
         if self.attempts >= ADDRESS_MEMORY {
             self.attempts /= 2;
@@ -129,30 +133,32 @@ impl AddressEntry {
 /// Where an address came from. No source can fill more than its share of the address book.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Source {
-    /// The configuration or the user.
+    /// The address was given in the configuration or by the user.
     Bootstrap,
-    /// A peer, in an exchange: its node id and IP address.
+    /// The address came by peer exchange, from the peer with this node id and IP address.
     Peer(NodeId, IpAddr),
-    /// A DNS seed, by name.
+    /// The address came from the DNS seed with this name.
     Seed(Arc<str>),
-    /// A node that answered a lookup: its node id and IP address.
+    /// The address came in answer to a Kademlia lookup, from the node with this id and IP address.
     Lookup(NodeId, IpAddr),
-    /// The node itself, in a record that it signed and sent from the IP address in the record: its
-    /// node id and IP address.
+    /// The address came from its own node, in a record that it signed and sent from the IP address
+    /// in the record. Holds its node id and IP address.
     Record(NodeId, IpAddr),
-    /// The node itself, as an inbound peer that reports its listening port.
+    /// The address came from its own node, as an inbound peer that reports its listening port.
     Inbound,
 }
 
 impl Source {
-    /// Whether the node is known to be at that IP address.
+    /// Returns whether this source proves that the node really is at the IP address that was
+    /// learned.
     pub(super) fn is_there(&self) -> bool {
         matches!(self, Self::Record(..) | Self::Inbound)
     }
 
-    /// The source whose limit an address at `ip` with the expected `node` counts against. Sources
-    /// in one network group count as one, because an attacker with a /16 has any number of peers
-    /// there. In private networks each node is its own source.
+    /// Returns the source whose share an address at `ip`, with the expected `node`, counts against.
+    ///
+    /// Sources in one network group count as one, because an attacker with a /16 has any number of
+    /// peers there. In private networks each node is its own source.
     pub(super) fn origin(&self, ip: IpAddr, node: Option<NodeId>) -> AddressSource {
         match self {
             Self::Bootstrap => AddressSource::Own,

@@ -8,19 +8,20 @@ use crate::store::AddressSource;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::{IpAddr, SocketAddr};
 
-/// Follows from the entries and is updated with them, so that no operation has to look at all
-/// addresses.
+/// The address book's secondary indexes. They are updated with the entries, so that no operation
+/// has to scan all addresses.
 #[derive(Default)]
 pub(super) struct Index {
-    /// New addresses by source.
+    /// The addresses that have not been tried successfully, grouped by source.
     pub(super) new: RankedGroups<AddressSource>,
-    /// Tried addresses by network group.
+    /// The addresses that have answered, grouped by network group.
     pub(super) tried: RankedGroups<Option<IpAddr>>,
     pub(super) idle: DialQueue,
     pub(super) bootstrap: usize,
-    /// Those of them that ever answered.
+    /// The number of bootstrap addresses that have ever answered.
     pub(super) bootstrap_tried: usize,
-    /// Dials for connections, without feelers.
+    /// The addresses that are being dialed for a peer connection, not counting feelers (probe
+    /// connections).
     pub(super) dialing: SmallSet<SocketAddr>,
 }
 
@@ -60,7 +61,8 @@ impl Index {
     }
 }
 
-/// Rank of an address. The lowest is removed first.
+/// The eviction rank of an address: its success rate and when it was last seen. The lowest is
+/// evicted first.
 pub(super) type Rank = (u16, Time);
 
 /// Addresses by group and rank, so that the worst one of the largest group is found quickly.
@@ -100,27 +102,27 @@ impl<K: Ord + Clone> RankedGroups<K> {
         }
     }
 
-    /// Number of addresses.
+    /// Returns the number of addresses in all groups.
     pub(super) fn len(&self) -> usize {
         self.len
     }
 
-    /// Number of addresses in a group.
+    /// Returns the number of addresses in one group.
     pub(super) fn share(&self, key: &K) -> usize {
         self.rows.get(key).map_or(0, |row| row.len())
     }
 
-    /// The largest group.
+    /// Returns the key of the group with the most addresses.
     pub(super) fn largest(&self) -> Option<&K> {
         self.shares().next().map(|(_, key)| key)
     }
 
-    /// All groups with their sizes, the largest first.
+    /// Returns the size and key of each group, the largest first.
     pub(super) fn shares(&self) -> impl Iterator<Item = (usize, &K)> + '_ {
         self.sizes.iter().rev().map(|(share, key)| (*share, key))
     }
 
-    /// The addresses of a group, the worst first.
+    /// Returns the addresses of a group, the lowest ranked first.
     pub(super) fn worst(&self, key: &K) -> impl Iterator<Item = SocketAddr> + '_ {
         self.rows.get(key).into_iter().flatten().map(|(_, address)| *address)
     }
@@ -128,11 +130,11 @@ impl<K: Ord + Clone> RankedGroups<K> {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Kind {
-    /// From the bootstrap list.
+    /// An address from the bootstrap list.
     Bootstrap,
-    /// Never answered.
+    /// An address that hasn't been dialed successfully.
     New,
-    /// Answered once.
+    /// An address that has answered at least once.
     Tried,
 }
 
@@ -142,15 +144,16 @@ pub(super) enum Kind {
 pub(super) struct DialQueue {
     /// Bootstrap addresses by the time of their next dial.
     bootstrap: BTreeSet<(Time, SocketAddr)>,
-    /// Others that have to wait.
+    /// Non-bootstrap addresses that are waiting for their next dial, ordered by its time.
     waiting: BTreeSet<(Time, SocketAddr)>,
-    /// Others that can be dialed, in the random order.
+    /// Untried addresses that are due to be dialed, in random order.
     new: BTreeSet<(u64, SocketAddr)>,
+    /// Addresses that have answered before and are due to be dialed, in random order.
     tried: BTreeSet<(u64, SocketAddr)>,
 }
 
 impl DialQueue {
-    /// An address is idle, and can be dialed at `next`.
+    /// Queues an idle address, which can be dialed from `next` on.
     pub(super) fn insert(&mut self, kind: Kind, next: Time, address: SocketAddr) {
         match kind {
             Kind::Bootstrap => self.bootstrap.insert((next, address)),
@@ -158,7 +161,8 @@ impl DialQueue {
         };
     }
 
-    /// An address is no longer idle, or changes.
+    /// Removes an address from the dial queue, because it is no longer idle or its entry is
+    /// changing.
     pub(super) fn remove(&mut self, kind: Kind, next: Time, order: u64, address: SocketAddr) {
         match kind {
             Kind::Bootstrap => {
@@ -173,7 +177,8 @@ impl DialQueue {
         }
     }
 
-    /// Moves addresses that are due to those that can be dialed.
+    /// Moves the waiting addresses that have become due into the sets that can be dialed. `about`
+    /// gives an address's kind and random sort key.
     pub(super) fn promote_due(
         &mut self,
         now: Time,
@@ -191,19 +196,19 @@ impl DialQueue {
         }
     }
 
-    /// Bootstrap addresses that can be dialed, the one due for longest first.
+    /// Returns the bootstrap addresses that are due to be dialed, the longest overdue first.
     pub(super) fn bootstrap(&self, now: Time) -> impl Iterator<Item = SocketAddr> + '_ {
         self.bootstrap.iter().take_while(move |(next, _)| *next <= now).map(|(_, address)| *address)
     }
 
-    /// Due addresses of one kind, each once, beginning at a random position.
+    /// Iterates once over the due addresses of one kind, beginning at the random position `from`.
     pub(super) fn draw(&self, kind: Kind, from: u64) -> impl Iterator<Item = SocketAddr> + '_ {
         let set = if kind == Kind::Tried { &self.tried } else { &self.new };
         let start = (from, SocketAddr::from(([0, 0, 0, 0], 0)));
         set.range(start..).chain(set.range(..start)).map(|(_, address)| *address)
     }
 
-    /// Number of due addresses of one kind.
+    /// Returns how many addresses of one kind are due to be dialed.
     pub(super) fn due_count(&self, kind: Kind) -> usize {
         if kind == Kind::Tried { self.tried.len() } else { self.new.len() }
     }
@@ -213,7 +218,7 @@ impl DialQueue {
         self.bootstrap.len() + self.waiting.len() + self.new.len() + self.tried.len()
     }
 
-    /// When the next waiting address is due.
+    /// Returns the earliest time after `now` at which a waiting address becomes due.
     pub(super) fn next(&self, now: Time) -> Option<Time> {
         let after = (Time(now.0.saturating_add(1)), SocketAddr::from(([0, 0, 0, 0], 0)));
         let bootstrap = self.bootstrap.range(after..).next();

@@ -8,8 +8,8 @@ use std::cmp::Reverse;
 use std::net::SocketAddr;
 
 impl AddressBook {
-    /// At most `limit` entries: those that the user gave, then those that have answered, and of
-    /// each kind the latest seen first.
+    /// Lists at most `limit` address book entries: bootstrap addresses first, then those that have
+    /// answered, and within each kind the most recently seen first.
     pub(crate) fn list(&self, now: Time, limit: usize) -> Vec<BookEntry> {
         let mut entries: Vec<_> = self.entries.iter().collect();
         entries

@@ -12,8 +12,8 @@
 //! | `entry` | one address, and its source |
 //! | `index` | indexes: the worst address of a source, the next due dial |
 //! | `outcome` | the results of dials and connections |
-//! | `dropped` | the back-off of removed addresses |
-//! | `redials` | the budget for addresses that keep failing |
+//! | `dropped` | the backoff of removed addresses |
+//! | `redials` | the rate limit for addresses that keep failing |
 //! | `select` | which address is dialed next |
 //! | `saved` | conversion for saving |
 //! | `listing` | what users see of an address |
@@ -54,12 +54,12 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
 
-/// The stream of the node's seed that the book uses. It is separate from the node's own, so that
-/// neither influences the other.
+/// The stream number of the address book's random number generator. It differs from the node's own
+/// stream of the same seed, so that neither influences the other.
 const STREAM: u64 = 1;
 
-/// An address that can be sent to peers. Only those that were seen alive are passed on. Otherwise
-/// dead ones would circulate forever.
+/// Converts an address book entry into the form that is sent to peers, if its node is known and was
+/// seen alive. Otherwise dead addresses would circulate forever.
 fn known(address: SocketAddr, entry: &AddressEntry) -> Option<Known> {
     let node = entry.node.filter(|_| entry.seen > Time(0))?;
     Some(Known { address, node, seen: entry.seen })
@@ -76,15 +76,16 @@ pub(crate) struct AddressBook {
     /// Addresses removed by the user or because they did not answer.
     dropped: Dropped,
     redials: Redials,
-    /// Tried addresses to be tested, each with the new address that would replace it.
+    /// Tried addresses that are awaiting a liveness test, each with the new address that replaces
+    /// it if it fails.
     challenges: SmallMap<SocketAddr, SocketAddr>,
-    /// Addresses dialed before all others.
+    /// The addresses of peers from the previous run, which are dialed before all others.
     anchors: Vec<SocketAddr>,
-    /// Whether there is something to save.
+    /// Whether the address book has changes that haven't been saved yet.
     pub(crate) changed: bool,
-    /// Rises with each change of an entry.
+    /// A counter that rises whenever an address book entry changes.
     pub(crate) revision: u64,
-    /// When the book was last saved only for its dates.
+    /// When the address book was last marked for saving merely to refresh its last-seen times.
     dated: Time,
 }
 
@@ -117,7 +118,8 @@ impl AddressBook {
         self.entries.get(&scope::canonical(*address))
     }
 
-    /// Changes an entry and its index.
+    /// Applies `change` to an address's entry and keeps the indexes in step. Returns `None` if the
+    /// address is unknown.
     fn update<T>(
         &mut self,
         address: &SocketAddr,
@@ -153,7 +155,8 @@ impl AddressBook {
         Some(entry)
     }
 
-    /// Adds an address that is dialed from `now` on until it answers, unless it is this node's own.
+    /// Adds a bootstrap address, which is dialed from `now` on until it answers. The node's own
+    /// addresses are ignored.
     pub(crate) fn add_bootstrap(&mut self, address: SocketAddr, now: Time) {
         let address = scope::canonical(address);
         if self.own.contains(&address) {
@@ -181,21 +184,21 @@ impl AddressBook {
         });
     }
 
-    /// Makes a host name the source of an address, which is saved with it.
+    /// Records a host name as the source of an address, so that the name is saved with it.
     pub(crate) fn note_name(&mut self, address: &SocketAddr, name: &str) {
         self.update(address, |entry| entry.origin = AddressSource::Seed(name.into()));
         self.changed = true;
     }
 
-    /// Whether a host name has led to one of the addresses.
+    /// Returns whether any address in the book was found by resolving this host name.
     pub(crate) fn has_name(&self, name: &str) -> bool {
         self.entries
             .values()
             .any(|entry| matches!(&entry.origin, AddressSource::Seed(source) if **source == *name))
     }
 
-    /// The user's peer is no longer at this address. If it ever answered, it stays as any other
-    /// address.
+    /// Stops treating an address as a bootstrap address. It stays as an ordinary entry if it ever
+    /// answered or is in use, and is removed otherwise.
     pub(crate) fn remove_bootstrap(&mut self, address: &SocketAddr) {
         let address = scope::canonical(*address);
         let Some(entry) = self.entries.get(&address).filter(|entry| entry.bootstrap) else {
@@ -208,12 +211,14 @@ impl AddressBook {
         }
     }
 
-    /// Removes any address. Peers cannot bring it back for a while. Returns whether it was there.
+    /// Removes an address of any kind, and keeps peers from bringing it back for a while. Returns
+    /// whether it was in the book.
     pub(crate) fn forget(&mut self, cx: &Context, address: SocketAddr) -> bool {
         self.block(address, cx.now + FORGOTTEN_ADDRESS)
     }
 
-    /// Whether this node may know and dial an address.
+    /// Returns whether an address may be stored and dialed: it is within scope and not the node's
+    /// own.
     fn is_usable(&self, address: SocketAddr) -> bool {
         self.scope.takes(&address) && !self.own.contains(&address)
     }
@@ -270,8 +275,8 @@ impl AddressBook {
         self.admit(address, entry, source.is_there())
     }
 
-    /// Adds a new entry if the limits allow it or a worse one can be removed. If `is_confirmed`,
-    /// its node is known to be there.
+    /// Inserts a new entry if the limits allow it or a worse entry can be evicted, and returns
+    /// whether it did. `is_confirmed` means that the node is known to be at that address.
     fn admit(&mut self, address: SocketAddr, entry: AddressEntry, is_confirmed: bool) -> bool {
         let (ip, has_limits) = (address.ip(), scope::group(address.ip()).is_some());
         let limits = [(SUBNET, self.limits.addresses_per_subnet), (GROUP, ADDRESSES_PER_GROUP)];
@@ -297,8 +302,8 @@ impl AddressBook {
         true
     }
 
-    /// The addresses in a network, without bootstrap addresses. There are only a few hundred
-    /// because of its limit.
+    /// Returns the entries in the same network as `ip`, except bootstrap addresses. The per-network
+    /// limit keeps them to a few hundred.
     fn in_network(
         &self,
         ip: IpAddr,
@@ -308,10 +313,11 @@ impl AddressBook {
         self.entries.range(first..=last).filter(|(_, entry)| !entry.bootstrap)
     }
 
-    /// Selects an address to remove from a network that has reached its limit. It is the worst one
-    /// of the source with the most addresses there, if `origin` has fewer there and in the network
-    /// group. So the first source cannot occupy a network. An address whose node is known to be
-    /// there is always accepted.
+    /// Selects an address to evict from a network that has reached its limit.
+    ///
+    /// It is the worst address of the source with the most addresses there, provided that `origin`
+    /// has fewer both there and in the network group. So the first source cannot occupy a network.
+    /// A confirmed address, whose node is known to be there, skips that comparison.
     fn select_from_network(
         &self,
         ip: IpAddr,
@@ -377,8 +383,8 @@ impl AddressBook {
         }
     }
 
-    /// Returns an address to the last of its previous sources that has fewer addresses. Returns
-    /// false if there is none.
+    /// Reassigns an address to the most recent of its previous sources that has fewer addresses.
+    /// Returns false if there is none.
     fn return_to_previous(&mut self, address: &SocketAddr) -> bool {
         let Some(entry) = self.entries.get(address) else { return false };
         let share = self.index.new.share(&entry.origin);
@@ -400,7 +406,8 @@ impl AddressBook {
         self.entries.get(address).is_some_and(|entry| entry.connection == ConnectionState::None)
     }
 
-    /// Makes room for a bootstrap address.
+    /// Evicts the worst idle new address of the largest source, to make room for a bootstrap
+    /// address.
     fn drop_worst(&mut self) {
         let largest = self.index.new.largest();
         let worst = largest
@@ -410,7 +417,7 @@ impl AddressBook {
         }
     }
 
-    /// An inbound peer reports that it listens at this address.
+    /// Records that an inbound peer says it listens at this address.
     pub(crate) fn note_inbound(&mut self, address: SocketAddr, node: NodeId, now: Time) {
         self.learn(&Source::Inbound, address, Some(node), now, now);
         self.update(&address, |entry| {
@@ -424,13 +431,14 @@ impl AddressBook {
         self.note_seen(now);
     }
 
-    /// The node at an address is alive.
+    /// Records that the node at an address was seen alive at `now`.
     pub(crate) fn alive(&mut self, address: SocketAddr, now: Time) {
         self.update(&address, |entry| entry.seen = now);
         self.note_seen(now);
     }
 
-    /// Among stable peers nothing else may change for weeks, but the saved dates must not expire.
+    /// Marks the address book for saving if its saved last-seen times are getting old. Among stable
+    /// peers nothing else may change for weeks, and the saved entries must not expire.
     fn note_seen(&mut self, now: Time) {
         if now.since(self.dated) >= DATES_SAVED {
             self.dated = now;
@@ -438,7 +446,7 @@ impl AddressBook {
         }
     }
 
-    /// The address is this node's own and is not dialed again.
+    /// Records that an address is this node's own, and removes it so that it is not dialed again.
     pub(crate) fn add_own(&mut self, address: &SocketAddr) {
         let address = scope::canonical(*address);
         self.remove(&address);
@@ -447,7 +455,7 @@ impl AddressBook {
         }
     }
 
-    /// The address is no longer this node's own.
+    /// Records that an address is no longer this node's own, so that it may be learned again.
     pub(crate) fn remove_own(&mut self, address: &SocketAddr) {
         self.own.remove(&scope::canonical(*address));
     }
@@ -470,7 +478,8 @@ impl AddressBook {
         stale.iter().for_each(|address| drop(self.remove(address)));
     }
 
-    /// Removes an address, and keeps it out at least `until` then. Returns whether it was there.
+    /// Removes an address, and keeps peers from adding it again before `until`. Returns whether it
+    /// was in the book.
     fn block(&mut self, address: SocketAddr, until: Time) -> bool {
         let Some(mut entry) = self.remove(&address) else { return false };
         entry.next = entry.next.max(until);
@@ -478,17 +487,18 @@ impl AddressBook {
         true
     }
 
-    /// Whether there is a connection with this address, or a dial.
+    /// Returns whether an address is connected or being dialed.
     pub(crate) fn is_busy(&self, address: &SocketAddr) -> bool {
         self.entry(address).is_some_and(|entry| entry.connection != ConnectionState::None)
     }
 
-    /// Whether an address has a back-off, which outlasts its removal.
+    /// Returns whether an address is in backoff after failures. The count survives being removed
+    /// and added again.
     pub(super) fn has_failed(&self, address: &SocketAddr) -> bool {
         self.entry(address).is_some_and(|entry| entry.failures > 0)
     }
 
-    /// Whether the last dial of an address has failed, and did so after this time.
+    /// Returns whether the last dial of an address failed, and did so later than `after`.
     pub(super) fn was_unreachable(&self, address: &SocketAddr, after: Time) -> bool {
         self.entry(address).is_some_and(|entry| entry.unreachable > after)
     }
@@ -501,17 +511,20 @@ impl AddressBook {
         self.index.bootstrap > 0
     }
 
-    /// Dials for connections, without feelers.
+    /// Returns the number of pending dials for peer connections, not counting feelers (probe
+    /// connections).
     pub(crate) fn dials(&self) -> usize {
         self.index.dialing.len()
     }
 
-    /// Addresses with a known node.
+    /// Returns the addresses that can be passed on to peers: those with a known node that was seen
+    /// alive.
     pub(crate) fn known(&self) -> impl Iterator<Item = Known> + '_ {
         self.entries.iter().filter_map(|(address, entry)| known(*address, entry))
     }
 
-    /// One of them, unless it's kept only in case it comes back.
+    /// Returns an address in the form that is passed on to peers, or `None` if it was never seen
+    /// alive, or is unreliable and only kept in case it comes back.
     pub(crate) fn known_at(&self, address: &SocketAddr) -> Option<Known> {
         let entry = self.entries.get(address)?;
         if entry.is_unreliable() && entry.unreachable > entry.seen {
@@ -521,24 +534,25 @@ impl AddressBook {
         }
     }
 
-    /// Number of addresses that ever answered.
+    /// Returns the number of addresses that have ever answered.
     pub(crate) fn tried(&self) -> usize {
         self.index.tried.len() + self.index.bootstrap_tried
     }
 
-    /// Number of addresses.
+    /// Returns the number of addresses in the book.
     pub(crate) fn len(&self) -> usize {
         self.entries.len()
     }
 
-    /// Number of addresses in the largest network, without bootstrap addresses.
+    /// Returns the number of addresses in the most populated network, not counting bootstrap
+    /// addresses.
     fn largest_network(&self, network: fn(IpAddr) -> Option<IpAddr>) -> usize {
         let entries = self.entries.iter().filter(|(_, entry)| !entry.bootstrap);
         let networks: Vec<_> = entries.filter_map(|(address, _)| network(address.ip())).collect();
         networks.chunk_by(|a, b| a == b).map(<[_]>::len).max().unwrap_or(0)
     }
 
-    /// Sizes against their limits: name, size, limit.
+    /// Returns the name, current size and limit of each bounded collection in the address book.
     pub(crate) fn sizes(&self) -> [(&'static str, usize, usize); 10] {
         let origin = self.index.new.shares().next().map_or(0, |(share, _)| share);
         let tried_group = self

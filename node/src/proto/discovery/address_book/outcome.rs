@@ -16,24 +16,25 @@ use std::time::Duration;
 /// How a connection that this node dialed ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum ConnectionEnd {
-    /// After a long time.
+    /// The connection ended after it had worked for a long time.
     Healthy,
-    /// Soon after the handshake, or the peer declined before: it had no slot, or another connection
-    /// with this node.
+    /// The connection ended soon after the handshake, or the peer declined it before then, because
+    /// it had no slot or was already connected to this node.
     Short,
     /// The peer gave the slot to another node.
     Evicted,
-    /// It failed before the handshake completed.
+    /// The connection failed before the handshake completed.
     Failed,
 }
 
 impl AddressBook {
-    /// An address is dialed. A feeler only tests it.
+    /// Marks an address as being dialed. `feeler` means that the dial only tests whether it
+    /// answers.
     pub(crate) fn dialing(&mut self, address: SocketAddr, feeler: bool) {
         self.update(&address, |entry| entry.connection = ConnectionState::Dialing { feeler });
     }
 
-    /// A dial succeeded, and `node` is there.
+    /// Records that a dial succeeded, and that `node` is at the address.
     pub(crate) fn connected(
         &mut self,
         address: SocketAddr,
@@ -45,7 +46,8 @@ impl AddressBook {
         });
     }
 
-    /// The handshake of a dialed connection completed.
+    /// Records a completed handshake with a dialed address, which counts as a success and makes the
+    /// address tried.
     pub(crate) fn answered(&mut self, address: SocketAddr, now: Time) {
         let address = canonical(address);
         let was_new = self.update(&address, |entry| {
@@ -55,14 +57,15 @@ impl AddressBook {
             !entry.tried
         });
         self.changed = true;
-        // It is not replaced.
+        // It has passed any pending test, so it is not replaced.
         self.challenges.remove(&address);
         if was_new == Some(true) {
             self.promote(address);
         }
     }
 
-    /// Marks an address as tried. If there are too many, the worst one is tested first.
+    /// Marks an address as tried. If there are too many tried addresses, it instead schedules a
+    /// test of the worst one, which it replaces if the test fails.
     pub(super) fn promote(&mut self, address: SocketAddr) {
         let Some(entry) = self.entries.get(&address) else { return };
         let area = group(address.ip());
@@ -89,12 +92,14 @@ impl AddressBook {
         }
     }
 
-    /// The node there is on another chain, version or transport. That rarely changes.
+    /// Delays the next dial of an address whose node is on another chain, version or transport,
+    /// since that rarely changes.
     pub(crate) fn refused(&mut self, cx: &Context, address: SocketAddr) {
         self.update(&address, |entry| entry.next = cx.now + cx.config.timing.refused);
     }
 
-    /// The address is not dialed before `until`. Another node may be there by then.
+    /// Delays the next dial of an address to `until` at least, and forgets its node id, since
+    /// another node may be there by then.
     pub(crate) fn postpone(&mut self, address: &SocketAddr, until: Time) {
         self.update(address, |entry| {
             entry.next = entry.next.max(until);
@@ -102,13 +107,14 @@ impl AddressBook {
         });
     }
 
-    /// The address may be dialed at this time at the latest.
+    /// Brings the next dial of an address forward to `at`, if it was scheduled for later.
     pub(crate) fn hasten(&mut self, address: &SocketAddr, at: Time) {
         self.update(address, |entry| entry.next = entry.next.min(at));
     }
 
-    /// A dial failed. Returns the time until the next one, or `None` if the address was removed.
-    /// `online` is when the network was last known to work; see [`AddressBook::count_failure`].
+    /// Records a failed dial and backs off. Returns the time until the next dial, or `None` if the
+    /// address was removed. `online` is when the network was last known to work; see
+    /// [`AddressBook::count_failure`].
     pub(crate) fn failed(
         &mut self,
         cx: &mut Context,
@@ -133,8 +139,10 @@ impl AddressBook {
         self.entries.contains_key(&address).then_some(wait)
     }
 
-    /// An address did not answer. This counts only if the network has worked since the last counted
-    /// failure: during an outage all addresses seem dead, and each loses one attempt at most.
+    /// Counts a failed dial against an address's success rate, but only if the network has worked
+    /// since the last counted failure.
+    ///
+    /// During an outage all addresses seem dead, and this way each loses one attempt at most.
     /// (Bitcoin Core requires a success between two counted failures.) Addresses that answered
     /// before lose less, so that a restarting node is still recommended.
     fn count_failure(&mut self, cx: &Context, address: SocketAddr, online: Time) {
@@ -155,7 +163,8 @@ impl AddressBook {
         self.after_failure(cx, address);
     }
 
-    /// Removes an address that does not answer, if it failed its test or too often.
+    /// Demotes or removes an address that did not answer, if it was being tested for replacement or
+    /// has failed too often.
     fn after_failure(&mut self, cx: &Context, address: SocketAddr) {
         if let Some(challenger) = self.challenges.remove(&address) {
             // It failed its test and is replaced. It becomes a new address again if there is room.
@@ -184,8 +193,8 @@ impl AddressBook {
         }
     }
 
-    /// A connection that this node dialed ended. Returns the time until the address can be dialed
-    /// again.
+    /// Records the end of an outbound connection, and returns the time until its address can be
+    /// dialed again.
     pub(crate) fn ended(
         &mut self,
         cx: &mut Context,
@@ -218,7 +227,8 @@ impl AddressBook {
         wait.unwrap_or(cx.config.timing.longest_redial_pause())
     }
 
-    /// A feeler succeeded: the address answers and can be dialed soon.
+    /// Records a successful feeler (probe connection): resets the address's backoff, so that it can
+    /// be dialed soon.
     pub(crate) fn feeler_succeeded(&mut self, cx: &Context, address: SocketAddr) {
         self.update(&address, |entry| {
             entry.connection = ConnectionState::None;
@@ -227,8 +237,8 @@ impl AddressBook {
         });
     }
 
-    /// An inbound peer disconnected. Its address has worked until now, and is not dialed
-    /// immediately.
+    /// Records that an inbound peer disconnected. Its address counts as having worked until now,
+    /// and is not dialed immediately.
     pub(crate) fn note_inbound_lost(&mut self, cx: &Context, address: SocketAddr) {
         self.update(&address, |entry| {
             entry.answered = cx.now;
@@ -237,7 +247,8 @@ impl AddressBook {
     }
 }
 
-/// One more failure in a row. Returns the time until the next dial.
+/// Counts another consecutive failure and extends the address's backoff. Returns the time until the
+/// next dial.
 fn back_off_further(entry: &mut AddressEntry, cx: &mut Context) -> Duration {
     if entry.failures == 0 {
         entry.failing = cx.now;
@@ -248,15 +259,19 @@ fn back_off_further(entry: &mut AddressEntry, cx: &mut Context) -> Duration {
     wait_for(entry, entry.failures - 1, cx)
 }
 
-/// Returns the time until the next dial after this many failures.
+/// Schedules an address's next dial after the backoff for this many failures, and returns the time
+/// until then.
 fn wait_for(entry: &mut AddressEntry, failures: u32, cx: &mut Context) -> Duration {
     let wait = back_off(failures, cx);
     entry.next = entry.next.max(cx.now + wait);
     entry.next.since(cx.now)
 }
 
-/// Doubles from the first pause to the longest. Up to half of it is taken off at random, so that
-/// nodes that lost the same peer do not all redial at the same time.
+/// Returns the exponential backoff after this many failures, which doubles from the shortest redial
+/// pause to the longest.
+///
+/// Up to half of it is taken off at random, so that nodes that lost the same peer do not all redial
+/// at the same time.
 pub(super) fn back_off(failures: u32, cx: &mut Context) -> Duration {
     let (first, longest) = cx.config.timing.redial;
     let pause = first.saturating_mul(1u32.checked_shl(failures).unwrap_or(u32::MAX)).min(longest);

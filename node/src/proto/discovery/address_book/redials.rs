@@ -7,8 +7,8 @@ use super::entry::AddressEntry;
 use crate::proto::Time;
 use crate::proto::limits::{FREE_REDIALS, REDIAL_BURST, REDIAL_INTERVAL};
 
-/// Addresses that have answered before have a budget of their own, so that a peer that restarts
-/// doesn't queue behind past visitors.
+/// The rate limits for redialing addresses that keep failing. Addresses that have answered before
+/// have a limit of their own, so that a peer that restarts doesn't queue behind past visitors.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Redials {
     new: Budget,
@@ -16,7 +16,8 @@ pub(super) struct Redials {
 }
 
 impl Redials {
-    /// Delays the next dial of an address that has just failed, if the budget requires that.
+    /// Delays the next dial of an address that has just failed, if the redial rate limit requires
+    /// that.
     pub(super) fn take_turn(&mut self, entry: &mut AddressEntry, now: Time) {
         if entry.bootstrap || entry.failures <= FREE_REDIALS {
             return;
@@ -30,7 +31,7 @@ impl Redials {
 /// A token bucket that lends its future tokens (the generic cell rate algorithm).
 #[derive(Clone, Copy, Default)]
 struct Budget {
-    /// When it is full again.
+    /// When the token bucket will be full again.
     full_at: Time,
 }
 

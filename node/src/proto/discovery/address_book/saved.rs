@@ -13,7 +13,8 @@ use std::net::SocketAddr;
 const SECOND: u64 = 1_000_000;
 
 impl AddressBook {
-    /// Contains the bootstrap addresses too, for a node that is started without them.
+    /// Converts the address book into the form that is saved to disk. It includes the bootstrap
+    /// addresses, in case the node is restarted without them.
     pub(crate) fn to_saved(&self, anchors: Vec<SocketAddr>) -> SavedAddresses {
         let addresses = self.entries.iter().map(|(address, entry)| SavedAddress {
             address: *address,
@@ -28,7 +29,8 @@ impl AddressBook {
         SavedAddresses { anchors, addresses: addresses.collect(), ..SavedAddresses::default() }
     }
 
-    /// Adds saved addresses under the same limits as others: another program may have written them.
+    /// Loads saved addresses into the book, under the usual limits, since another program may have
+    /// written them. With `anchors`, the peers of the previous run are dialed first.
     pub(crate) fn restore(&mut self, saved: &SavedAddresses, anchors: bool, now: Time) {
         let kept = saved.addresses.iter().take(MAX_BOOK_ADDRESSES);
         // Tried ones first: they count against their source's limit only for a moment.
@@ -68,7 +70,8 @@ impl AddressBook {
         self.changed = !saved.anchors.is_empty();
     }
 
-    /// Whether a peer can be an anchor. Bootstrap addresses are dialed first anyway.
+    /// Returns whether a peer can be saved as an anchor, to be redialed first after a restart.
+    /// Bootstrap addresses can't, since they are dialed first anyway.
     pub(crate) fn may_anchor(&self, address: SocketAddr, node: &NodeId) -> bool {
         self.entry(&address)
             .is_some_and(|entry| !entry.bootstrap && entry.node.as_ref() == Some(node))

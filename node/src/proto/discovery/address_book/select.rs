@@ -10,11 +10,12 @@ use rand::seq::IndexedRandom;
 use rand::{Rng, RngExt};
 use std::net::SocketAddr;
 
-/// Whether an address with this expected node may be dialed.
+/// A filter that says whether an address, with the node expected there, may be dialed.
 pub(crate) type Wanted<'a> = &'a dyn Fn(SocketAddr, Option<&NodeId>) -> bool;
 
 impl AddressBook {
-    /// Removes and returns anchors that can be dialed.
+    /// Removes and returns up to `most` anchors (peers of the previous run) that can be dialed.
+    /// Anchors that can't are discarded along the way.
     pub(crate) fn take_anchors(&mut self, most: usize, wanted: Wanted<'_>) -> Vec<SocketAddr> {
         let mut taken = Vec::new();
         while taken.len() < most
@@ -30,7 +31,8 @@ impl AddressBook {
         taken
     }
 
-    /// At most `most` bootstrap addresses that are due, those with the fewest failures first.
+    /// Returns at most `most` bootstrap addresses that are due, those with the fewest failures
+    /// first.
     pub(crate) fn due_bootstrap(
         &self,
         now: Time,
@@ -75,7 +77,8 @@ impl AddressBook {
         passed_over
     }
 
-    /// Selects an address for a feeler: a tried one that may be replaced, or else a new one.
+    /// Selects an address for a feeler (probe connection): a tried address that is being tested for
+    /// replacement, or else, with `new_too`, an untried one.
     pub(crate) fn choose_feeler(
         &mut self,
         now: Time,
@@ -97,8 +100,8 @@ impl AddressBook {
         self.choose_of(Kind::New, wanted)
     }
 
-    /// Selects an address that may be on the other side of a split. Half of the time, it's one that
-    /// was unreachable after `since`.
+    /// Selects an address that may be on the other side of a network partition. Half of the time,
+    /// it's one that was unreachable after `since`.
     pub(crate) fn choose_extra(
         &mut self,
         now: Time,
@@ -126,23 +129,23 @@ impl AddressBook {
         });
     }
 
-    /// When the next address is due.
+    /// Returns the earliest time after `now` at which another address becomes due for a dial.
     pub(crate) fn next_due(&self, now: Time) -> Option<Time> {
         self.index.idle.next(now)
     }
 
-    /// Whether there are more due addresses than one search checks.
+    /// Returns whether more addresses are due than one random search examines.
     pub(crate) fn has_more(&self) -> bool {
         self.index.idle.due_count(Kind::New) > SELECT_DRAWS
             || self.index.idle.due_count(Kind::Tried) > SELECT_DRAWS
     }
 
-    /// Addresses that are being dialed for a connection.
+    /// Returns the addresses that are being dialed for a peer connection.
     pub(crate) fn dialed(&self) -> impl Iterator<Item = SocketAddr> + '_ {
         self.index.dialing.iter().copied()
     }
 
-    /// The node that is expected at an address.
+    /// Returns the id of the node that is expected at an address.
     pub(crate) fn node_at(&self, address: SocketAddr) -> Option<NodeId> {
         self.entry(&address)?.node
     }

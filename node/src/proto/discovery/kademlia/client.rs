@@ -16,11 +16,12 @@ use crate::wire::{Capabilities, Message, NodeRecord};
 use rand::Rng;
 use std::time::Duration;
 
-/// Result of the attempt to query a node.
+/// The result of an attempt to send a Kademlia query to a node.
 enum Sent {
     Yes,
-    /// There is no room for another query connection now, or a connection with the node is being
-    /// made or closed. [`Kademlia::advance`] runs when that ends.
+    /// The query has to wait, because there is no room for another query connection, or a
+    /// connection with the node is being made or closed. [`Discovery::continue_lookups`] runs when
+    /// that ends.
     Later,
     Impossible,
 }
@@ -37,7 +38,8 @@ impl Kademlia {
         self.next_refresh = cx.set_timer_with_jitter(after, Timer::Lookup);
     }
 
-    /// A node could not be queried. If it `is_alive`, it only had no room for this node.
+    /// Records that a node could not be queried. `is_alive` means that it answered, but had no room
+    /// for this node.
     pub(super) fn query_failed(
         &mut self,
         cx: &mut Context,
@@ -81,8 +83,8 @@ impl Kademlia {
 }
 
 impl Discovery {
-    /// There is a peer that answers lookups. A new node looks its own id up soon, so that others
-    /// learn about it.
+    /// Schedules a lookup of this node's own id soon, so that others learn about it, unless it has
+    /// already joined the DHT. Called when there is a peer that answers lookups.
     pub(crate) fn join(&mut self, cx: &mut Context) {
         let Kademlia { joined, next_refresh, .. } = self.kademlia;
         if cx.config.discovery.kademlia && !joined && next_refresh > cx.now + JOIN_PAUSE * 2 {
@@ -90,7 +92,8 @@ impl Discovery {
         }
     }
 
-    /// This node's address changed. Its neighbors have to get the new record.
+    /// Rejoins the DHT after this node's address has changed, so that its neighbors get the new
+    /// record.
     pub(crate) fn announce_address(&mut self, cx: &mut Context) {
         (self.kademlia.joined, self.kademlia.intervals) = (false, 1);
         self.join(cx);
@@ -236,7 +239,7 @@ impl Discovery {
         peers.send(cx, connection, Message::FindNode { nonce, target, own });
     }
 
-    /// Handles the answer to a query. A late one is ignored.
+    /// Handles the answer to a Kademlia query. A late answer is ignored.
     pub(crate) fn on_nodes(
         &mut self,
         cx: &mut Context,
@@ -283,7 +286,7 @@ impl Discovery {
         self.continue_lookups(cx, peers);
     }
 
-    /// A query was not answered in time.
+    /// Handles the timeout of a Kademlia query, and moves its lookup on.
     pub(crate) fn on_query_timer(&mut self, cx: &mut Context, peers: &mut Peers, nonce: u64) {
         let Some(query) = self.kademlia.queries.remove(&nonce) else { return };
         self.kademlia.query_failed(cx, &query.node, Some(query.lookup), false);
@@ -291,7 +294,7 @@ impl Discovery {
         self.continue_lookups(cx, peers);
     }
 
-    /// A connection was closed: its queries have failed.
+    /// Fails the pending Kademlia queries of a connection that has closed.
     pub(crate) fn release_queries(
         &mut self,
         cx: &mut Context,

@@ -16,9 +16,9 @@ use std::net::IpAddr;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Purpose {
-    /// Learns about the nodes around an id.
+    /// A lookup that refreshes the routing table by learning about the nodes around an id.
     Refresh,
-    /// Finds the record of one node.
+    /// A lookup that finds the address record of one node.
     Find,
 }
 
@@ -32,8 +32,8 @@ enum QueryStatus {
 
 struct Candidate {
     node: NodeId,
-    /// Its signed address; `None` for a peer without a known record, which can be queried only over
-    /// its connection.
+    /// The candidate's signed address, or `None` for a peer without a known record, which can be
+    /// queried only over its connection.
     record: Option<NodeRecord>,
     state: QueryStatus,
 }
@@ -42,15 +42,15 @@ pub(crate) struct Lookup {
     pub(crate) target: NodeId,
     pub(crate) purpose: Purpose,
     candidates: SmallMap<Distance, Candidate>,
-    /// Queries sent.
+    /// The number of queries that the lookup has sent.
     pub(crate) asked: usize,
-    /// Queries answered.
+    /// The number of the lookup's queries that were answered.
     pub(crate) answered: usize,
-    /// Queries failed.
+    /// The number of the lookup's queries that failed.
     pub(crate) failed: usize,
-    /// The wanted record, and the number of rounds until it was found.
+    /// The target node's record, once the lookup has found it, and the number of rounds that took.
     pub(crate) found: Option<(NodeRecord, usize)>,
-    /// Whether it found new addresses.
+    /// Whether the lookup discovered any new addresses.
     pub(crate) found_new: bool,
 }
 
@@ -68,12 +68,13 @@ impl Lookup {
         }
     }
 
-    /// Completed rounds of [`ALPHA`] queries.
+    /// Returns how many rounds of [`ALPHA`] queries the lookup has completed.
     pub(crate) fn rounds(&self) -> usize {
         (self.answered + self.failed).div_ceil(ALPHA)
     }
 
-    /// Adds a candidate, which may be the wanted node. The record's signature has been verified.
+    /// Adds a node to the lookup's candidates, and notes if it is the target. The record's
+    /// signature must have been verified.
     pub(crate) fn offer(&mut self, node: NodeId, record: Option<NodeRecord>) {
         if let Some(record) = record.filter(|_| node == self.target && self.found.is_none()) {
             self.found = Some((record, self.rounds()));
@@ -101,7 +102,8 @@ impl Lookup {
         }
     }
 
-    /// Whether there are enough candidates in the same subnet.
+    /// Returns whether the lookup already has as many candidates from this record's subnet as it
+    /// allows.
     fn is_subnet_full(&self, record: &NodeRecord) -> bool {
         let Some(of) = subnet(IpAddr::from(record.ip)) else { return false };
         let records = self.candidates.values().filter_map(|candidate| candidate.record);
@@ -109,7 +111,8 @@ impl Lookup {
             >= TABLE_PER_SUBNET
     }
 
-    /// The next node to query. [`Lookup::asking`] or [`Lookup::failed`] has to follow.
+    /// Returns the next node to query. The caller must follow up with [`Lookup::asking`] or
+    /// [`Lookup::failed`].
     pub(crate) fn next(&self) -> Option<(NodeId, Option<NodeRecord>)> {
         if self.pending() >= ALPHA || self.asked >= LOOKUP_QUERIES || self.is_found() {
             return None;
@@ -125,27 +128,27 @@ impl Lookup {
             .map(|candidate| (candidate.node, candidate.record))
     }
 
-    /// Number of queries without an answer yet.
+    /// Returns the number of queries that are waiting for an answer.
     fn pending(&self) -> usize {
         self.candidates.values().filter(|candidate| candidate.state == QueryStatus::Asking).count()
     }
 
-    /// A query was sent.
+    /// Records that a query was sent to a node.
     pub(crate) fn asking(&mut self, node: &NodeId) {
         if self.set(node, QueryStatus::Fresh, QueryStatus::Asking) {
             self.asked += 1;
         }
     }
 
-    /// A node answered. The nodes in its answer are offered afterwards and count for the same
-    /// round.
+    /// Records that a node answered its query. The nodes in its answer are offered afterwards and
+    /// count for the same round.
     pub(crate) fn answered(&mut self, node: &NodeId) {
         if self.set(node, QueryStatus::Asking, QueryStatus::Answered) {
             self.answered += 1;
         }
     }
 
-    /// A node did not answer or cannot be queried.
+    /// Records that a node did not answer or cannot be queried.
     pub(crate) fn failed(&mut self, node: &NodeId) {
         if self.set(node, QueryStatus::Asking, QueryStatus::Failed) {
             self.failed += 1;
@@ -168,7 +171,8 @@ impl Lookup {
         self.purpose == Purpose::Find && self.found.is_some()
     }
 
-    /// Whether there are no more queries to send or to wait for.
+    /// Returns whether the lookup is finished: it found its target, or has no more queries to send
+    /// or wait for.
     pub(crate) fn is_done(&self) -> bool {
         self.is_found() || (self.pending() == 0 && self.next().is_none())
     }

@@ -31,7 +31,7 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use table::Table;
 
-/// A `FindNode` without an answer yet.
+/// A `FindNode` request that is waiting for its answer.
 struct Query {
     lookup: u64,
     node: NodeId,
@@ -39,35 +39,35 @@ struct Query {
     deadline: Time,
 }
 
-/// The result of a lookup for one node.
+/// The result of a Kademlia lookup for one node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct LookedUp {
-    /// The node.
+    /// The id of the node that was looked up.
     pub target: NodeId,
-    /// Its address as signed by itself; `None` if no node knew it.
+    /// The address that the target node signed for itself, or `None` if no node knew it.
     pub found: Option<SocketAddr>,
-    /// Rounds of three queries until it was found; 0 if it was known before.
+    /// How many rounds of three queries it took to find the node; 0 if it was known before.
     pub rounds: usize,
-    /// Queries sent in all.
+    /// The total number of queries that the lookup sent.
     pub asked: usize,
 }
 
-/// Looks nodes up, and helps others to do so.
+/// A node's Kademlia state, which looks up other nodes and answers their lookups.
 pub(crate) struct Kademlia {
     pub(crate) table: Table,
-    /// This node's own record, as last signed.
+    /// This node's own signed address record, in its latest version.
     record: Option<NodeRecord>,
     lookups: SmallMap<u64, Lookup>,
-    /// Number of the last lookup.
+    /// The id of the most recently started lookup.
     last_lookup: u64,
-    /// By nonce.
+    /// The queries that are waiting for an answer, by nonce.
     queries: SmallMap<u64, Query>,
     connections: SmallMap<SocketAddr, QueryConnection>,
     pub(crate) verified: Arc<VerifiedRecords>,
-    /// When the next refresh is due.
+    /// When the next refresh of the routing table is due.
     next_refresh: Time,
-    /// The next refresh waits for this many intervals. The number grows while refreshes find
-    /// nothing new.
+    /// How many lookup intervals the next routing table refresh waits for. The number grows while
+    /// refreshes find nothing new.
     intervals: u32,
     /// Whether a lookup of this node's own id had answers, so that its neighbors know it.
     joined: bool,
@@ -92,7 +92,7 @@ impl Kademlia {
         }
     }
 
-    /// Sizes against their limits: name, size, limit.
+    /// Returns the name, current size and limit of each bounded collection in the Kademlia state.
     pub(super) fn sizes(&self) -> [(&'static str, usize, usize); 6] {
         let (verified, most_verified) = self.verified.size();
         [

@@ -14,24 +14,25 @@ use crate::wire::{Capabilities, GoodbyeReason, Hello, NodeRecord};
 use std::net::SocketAddr;
 
 pub(super) struct QueryConnection {
-    /// The node that is expected at the address.
+    /// The node that is expected at the other end of the query connection.
     node: NodeId,
-    /// The lookup that sends the query; `None`: the connection only tests whether the node is
-    /// alive.
+    /// The id of the lookup that sends the query, or `None` if the connection only tests whether
+    /// the node is alive.
     lookup: Option<u64>,
-    /// `None` while it is being dialed.
+    /// The id of the established connection, or `None` while it is being dialed.
     connection: Option<ConnectionId>,
     /// Whether the node answered, if only to refuse the connection.
     is_alive: bool,
 }
 
 impl Kademlia {
-    /// Whether there is a query connection with an address. Nothing else dials it meanwhile.
+    /// Returns whether there is a Kademlia query connection with an address. Nothing else dials it
+    /// meanwhile.
     pub(crate) fn is_querying(&self, address: &SocketAddr) -> bool {
         self.connections.contains_key(address)
     }
 
-    /// Closes a connection if it is a query connection.
+    /// Closes a connection if it was opened only for a Kademlia query.
     pub(super) fn close_connection(
         &mut self,
         cx: &mut Context,
@@ -49,8 +50,9 @@ impl Kademlia {
         query.map(|(address, _)| *address)
     }
 
-    /// A connection was closed. If it was a query connection, returns whether its node is alive.
-    /// With `is_unused`, no query was sent over it, and the attempt has failed.
+    /// Forgets a closed query connection and returns whether its node is alive, or `None` if it was
+    /// another kind of connection. `is_unused` means that no query was sent over it, so the attempt
+    /// counts as failed.
     pub(super) fn forget_connection(
         &mut self,
         cx: &mut Context,
@@ -64,8 +66,7 @@ impl Kademlia {
         Some(query.is_alive)
     }
 
-    /// The node at the other end of a query connection sent `Goodbye`. If it only has no room, it
-    /// is alive.
+    /// Handles a `Goodbye` on a query connection. A node that merely has no room counts as alive.
     pub(crate) fn on_goodbye(&mut self, connection: ConnectionId, reason: GoodbyeReason) {
         if matches!(reason, GoodbyeReason::Full | GoodbyeReason::Duplicate)
             && let Some(query) =
@@ -77,7 +78,8 @@ impl Kademlia {
 }
 
 impl Discovery {
-    /// A query connection is established. Returns whether the expected node answers.
+    /// Records that a query connection is established, and returns whether the expected node is at
+    /// the other end.
     pub(crate) fn on_query_connected(
         &mut self,
         connection: ConnectionId,
@@ -90,8 +92,8 @@ impl Discovery {
         })
     }
 
-    /// Whether a query connection with an address is possible only later: there are too many, or
-    /// another connection with it is being made or closed.
+    /// Returns whether a query connection with an address has to wait, because there are too many,
+    /// or another connection with it is being made or closed.
     pub(super) fn has_to_wait(&self, peers: &Peers, address: &SocketAddr) -> bool {
         let is_open = || {
             let mut outbound = peers
@@ -104,7 +106,7 @@ impl Discovery {
             || self.kademlia.connections.len() >= QUERY_CONNECTIONS
     }
 
-    /// Dials a node for a query. Returns false if it must not be dialed.
+    /// Dials a node for a Kademlia query. Returns false if it must not be dialed.
     pub(super) fn dial_for_query(
         &mut self,
         cx: &mut Context,
@@ -128,7 +130,7 @@ impl Discovery {
         true
     }
 
-    /// The dial for a query connection failed.
+    /// Handles a failed dial of a query connection, and moves the lookups on.
     pub(crate) fn on_query_dial_failed(
         &mut self,
         cx: &mut Context,
@@ -143,7 +145,8 @@ impl Discovery {
         self.dial_soon(cx);
     }
 
-    /// The handshake of a query connection completed: sends the query.
+    /// Sends the Kademlia query once the handshake of its connection has completed, or closes the
+    /// connection if there is nothing to ask.
     pub(crate) fn on_query_ready(
         &mut self,
         cx: &mut Context,

@@ -1,4 +1,4 @@
-//! Answers queries and checks node records.
+//! The serving side of Kademlia: answers queries and checks signed node records.
 
 use super::Kademlia;
 use super::table::is_stale;
@@ -17,18 +17,18 @@ use std::sync::Mutex;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum RecordCheck {
-    /// Signed by its node and useful.
+    /// The record is signed by its node, and is current and usable.
     Valid,
-    /// Too old, from the future, this node's own, or with an address that is not dialed. This is
-    /// not misbehavior.
+    /// The record is too old, from the future, this node's own, or has an address that is not
+    /// dialed. Sending it is not misbehavior.
     Useless,
-    /// The signature is invalid. The sender should have checked it.
+    /// The record's signature is invalid, which its sender should have checked.
     Invalid,
 }
 
 impl Discovery {
-    /// This node's own record, if it knows where a peer in this range can dial it. It is signed
-    /// again when the address changed and at intervals.
+    /// Returns this node's signed address record, if it knows where a peer in this range can dial
+    /// it. The record is signed again at intervals, and when the address has changed.
     pub(crate) fn own_record(&mut self, cx: &Context, range: Range) -> Option<NodeRecord> {
         let address = self.own_address(cx).filter(|address| {
             self.exposure.hidden_until <= cx.now && range.carries(address.ip())
@@ -78,7 +78,8 @@ impl Discovery {
         peers.send(cx, connection, Message::Nodes { nonce: *nonce, own, records });
     }
 
-    /// Checks a record, the cheap conditions first.
+    /// Checks whether a node record is current, usable and correctly signed, testing the cheap
+    /// conditions first.
     pub(super) fn check_record(&self, cx: &Context, record: &NodeRecord) -> RecordCheck {
         let clock = cx.clock() / 1_000;
         let is_current = !is_stale(record, clock)
@@ -92,9 +93,10 @@ impl Discovery {
         if is_valid { RecordCheck::Valid } else { RecordCheck::Invalid }
     }
 
-    /// Handles the record that a peer sent as its own. It enters the routing table only if it names
-    /// the IP address that the peer is at, or one machine could pretend to be in many networks.
-    /// Returns false if the record is wrong.
+    /// Handles the record that a peer sent as its own, and returns false if it is invalid.
+    ///
+    /// The record enters the routing table only if it names the IP address that the peer is at.
+    /// Otherwise one machine could pretend to be in many networks.
     pub(super) fn take_peer_record(
         &mut self,
         cx: &mut Context,
@@ -131,8 +133,8 @@ impl Discovery {
         self.learn(cx, source, record.socket(), Some(record.node), seen)
     }
 
-    /// Adds a node that is alive to the routing table. If its bucket is full, tests whether the
-    /// node there that was seen longest ago is alive.
+    /// Adds a live node to the routing table. If its bucket is full, probes the least recently seen
+    /// node there instead.
     fn add_to_table(&mut self, cx: &mut Context, peers: &Peers, record: &NodeRecord) {
         if let Some(oldest) = self.kademlia.table.offer(*record, cx.now) {
             if peers.ready().any(|(_, peer)| peer.id == oldest.node) {
@@ -144,20 +146,20 @@ impl Discovery {
     }
 }
 
-/// Records with a valid signature. The same ones come in many answers, and a verification takes
-/// fifty microseconds. The nodes of a simulation share them.
+/// A cache of node records whose signatures have been verified. The same ones come in many answers,
+/// and a verification takes fifty microseconds. The nodes of a simulation share one cache.
 pub(crate) struct VerifiedRecords {
     records: Mutex<RecentMap<NodeId, NodeRecord>>,
     most: usize,
 }
 
 impl VerifiedRecords {
-    /// Remembers up to `most` records, all for one chain.
+    /// Creates a cache for up to `most` verified records, which must all be for one chain.
     pub(crate) fn new(most: usize) -> Self {
         Self { records: Mutex::new(RecentMap::new(most)), most }
     }
 
-    /// Whether a record has a valid signature.
+    /// Returns whether a record has a valid signature, verifying it only if it isn't cached.
     pub(super) fn check(&self, record: &NodeRecord, chain: ChainId, genesis: &BlockId) -> bool {
         if lock(&self.records).get(&record.node) == Some(record) {
             return true;
@@ -169,7 +171,7 @@ impl VerifiedRecords {
         is_valid
     }
 
-    /// The number of records, and its limit.
+    /// Returns the number of cached records, and the cache's capacity.
     pub(super) fn size(&self) -> (usize, usize) {
         (lock(&self.records).len(), self.most)
     }

@@ -24,8 +24,8 @@ pub(crate) fn distance(a: &NodeId, b: &NodeId) -> Distance {
     std::array::from_fn(|at| a.0[at] ^ b.0[at])
 }
 
-/// The bucket of a distance: 255 for the far half of all ids, 0 for the nearest neighbor; `None`
-/// for distance 0.
+/// Returns the index of the Kademlia bucket for a distance: 255 for the far half of all ids, 0 for
+/// the nearest neighbor, and `None` for distance 0.
 fn bucket_of(distance: &Distance) -> Option<u8> {
     let at = distance.iter().position(|byte| *byte != 0)?;
     let zeros = at * 8 + distance[at].leading_zeros() as usize;
@@ -34,26 +34,28 @@ fn bucket_of(distance: &Distance) -> Option<u8> {
 
 pub(super) struct Contact {
     record: NodeRecord,
-    /// Unanswered queries in a row.
+    /// The number of queries in a row that this node has not answered.
     failures: u32,
 }
 
 #[derive(Default)]
 struct Bucket {
-    /// The node seen longest ago first.
+    /// The nodes in the bucket, the least recently seen first.
     entries: VecDeque<Contact>,
-    /// Replaces a node that does not answer.
+    /// The replacement candidate, which takes the place of the next node in the bucket that does
+    /// not answer.
     waiting: Option<NodeRecord>,
     /// When a node was last tested because the bucket is full.
     probed: Option<Time>,
 }
 
-/// The routing table.
+/// The Kademlia routing table, which holds node records in buckets by their XOR distance from this
+/// node.
 pub(crate) struct Table {
     own: NodeId,
-    /// By number of the bucket. There are no empty ones.
+    /// The routing table's non-empty buckets, by index.
     buckets: SmallMap<u8, Bucket>,
-    /// When a lookup last went into each bucket.
+    /// When a lookup last targeted each bucket, by index.
     refreshed: SmallMap<u8, Time>,
 }
 
@@ -62,12 +64,12 @@ impl Table {
         Self { own, buckets: SmallMap::new(), refreshed: SmallMap::new() }
     }
 
-    /// Number of nodes.
+    /// Returns the number of nodes in the routing table.
     pub(crate) fn len(&self) -> usize {
         self.buckets.values().map(|bucket| bucket.entries.len()).sum()
     }
 
-    /// Number of nodes in the fullest bucket.
+    /// Returns the number of nodes in the fullest bucket.
     pub(crate) fn fullest(&self) -> usize {
         self.buckets.values().map(|bucket| bucket.entries.len()).max().unwrap_or(0)
     }
@@ -77,8 +79,8 @@ impl Table {
         bucket.entries.iter().map(|entry| &entry.record).find(|record| record.node == *node)
     }
 
-    /// Adds a node that is alive, if there is room. Its record has been verified. If its bucket is
-    /// full, returns the node there that was seen longest ago, which has to be tested.
+    /// Adds a live node's verified record to the routing table, if there is room. If its bucket is
+    /// full, returns the least recently seen node there, which the caller has to probe.
     pub(crate) fn offer(&mut self, record: NodeRecord, now: Time) -> Option<NodeRecord> {
         let index = bucket_of(&distance(&self.own, &record.node))?;
         let subnet_full = self.is_subnet_full(index, &record);
@@ -114,7 +116,8 @@ impl Table {
         bucket.entries.front().map(|oldest| oldest.record)
     }
 
-    /// Whether there are too many other nodes of the same subnet in the bucket or in the table.
+    /// Returns whether the bucket or the whole routing table already has as many other nodes from
+    /// this record's subnet as it allows.
     fn is_subnet_full(&self, index: u8, record: &NodeRecord) -> bool {
         let Some(of) = subnet(IpAddr::from(record.ip)) else { return false };
         let in_subnet = |bucket: &Bucket| {
@@ -125,14 +128,15 @@ impl Table {
             || self.buckets.values().map(in_subnet).sum::<usize>() >= TABLE_PER_SUBNET
     }
 
-    /// The bucket of a node, and its position there.
+    /// Returns the bucket that holds a node, and its position there.
     fn find(&mut self, node: &NodeId) -> Option<(&mut Bucket, usize)> {
         let bucket = self.buckets.get_mut(&bucket_of(&distance(&self.own, node))?)?;
         let at = bucket.entries.iter().position(|entry| entry.record.node == *node)?;
         Some((bucket, at))
     }
 
-    /// A node answered.
+    /// Records that a node answered: resets its failures and makes it the most recently seen in its
+    /// bucket.
     pub(super) fn alive(&mut self, node: &NodeId) -> Option<&mut Contact> {
         let (bucket, at) = self.find(node)?;
         let mut entry = bucket.entries.remove(at)?;
@@ -141,8 +145,8 @@ impl Table {
         bucket.entries.back_mut()
     }
 
-    /// A node did not answer. It is removed if another one waits for its place, or after several
-    /// failures.
+    /// Records that a node did not answer. It is removed from the routing table if a replacement is
+    /// waiting, or after several failures.
     pub(crate) fn failed(&mut self, node: &NodeId) {
         let Some((bucket, at)) = self.find(node) else { return };
         let entry = &mut bucket.entries[at];
@@ -166,7 +170,7 @@ impl Table {
         self.drop_empty();
     }
 
-    /// Removes expired records.
+    /// Removes expired records from the routing table. `clock` is the Unix time in seconds.
     pub(crate) fn expire(&mut self, clock: u64) {
         for bucket in self.buckets.values_mut() {
             bucket.entries.retain(|entry| !is_stale(&entry.record, clock));
@@ -179,7 +183,7 @@ impl Table {
         self.buckets.retain(|_, bucket| !bucket.entries.is_empty());
     }
 
-    /// At most `most` nodes that answered their last query, the closest to `target` first.
+    /// Returns at most `most` nodes that answered their last query, the closest to `target` first.
     pub(crate) fn closest(&self, target: &NodeId, most: usize) -> Vec<NodeRecord> {
         let answering = self
             .buckets
@@ -196,8 +200,8 @@ impl Table {
         all.into_iter().map(|(_, record)| *record).collect()
     }
 
-    /// The bucket that was not refreshed for longest, and when it was. Buckets closer than the
-    /// nearest neighbor do not count.
+    /// Returns the index of the least recently refreshed bucket, and when it was refreshed. Buckets
+    /// closer than the nearest neighbor do not count.
     pub(crate) fn next_to_refresh(&self) -> Option<(u8, Time)> {
         let (nearest, _) = self.buckets.iter().next()?;
         let since = |index: u8| self.refreshed.get(&index).copied().unwrap_or(Time(0));
@@ -208,14 +212,15 @@ impl Table {
             .min_by_key(|(_, since)| *since)
     }
 
-    /// A lookup for this target starts.
+    /// Marks the bucket that contains `target` as refreshed, because a lookup for it is starting.
     pub(crate) fn note_refresh(&mut self, target: &NodeId, now: Time) {
         if let Some(index) = bucket_of(&distance(&self.own, target)) {
             self.refreshed.insert(index, now);
         }
     }
 
-    /// An id in a bucket; `random` sets the free bits.
+    /// Returns a node id that falls into the bucket at `index`, with its remaining bits taken from
+    /// `random`.
     pub(crate) fn target_in(&self, index: u8, random: [u8; 32]) -> NodeId {
         let (byte, bit) = (usize::from(255 - index) / 8, 7 - usize::from(255 - index) % 8);
         let mut id = self.own.0;
@@ -234,7 +239,7 @@ impl Table {
     }
 }
 
-/// Whether a record is expired; `clock` is in seconds.
+/// Returns whether a node record has expired. `clock` is the Unix time in seconds.
 pub(crate) fn is_stale(record: &NodeRecord, clock: u64) -> bool {
     clock.saturating_sub(record.sequence) > RECORD_STALE.as_secs()
 }
