@@ -6,7 +6,7 @@
 
 use super::{Frame, FrameReader, Message, Priority, WireError, decode};
 
-/// What the next bytes of a stream have turned out to be.
+/// The result of decoding the next bytes of a connection's stream.
 #[derive(Debug, PartialEq)]
 #[non_exhaustive]
 #[allow(
@@ -16,25 +16,27 @@ use super::{Frame, FrameReader, Message, Priority, WireError, decode};
 pub enum Decoded {
     /// A whole message, which may have come in chunks.
     Message(Message),
-    /// A frame with an unknown code, or with a large block that wasn't requested.
+    /// A frame that was skipped, because it has an unknown code or holds a large block that wasn't
+    /// requested.
     Skipped {
-        /// The message code in its header.
+        /// The message code in the skipped frame's header.
         code: u8,
-        /// Its size, including the header.
+        /// The size of the skipped frame in bytes, including its header.
         bytes: usize,
     },
     /// A part of a chunked frame that has more to come.
     Part {
-        /// Identifies the frame, since each priority has only one at a time.
+        /// The priority of the chunked frame, which identifies it, since each priority has only one
+        /// at a time.
         priority: Priority,
-        /// Whether the frame begins with this part.
+        /// Whether this is the first part of the chunked frame.
         is_first: bool,
     },
-    /// The input has run out.
+    /// The input ran out before a frame was complete.
     Incomplete,
 }
 
-/// A frame as it was on the wire.
+/// An undecoded frame as it was on the wire, for packet capture.
 #[cfg_attr(
     not(feature = "tcp"),
     allow(dead_code, reason = "only connections over sockets capture them")
@@ -48,7 +50,7 @@ pub(crate) enum RawFrame<'a> {
         code: u8,
         bytes: usize,
     },
-    /// As much of its beginning as has arrived, in pieces.
+    /// A frame that was rejected as invalid: as much of its beginning as has arrived, in pieces.
     Refused(&'a [&'a [u8]]),
 }
 
@@ -68,14 +70,15 @@ pub(crate) enum RawFrame<'a> {
 #[derive(Debug)]
 pub struct Decoder {
     frames: FrameReader,
-    /// For each priority, the frame of which some chunks have arrived.
+    /// The reader of the partly received chunked frame of each priority, if there is one.
     chunked: [Option<Box<FrameReader>>; Priority::ALL.len()],
     largest_block: usize,
     is_block_requested: bool,
 }
 
 impl Decoder {
-    /// For a new connection, with the limits of [`FrameReader::new`].
+    /// Creates a decoder for a new connection, with the size limits of [`FrameReader::new`].
+    /// `largest_block` is the largest payload of a block on this chain, in bytes.
     pub fn new(largest_block: usize) -> Self {
         Self {
             frames: FrameReader::new(largest_block),
@@ -85,18 +88,20 @@ impl Decoder {
         }
     }
 
-    /// See [`FrameReader::set_established`].
+    /// Marks the handshake as complete, which lifts its small limit on payloads. See
+    /// [`FrameReader::set_established`].
     pub fn set_established(&mut self) {
         self.frames.set_established();
     }
 
-    /// See [`FrameReader::set_block_requested`].
+    /// Sets whether a requested block is expected. If not, large blocks are skipped. See
+    /// [`FrameReader::set_block_requested`].
     pub fn set_block_requested(&mut self, is_requested: bool) {
         self.is_block_requested = is_requested;
         self.frames.set_block_requested(is_requested);
     }
 
-    /// Takes at most one frame from the front of `input`. The limits can change between calls,
+    /// Decodes at most one frame from the front of `input`. The limits can change between calls,
     /// since a message may lift them.
     ///
     /// # Errors
@@ -105,8 +110,8 @@ impl Decoder {
         self.decode_and_inspect(input, &mut |_, _| {})
     }
 
-    /// The same, but `inspect` gets the frame behind each message, skipped frame or error, and
-    /// whether that came in chunks.
+    /// Decodes at most one frame from `input`, and passes `inspect` the raw frame behind each
+    /// message, skipped frame or error, and whether it came in chunks.
     pub(crate) fn decode_and_inspect(
         &mut self,
         input: &mut &[u8],
@@ -168,14 +173,15 @@ impl Decoder {
         Err(error)
     }
 
-    /// The size of the frame or chunk that is arriving, as far as it's known; `None` between two of
-    /// them.
+    /// Returns the size of the frame or chunk that is arriving, as far as it's known, or `None`
+    /// between frames.
     #[cfg(feature = "tcp")]
     pub(crate) fn partial(&self) -> Option<usize> {
         self.frames.partial()
     }
 
-    /// The same for the chunked frame of a priority.
+    /// Returns the size of the partly received chunked frame of a priority, as far as it's known,
+    /// or `None` if there is none.
     #[cfg(feature = "tcp")]
     pub(crate) fn partial_chunked(&self, priority: Priority) -> Option<usize> {
         self.chunked[priority as usize].as_ref()?.partial()

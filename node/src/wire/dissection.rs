@@ -17,26 +17,27 @@ use std::net::{IpAddr, SocketAddr};
 use std::ops::Range;
 use std::sync::Arc;
 
-/// A frame, or its start, as a list of fields.
+/// A frame, or its start, split into named fields for display.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Dissection {
-    /// `None` if its code is unknown or missing.
+    /// The kind of message in the frame, or `None` if its code is unknown or missing.
     pub kind: Option<MessageKind>,
-    /// The length, the code, and then those of the message. A struct or a list is followed by its
-    /// parts.
+    /// The frame's fields in wire order: the length, the code, and then those of the message. A
+    /// struct or a list is followed by its parts.
     pub fields: Vec<Field>,
 }
 
 /// One value in a frame.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Field {
-    /// As in the table of messages; for an element of a list, its position.
+    /// The field's name in the message definition, or its position if it's an element of a list.
     pub name: Cow<'static, str>,
-    /// The number of structs and lists that contain it.
+    /// The field's nesting depth: the number of structs and lists that contain it.
     pub depth: usize,
-    /// Its own bytes, without those of its parts: none for a struct, and the length for a list.
+    /// The field's byte range in the frame, without its parts: empty for a struct, and just the
+    /// length prefix for a list.
     pub bytes: Range<usize>,
-    /// What it says.
+    /// The field's decoded value.
     pub value: Value,
 }
 
@@ -48,7 +49,7 @@ pub enum Value {
     Number(u128),
     /// A boolean, a variant of an enum, or a code, as it is usually written.
     Word(String),
-    /// Text from the sender, which can contain anything. It may be cut.
+    /// Text from the sender, which can contain anything and may be truncated.
     Text(String),
     /// Binary data of this length.
     Bytes(u64),
@@ -62,17 +63,18 @@ pub enum Value {
     Hash(Hash256),
     /// A list with this many elements.
     List(u64),
-    /// A struct that is a block's header.
+    /// A struct field that holds a block header.
     Header(Box<Header>),
-    /// A struct that is a payment.
+    /// A struct field that holds a payment.
     Transfer(Transfer),
-    /// A struct that says where a node listens.
+    /// A struct field that holds the address at which a node listens.
     Address(SocketAddr),
-    /// Any other struct, or one whose end is missing.
+    /// A struct field without a special representation, or one that is truncated.
     Struct,
 }
 
-/// Explains a frame. `start` begins with its length, and can end anywhere.
+/// Splits a frame into its named fields, for display. `start` begins with the frame's length
+/// prefix, and may be cut off anywhere.
 pub fn dissect(start: &[u8]) -> Dissection {
     let mut dissector = Dissector { bytes: start, position: 0, depth: 0, fields: Vec::new() };
     let kind = start.get(LENGTH_BYTES).copied().and_then(MessageKind::from_code);
@@ -91,7 +93,8 @@ pub(super) struct Dissector<'a> {
 
 /// A type whose encoding can be split into fields.
 pub(super) trait Dissect {
-    /// Adds the next value. Returns `None` if the bytes end within it or are invalid.
+    /// Reads the next value and adds it to the dissection. Returns `None` if the bytes end within
+    /// it or are invalid.
     fn dissect(name: Cow<'static, str>, dissector: &mut Dissector<'_>) -> Option<()>;
 }
 
@@ -107,7 +110,7 @@ impl Dissector<'_> {
         T::dissect(name.into(), self)
     }
 
-    /// The same for the field of a struct, whose type follows from `_accessor`.
+    /// Dissects the next bytes as a struct's field, whose type is inferred from `_accessor`.
     pub(super) fn field_of<S, T: Dissect>(
         &mut self,
         name: &'static str,
@@ -171,7 +174,7 @@ impl Dissector<'_> {
         })
     }
 
-    /// A length and that many bytes. They are shown as text if they look like it.
+    /// Dissects a length prefix and that many bytes, which are shown as text if they look like it.
     fn data(&mut self, name: Cow<'static, str>) -> Option<()> {
         let length: u64 = self.peek()?;
         let rest = &self.bytes[self.position + u64::ENCODED_SIZE..];
@@ -203,7 +206,7 @@ fn number(value: impl Into<u128>) -> Value {
     Value::Number(value.into())
 }
 
-/// The name of a variant, as in events.
+/// Returns the name of an enum variant as it is spelled in events.
 fn variant(value: impl serde::Serialize) -> Value {
     let name = serde_json::to_value(value).ok().and_then(|name| name.as_str().map(str::to_owned));
     Value::Word(name.unwrap_or_default())
@@ -259,7 +262,8 @@ impl Dissect for Bytes {
     }
 }
 
-/// Its two fields stand for it, since a message has no other.
+/// Dissects a block as its header and its transactions, without an enclosing struct, since its
+/// message has no other field.
 impl Dissect for Arc<Block> {
     fn dissect(_name: Cow<'static, str>, dissector: &mut Dissector<'_>) -> Option<()> {
         dissector.field::<Header>("header")?;

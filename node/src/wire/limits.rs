@@ -7,45 +7,46 @@ use crate::chain::limits::MAX_BLOCK_BYTES;
 pub const VERSION_LOWEST: u16 = 1;
 /// Highest supported protocol version.
 pub const VERSION_HIGHEST: u16 = 1;
-/// Block ids in a locator.
+/// The most block ids in a locator.
 pub use crate::chain::limits::MAX_LOCATOR;
-/// Accounts in a part of a state.
+/// The most accounts in one part of a state snapshot.
 pub use crate::chain::limits::PART_ACCOUNTS as MAX_ACCOUNTS;
-/// Headers in a message: about 330 KiB, which a home connection transfers in a fraction of a
-/// second.
+/// The most headers in one message: about 330 KiB, which a home connection transfers in a fraction
+/// of a second.
 pub const MAX_HEADERS: usize = 2_000;
-/// Blocks in the answer to one request by height.
+/// The most blocks in the answer to one request by height.
 pub const MAX_BLOCKS: u64 = 16;
-/// Ids, and transactions, in a message.
+/// The most ids, or transactions, in one message.
 pub const MAX_IDS: usize = 1_000;
-/// Transactions of a block in a compact block: as many as fit into the largest block.
+/// The most transactions that a compact block can list: as many as fit into the largest block.
 pub const MAX_BLOCK_TRANSACTIONS: usize = MAX_BLOCK_BYTES / Transaction::SIZE;
-/// Addresses in a message.
+/// The most peer addresses in one message.
 pub const MAX_PEERS: usize = 1_000;
-/// Node records in a message: Kademlia's `k`.
+/// The most node records in one message, which is Kademlia's `k`.
 pub const MAX_RECORDS: usize = 20;
-/// Length of the user agent and of error texts, in bytes of UTF-8.
+/// The maximum length of a text in a message, such as the user agent or an error, in bytes of
+/// UTF-8.
 pub const MAX_TEXT: usize = 256;
 
-/// Data of a published message or of a custom protocol's, in bytes.
+/// The maximum size in bytes of the data in a published message or a custom protocol's message.
 pub const MAX_DATA: usize = 64 << 10;
 
-/// Size of any payload in bytes: that of the largest block. Messages with an unknown code may be
-/// this large.
+/// The maximum size of any payload in bytes, which is that of the largest block. Messages with an
+/// unknown code may be this large.
 pub const MAX_PAYLOAD: usize = MAX_BLOCK_BYTES + 1024;
-/// Size of the payload of a block that was not requested, in bytes: 128 KiB. Nodes send such blocks
+/// The maximum payload of a block that was not requested, in bytes: 128 KiB. Nodes send such blocks
 /// up to 64 KiB, and larger ones only in the compact form.
 pub const MAX_UNREQUESTED_BLOCK: usize = 128 << 10;
-/// Bytes of a longer message in a chunk: as many as a node writes at once. Receivers do not buffer
-/// them.
+/// The most bytes of a longer message that one chunk carries: as many as a node writes at once.
+/// Receivers do not buffer them.
 pub const MAX_CHUNK: usize = 256 << 10;
 /// Smallest frame that is compressed, in bytes. Smaller ones fit into one packet.
 pub const MIN_COMPRESSED: usize = 1 << 10;
-/// Size of a payload before the handshake is completed, in bytes.
+/// The maximum size of a payload before the handshake is completed, in bytes.
 pub const MAX_HANDSHAKE_PAYLOAD: usize = 1 << 10;
 /// Size of the length field of a frame in bytes.
 pub const LENGTH_BYTES: usize = 4;
 /// Size of a frame before its payload in bytes: the length and the message code.
 pub const FRAME_HEADER: usize = LENGTH_BYTES + 1;
-/// Memory that a frame reader keeps between frames, in bytes.
+/// The buffer capacity that a frame reader keeps between frames, in bytes.
 pub const FRAME_BUFFER_KEPT: usize = 64 << 10;

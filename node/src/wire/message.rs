@@ -18,13 +18,13 @@ pub struct Hello {
     pub version_lowest: u16,
     /// Highest supported protocol version.
     pub version_highest: u16,
-    /// The chain's number.
+    /// The id of the chain that the sender is on.
     pub chain: ChainId,
     /// Id of the chain's first block.
     pub genesis: BlockId,
     /// The sender's id; must be the one that the transport authenticated.
     pub node: NodeId,
-    /// Program and version, e.g. `rumormill/0.1.0`.
+    /// The sender's user agent: its program and version, such as `rumormill/0.1.0`.
     pub agent: String,
     /// Port on which the sender accepts connections; 0 if it does not.
     pub port: u16,
@@ -34,11 +34,11 @@ pub struct Hello {
     pub work: u128,
     /// Id of the sender's tip.
     pub tip: BlockId,
-    /// Optional features.
+    /// The optional protocol features that the sender supports.
     pub capabilities: Capabilities,
     /// The sender's clock: Unix time in milliseconds.
     pub time: u64,
-    /// Random, new for each connection.
+    /// A random number that is new for each connection.
     pub nonce: u64,
 }
 
@@ -47,7 +47,7 @@ pub struct Hello {
 pub struct StateEntry {
     /// The account's id.
     pub id: AccountId,
-    /// The account.
+    /// The account's balance and nonce.
     pub account: Account,
 }
 
@@ -68,7 +68,7 @@ pub struct StateEntry {
 pub enum GoodbyeReason {
     /// The node shuts down.
     ShuttingDown = 0,
-    /// No slot is free.
+    /// The node has no free connection slot.
     Full = 1,
     /// The two nodes already have a connection.
     Duplicate = 2,
@@ -94,26 +94,27 @@ pub enum GoodbyeReason {
 )]
 #[serde(rename_all = "kebab-case")]
 pub enum ErrorCode {
-    /// Another chain, or another genesis block.
+    /// The peer is on another chain, or has another genesis block.
     WrongChain = 0,
     /// The ranges of protocol versions do not overlap.
     NoCommonVersion = 1,
     /// The Hello contains another node id than the transport authenticated.
     WrongIdentity = 2,
-    /// A malformed message, or one that is not allowed at this point.
+    /// The peer sent a malformed message, or one that is not allowed at this point.
     BadMessage = 3,
 }
 
 /// Priority of a message. The outbox sends messages of higher priority first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Priority {
-    /// Handshake, ping, pong, error.
+    /// The highest priority, for handshakes, pings, pongs and errors.
     Critical,
-    /// New blocks and their headers; goodbye, which must not overtake them.
+    /// The priority of new blocks and their headers, and of a goodbye, which must not overtake
+    /// them.
     High,
-    /// Requests for addresses, headers and blocks, and their answers.
+    /// The priority of requests for addresses, headers and blocks, and of their answers.
     Normal,
-    /// Transactions.
+    /// The lowest priority, for transactions and the messages of custom protocols.
     Low,
 }
 
@@ -125,22 +126,23 @@ impl Priority {
 /// Which messages of a kind count toward the limit for unrequested messages.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Unrequested {
-    /// None: the kind is either an answer or has its own limit.
+    /// Messages of this kind never count as unrequested, because they are answers or have their own
+    /// rate limit.
     Never,
-    /// Those that do not answer a request.
+    /// Messages of this kind count as unrequested unless they answer a request.
     UnlessAnswer,
-    /// All.
+    /// All messages of this kind count toward the limit for unrequested messages.
     Always,
 }
 
 struct Properties {
-    /// For events, metrics and the dashboard.
+    /// The name of the message kind in events, metrics and the dashboard.
     name: &'static str,
     /// Size cap of the payload in bytes.
     max_payload: usize,
     priority: Priority,
     unrequested: Unrequested,
-    /// Whether it requests a part of the chain or of the mempool.
+    /// Whether a message of this kind requests a part of the chain or of the mempool.
     request: bool,
 }
 
@@ -172,7 +174,7 @@ macro_rules! messages {
             /// All kinds in the order of their codes.
             pub const ALL: &'static [MessageKind] = &[$(MessageKind::$name,)*];
 
-            /// The kind with this code, or `None` if the code is unknown.
+            /// Returns the message kind with this wire code, or `None` if the code is unknown.
             pub const fn from_code(code: u8) -> Option<Self> {
                 match code {
                     $($code => Some(Self::$name),)*
@@ -180,7 +182,7 @@ macro_rules! messages {
                 }
             }
 
-            /// One sentence that says what a message of this kind is for.
+            /// Returns one sentence that says what a message of this kind is for.
             pub const fn purpose(self) -> &'static str {
                 match self {
                     $(Self::$name => $purpose.trim_ascii(),)*
@@ -202,7 +204,7 @@ macro_rules! messages {
         }
 
         impl Message {
-            /// The kind of the message.
+            /// Returns the kind of the message.
             pub const fn kind(&self) -> MessageKind {
                 match self {
                     $(Self::$name { .. } => MessageKind::$name,)*
@@ -232,7 +234,7 @@ macro_rules! messages {
     };
 }
 
-/// The longest valid payload must fit the size cap of its kind.
+/// Asserts that the longest valid payload of a message kind fits within its size cap.
 const fn assert_fits_cap(kind: MessageKind, max_size: usize) {
     assert!(max_size <= kind.max_payload());
 }
@@ -245,14 +247,14 @@ messages! {
     /// Opens the conversation: the node that dialed says who it is, which chain it follows, and how
     /// far it has got.
     Handshake {
-        /// Identity of the sender.
+        /// The sender's identity and the state of its chain.
         hello: Hello,
     } = 0x01 { name: "handshake", max_payload: KIB, priority: Critical, unrequested: Never, request: false }
 
     /// Accepts a handshake: the node that was dialed says who it is, and how far its own chain has
     /// got.
     HandshakeAck {
-        /// Identity of the sender.
+        /// The sender's identity and the state of its chain.
         hello: Hello,
         /// Selected protocol version: the highest that both support.
         version: u16,
@@ -266,7 +268,7 @@ messages! {
 
     /// Asks for a pong, to measure the round trip and to see whether the peer is still there.
     Ping {
-        /// Returned in the pong.
+        /// A number that the receiver returns in its pong.
         nonce: u64,
         /// The sender's clock: Unix time in milliseconds.
         time: u64,
@@ -274,7 +276,7 @@ messages! {
 
     /// Answers a ping.
     Pong {
-        /// Nonce of the ping.
+        /// The nonce of the ping that this answers.
         nonce: u64,
         /// The sender's clock: Unix time in milliseconds.
         time: u64,
@@ -288,26 +290,26 @@ messages! {
         /// Whether this answers a `GetPeers`. An announcement may overtake the answer and must not
         /// be mistaken for it.
         answer: bool,
-        /// At most [`MAX_PEERS`](super::limits::MAX_PEERS).
+        /// The addresses of other nodes, at most [`MAX_PEERS`](super::limits::MAX_PEERS).
         addresses: Vec<PeerAddress>,
     } = 0x11 { name: "peers", max_payload: 64 * KIB, priority: Normal, unrequested: UnlessAnswer, request: false }
 
     /// Asks for the nodes whose ids are closest to a target, by XOR distance, as one step of a
     /// Kademlia lookup.
     FindNode {
-        /// Returned in the answer.
+        /// A number that the receiver returns in its answer.
         nonce: u64,
-        /// Where to search.
+        /// The id whose closest nodes are wanted.
         target: NodeId,
-        /// Record of the sender, if it knows its address.
+        /// The sender's own signed address record, if it knows its address.
         own: Option<NodeRecord>,
     } = 0x12 { name: "find-node", max_payload: KIB, priority: Normal, unrequested: Always, request: false }
 
     /// Answers a lookup with the closest nodes that the sender knows.
     Nodes {
-        /// Nonce of the request.
+        /// The nonce of the request that this answers.
         nonce: u64,
-        /// Record of the sender, if it knows its address.
+        /// The sender's own signed address record, if it knows its address.
         own: Option<NodeRecord>,
         /// The closest nodes that the sender knows, at most
         /// [`MAX_RECORDS`](super::limits::MAX_RECORDS).
@@ -316,17 +318,17 @@ messages! {
 
     /// Asks for the addresses of other nodes, except for those that the sender already knows.
     GetPeersExcept {
-        /// Most addresses in the answer.
+        /// The most addresses that the answer may contain.
         limit: u32,
-        /// Known addresses.
+        /// The addresses that the sender already knows, which the answer leaves out.
         known: Vec<PeerAddress>,
     } = 0x14 { name: "get-peers-except", max_payload: 64 * KIB, priority: Normal, unrequested: Always, request: false }
 
     /// Asks for the headers after the last block that both nodes have, which is how a download
     /// begins.
     GetHeaders {
-        /// Ids of the sender's chain from its end, increasingly far apart; at most
-        /// [`MAX_LOCATOR`](super::limits::MAX_LOCATOR).
+        /// A block locator: ids of the sender's chain from its tip backward, increasingly far
+        /// apart, and at most [`MAX_LOCATOR`](super::limits::MAX_LOCATOR).
         locator: Vec<BlockId>,
     } = 0x20 { name: "get-headers", max_payload: 4 * KIB, priority: Normal, unrequested: Always, request: true }
 
@@ -336,13 +338,14 @@ messages! {
         /// Whether this answers a `GetHeaders`. An announcement may overtake the answer and must
         /// not be mistaken for it.
         answer: bool,
-        /// At most [`MAX_HEADERS`](super::limits::MAX_HEADERS), each the child of the one before.
+        /// Consecutive block headers, each the child of the one before, and at most
+        /// [`MAX_HEADERS`](super::limits::MAX_HEADERS).
         headers: Vec<Header>,
     } = 0x21 { name: "headers", max_payload: 328 * KIB, priority: Normal, unrequested: UnlessAnswer, request: false }
 
     /// Asks for a whole block whose header the sender has checked.
     GetBlock {
-        /// The block's id.
+        /// The id of the requested block.
         id: BlockId,
     } = 0x22 { name: "get-block", max_payload: 32, priority: Normal, unrequested: Never, request: true }
 
@@ -355,15 +358,17 @@ messages! {
     /// Asks for a range of blocks on the main chain by their height, each of which comes in a
     /// message of its own.
     GetBlocks {
-        /// Height of the first block.
+        /// The height of the first requested block.
         height: u64,
-        /// Number of blocks. A node sends at most [`MAX_BLOCKS`](super::limits::MAX_BLOCKS).
+        /// The number of requested blocks. A node sends at most
+        /// [`MAX_BLOCKS`](super::limits::MAX_BLOCKS).
         count: u32,
     } = 0x24 { name: "get-blocks", max_payload: 12, priority: Normal, unrequested: Never, request: true }
 
     /// Says that the sender doesn't have the blocks or payments that it was asked for.
     NotFound {
-        /// Ids of blocks or transactions, at most [`MAX_IDS`](super::limits::MAX_IDS).
+        /// The ids of the blocks or transactions that the sender lacks, at most
+        /// [`MAX_IDS`](super::limits::MAX_IDS).
         ids: Vec<Hash256>,
     } = 0x26 { name: "not-found", max_payload: 33 * KIB, priority: Normal, unrequested: Never, request: false }
 
@@ -371,37 +376,38 @@ messages! {
     GetHeadersUntil {
         /// The last block whose header is needed.
         last: BlockId,
-        /// Most headers in the answer.
+        /// The most headers that the answer may contain.
         limit: u32,
-        /// As in [`GetHeaders`](Message::GetHeaders).
+        /// A block locator of the sender's chain, as in [`GetHeaders`](Message::GetHeaders).
         locator: Vec<BlockId>,
     } = 0x27 { name: "get-headers-until", max_payload: 4 * KIB, priority: Normal, unrequested: Always, request: true }
 
     /// Asks for a part of the accounts as they were after a block, in order to start from that
     /// snapshot.
     GetStatePart {
-        /// The block.
+        /// The block after which the snapshot of the accounts was taken.
         block: BlockId,
-        /// The subtree.
+        /// The key prefix of the requested subtree of accounts.
         prefix: Prefix,
     } = 0x28 { name: "get-state-part", max_payload: 65, priority: Normal, unrequested: Never, request: true }
 
     /// Delivers a part of a snapshot: either its accounts, or the hashes of its smaller parts.
     StatePart {
-        /// The block.
+        /// The block after which the snapshot of the accounts was taken.
         block: BlockId,
-        /// The subtree.
+        /// The key prefix of the subtree of accounts that this part covers.
         prefix: Prefix,
-        /// The hashes of its 16 subtrees, if it has many accounts; zeros for those without
-        /// accounts.
+        /// The hashes of this snapshot part's 16 subtrees, if it has many accounts, with zeros for
+        /// empty subtrees.
         children: Vec<Hash256>,
-        /// Its accounts, at most [`MAX_ACCOUNTS`](super::limits::MAX_ACCOUNTS).
+        /// The accounts in this part of the snapshot, at most
+        /// [`MAX_ACCOUNTS`](super::limits::MAX_ACCOUNTS).
         accounts: Vec<StateEntry>,
     } = 0x29 { name: "state-part", max_payload: 80 * KIB, priority: Normal, unrequested: Never, request: false }
 
     /// Passes on signed payments, which the receiver checks, keeps in its mempool, and relays.
     Transactions {
-        /// At most [`MAX_IDS`](super::limits::MAX_IDS).
+        /// The relayed transactions, at most [`MAX_IDS`](super::limits::MAX_IDS).
         transactions: Vec<Transaction>,
     } = 0x30 { name: "transaction", max_payload: 160 * KIB, priority: Low, unrequested: Never, request: false }
 
@@ -413,19 +419,19 @@ messages! {
 
     /// Asks the receiver to announce its waiting payments with the highest fees.
     GetMempool {
-        /// Most ids in the answer.
+        /// The most transaction ids that the answer may contain.
         limit: u32,
     } = 0x32 { name: "get-mempool", max_payload: 4, priority: Normal, unrequested: Always, request: true }
 
     /// Lists the ids of payments, so that the receiver can ask for those that it lacks.
     Announce {
-        /// At most [`MAX_IDS`](super::limits::MAX_IDS).
+        /// The ids of the announced transactions, at most [`MAX_IDS`](super::limits::MAX_IDS).
         ids: Vec<TxId>,
     } = 0x34 { name: "announce", max_payload: 33 * KIB, priority: Low, unrequested: Always, request: false }
 
     /// Asks for payments that the receiver has announced.
     GetData {
-        /// At most [`MAX_IDS`](super::limits::MAX_IDS).
+        /// The ids of the requested transactions, at most [`MAX_IDS`](super::limits::MAX_IDS).
         ids: Vec<TxId>,
     } = 0x35 { name: "get-data", max_payload: 33 * KIB, priority: Low, unrequested: Always, request: true }
 
@@ -436,9 +442,10 @@ messages! {
         answer: bool,
         /// The block's header.
         header: Header,
-        /// Random, so that nobody can prepare transactions with the same short id.
+        /// A random salt for the short transaction ids, so that nobody can prepare transactions
+        /// whose short ids collide.
         key: u64,
-        /// The transactions in order.
+        /// The short ids of the block's transactions, in order.
         ids: Vec<u32>,
     } = 0x36 { name: "compact-block", max_payload: 424 * KIB, priority: High, unrequested: UnlessAnswer, request: false }
 
@@ -446,7 +453,7 @@ messages! {
     GetBlockTransactions {
         /// The block's id.
         id: BlockId,
-        /// Where they are in the block, in ascending order.
+        /// The positions of the requested transactions in the block, in ascending order.
         indexes: Vec<u32>,
     } = 0x37 { name: "get-block-transactions", max_payload: 424 * KIB, priority: High, unrequested: Always, request: true }
 
@@ -478,55 +485,57 @@ messages! {
 
     /// Tells the miner of a block that it has joined the sender's main chain.
     BlockAccepted {
-        /// The block.
+        /// The id of the accepted block.
         id: BlockId,
-        /// Its height.
+        /// The height of the accepted block.
         height: u64,
     } = 0x41 { name: "block-accepted", max_payload: 40, priority: High, unrequested: Always, request: false }
 
     /// Carries a message of a custom protocol that is passed on to all nodes.
     Publish {
-        /// The node that published it. Not authenticated.
+        /// The node that first published the message, which is not authenticated.
         origin: NodeId,
-        /// Random.
+        /// A random number that distinguishes otherwise identical published messages.
         nonce: u64,
-        /// The receiving protocol.
+        /// The name of the custom protocol that receives the message.
         topic: String,
         /// Name of the message within its protocol.
         kind: String,
-        /// At most [`MAX_DATA`](super::limits::MAX_DATA) bytes.
+        /// The message's payload, at most [`MAX_DATA`](super::limits::MAX_DATA) bytes.
         data: Bytes,
     } = 0x50 { name: "publish", max_payload: 65 * KIB, priority: Low, unrequested: Never, request: false }
 
     /// Carries a message of a custom protocol to this peer only.
     Custom {
-        /// Number of the [`Receipt`](Message::Receipt) that the receiver sends; 0 for none.
+        /// The number of the [`Receipt`](Message::Receipt) that the receiver should send back, or 0
+        /// for none.
         receipt: u64,
-        /// The receiving protocol; empty if the node itself only confirms the message.
+        /// The name of the custom protocol that receives the message, or empty if the node itself
+        /// only confirms it.
         protocol: String,
         /// Name of the message within its protocol.
         kind: String,
-        /// At most [`MAX_DATA`](super::limits::MAX_DATA) bytes.
+        /// The message's payload, at most [`MAX_DATA`](super::limits::MAX_DATA) bytes.
         data: Bytes,
     } = 0x51 { name: "custom", max_payload: 65 * KIB, priority: Low, unrequested: Never, request: false }
 
     /// Confirms that a message was delivered to its custom protocol.
     Receipt {
-        /// From the message.
+        /// The receipt number that the delivered message asked for.
         number: u64,
     } = 0x52 { name: "receipt", max_payload: 8, priority: Normal, unrequested: Never, request: false }
 
     /// Lists the ids of published messages, so that the receiver can ask for those that it has
     /// missed.
     AnnouncePublished {
-        /// At most [`MAX_IDS`](super::limits::MAX_IDS).
+        /// The ids of the announced messages, at most [`MAX_IDS`](super::limits::MAX_IDS).
         ids: Vec<Hash256>,
     } = 0x53 { name: "announce-published", max_payload: 33 * KIB, priority: Low, unrequested: Never, request: false }
 
     /// Asks for published messages that were announced or, without any ids, for later ones to be
     /// pushed.
     GetPublished {
-        /// At most [`MAX_IDS`](super::limits::MAX_IDS).
+        /// The ids of the requested messages, at most [`MAX_IDS`](super::limits::MAX_IDS).
         ids: Vec<Hash256>,
     } = 0x54 { name: "get-published", max_payload: 33 * KIB, priority: Normal, unrequested: Never, request: false }
 
@@ -535,7 +544,7 @@ messages! {
 
     /// Asks the receiver to dial the sender back, to find out whether others can reach it.
     CheckAddress {
-        /// The port to dial.
+        /// The port at which the receiver should dial the sender back.
         port: u16,
     } = 0x58 { name: "check-address", max_payload: 2, priority: Normal, unrequested: Always, request: false }
 
@@ -552,37 +561,39 @@ messages! {
 
     /// Asks the receiver to introduce the sender to another peer behind a router.
     GetIntroduction {
-        /// Nodes that the sender does not want, at most [`MAX_IDS`](super::limits::MAX_IDS).
+        /// The nodes that the sender does not want to be introduced to, at most
+        /// [`MAX_IDS`](super::limits::MAX_IDS).
         except: Vec<NodeId>,
     } = 0x5a { name: "get-introduction", max_payload: 33 * KIB, priority: Normal, unrequested: Always, request: false }
 
     /// Begins hole punching: it tells two nodes behind routers where and when to dial each other.
     Introduce {
-        /// The other node.
+        /// The node to dial for hole punching, with where and when.
         introduction: Introduction,
     } = 0x5b { name: "introduce", max_payload: 54, priority: Critical, unrequested: Always, request: false }
 
     /// Asks for the receiver's address in its local network, because another node is behind the
     /// same router.
     GetLocalAddress {
-        /// The other node.
+        /// The node behind the same router that the local address is wanted for.
         node: NodeId,
     } = 0x5c { name: "get-local-address", max_payload: 32, priority: Normal, unrequested: Always, request: false }
 
     /// Says where a node listens in its local network, through a common peer that passes it on.
     LocalAddress {
-        /// The node that it is for, or from the common peer, the node that it is from.
+        /// The node that the address is for, or, when the common peer forwards it, the node that it
+        /// is from.
         node: NodeId,
         /// A private IP address, in the form of a [`PeerAddress`].
         ip: [u8; 16],
-        /// The port; 0 if the node does not listen there.
+        /// The port at which the node listens in its local network, or 0 if it does not.
         port: u16,
     } = 0x5d { name: "local-address", max_payload: 50, priority: Normal, unrequested: Always, request: false }
 
     /// Answers a ping, and reports the height of the sender's tip.
     /// It is as long as a [`Pong`](Message::Pong), and counted as one.
     TipPong {
-        /// Nonce of the ping.
+        /// The nonce of the ping that this answers.
         nonce: u64,
         /// Height of the sender's tip.
         height: u64,
@@ -590,7 +601,7 @@ messages! {
 
     /// Says why the sender is closing a connection that has no error.
     Goodbye {
-        /// Why it closes.
+        /// Why the sender is closing the connection.
         reason: GoodbyeReason,
     } = 0x7e { name: "goodbye", max_payload: KIB, priority: High, unrequested: Never, request: false }
 
@@ -598,13 +609,13 @@ messages! {
     Error {
         /// The kind of error.
         code: ErrorCode,
-        /// Description for people.
+        /// A human-readable description of the error.
         text: String,
     } = 0x7f { name: "error", max_payload: KIB, priority: Critical, unrequested: Never, request: false }
 }
 
 impl Message {
-    /// Whether the sender marked the message as the answer to a request.
+    /// Returns whether the sender marked the message as the answer to a request.
     pub const fn is_answer(&self) -> bool {
         matches!(
             self,
@@ -620,28 +631,28 @@ impl Message {
 }
 
 impl MessageKind {
-    /// Name in events, metrics and the dashboard.
+    /// Returns the name of this message kind in events, metrics and the dashboard.
     pub const fn name(self) -> &'static str {
         self.properties().name
     }
 
-    /// Size cap of the payload in bytes.
+    /// Returns the size cap of this message kind's payload, in bytes.
     pub const fn max_payload(self) -> usize {
         self.properties().max_payload
     }
 
-    /// The usual priority.
+    /// Returns the priority with which messages of this kind are usually sent.
     pub const fn priority(self) -> Priority {
         self.properties().priority
     }
 
-    /// Which messages of this kind count toward the limit for unrequested messages.
+    /// Returns which messages of this kind count toward the rate limit for unrequested messages.
     pub const fn unrequested(self) -> Unrequested {
         self.properties().unrequested
     }
 
-    /// Whether it requests a part of the chain or of the mempool. Pings and requests for addresses
-    /// do not count: every peer gets them.
+    /// Returns whether messages of this kind request a part of the chain or of the mempool. Pings
+    /// and requests for addresses do not count, since every peer gets them.
     pub const fn is_request(self) -> bool {
         self.properties().request
     }

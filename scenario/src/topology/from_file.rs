@@ -11,8 +11,9 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// The file of a topology. Presets contain its path, which is absolute in one that was read: a copy
-/// of the preset finds it from everywhere.
+/// A network file that defines a topology, with its parsed content. It's serialized as its path,
+/// which is absolute once the file has been read, so that a copy of the preset finds it from
+/// anywhere.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(from = "String", into = "String")]
 pub struct NetworkFile {
@@ -21,19 +22,19 @@ pub struct NetworkFile {
     content: Arc<Content>,
 }
 
-/// What follows from the network in the file.
+/// The network that was parsed from a file, with lookup tables derived from it.
 #[derive(Debug, Default)]
 struct Content {
     network: Network,
     remarks: Remarks,
     regions: Vec<Region>,
-    /// The position of each node's region.
+    /// The index of each node's region, if it has one.
     region_of: Vec<Option<usize>>,
-    /// The nodes by their names, without names such as `n3`, which select by number.
+    /// The index of each node by its name, leaving out names such as `n3`, which select by number.
     names: HashMap<String, u32>,
-    /// Of all nodes; zero if the file says nothing of it.
+    /// The total hash power of all nodes, or zero if the file gives none.
     hash_power: f64,
-    /// The highest latency and jitter of all links together.
+    /// The longest delay of any link: its latency plus its jitter.
     longest_delay: Duration,
 }
 
@@ -49,7 +50,7 @@ impl From<NetworkFile> for String {
     }
 }
 
-/// The path determines the rest.
+/// Compares network files by path alone, since the path determines the rest.
 impl PartialEq for NetworkFile {
     fn eq(&self, other: &Self) -> bool {
         self.path == other.path
@@ -93,7 +94,8 @@ impl Content {
 }
 
 impl NetworkFile {
-    /// Reads the file of a preset, whose path is relative to the file of the preset.
+    /// Reads the network file that a preset names. `path` is relative to the directory of the
+    /// `preset` file.
     pub fn read(preset: &str, path: &str) -> Result<Self, String> {
         // The file is only read, so no release has put it into a directory named `~` by mistake.
         let (path, _) = crate::values::resolve_path(
@@ -114,13 +116,13 @@ impl NetworkFile {
         Path::new(&self.path)
     }
 
-    /// SHA-256 of the file.
+    /// Returns the SHA-256 hash of the network file.
     pub fn hash(&self) -> Hash256 {
         self.hash
     }
 
-    /// The same file without its directory, for presets that are compared with those of other
-    /// machines.
+    /// Returns a copy whose path is only the file name, so that presets can be compared with those
+    /// of other machines.
     pub fn without_directory(&self) -> Self {
         let name = self.path().file_name().unwrap_or_default();
         Self { path: name.to_string_lossy().into_owned(), ..self.clone() }
@@ -134,13 +136,14 @@ impl NetworkFile {
         &self.content.remarks.warnings
     }
 
-    /// A sentence for each column with numbers: what it became, in which unit, and its range.
+    /// Returns a sentence for each numeric column of the file: what it was read as, in which unit,
+    /// and its range.
     pub fn columns(&self) -> Vec<String> {
         self.content.remarks.columns().collect()
     }
 
-    /// The distance of two nodes with coordinates along the surface of the earth. It is in whole
-    /// kilometers, because the last digits of a sine differ between systems.
+    /// Returns the great-circle distance between two nodes, if both have coordinates. It is in
+    /// whole kilometers, because the last digits of a sine differ between systems.
     pub(crate) fn distance(&self, from: u32, to: u32) -> Option<u32> {
         const EARTH_RADIUS: f64 = 6_371.0;
         let ((north, east), (other_north, other_east)) =
@@ -155,7 +158,7 @@ impl NetworkFile {
         )
     }
 
-    /// Number of nodes.
+    /// Returns the number of nodes in the network file.
     pub fn count(&self) -> u32 {
         self.content.network.nodes.len() as u32
     }
@@ -164,7 +167,8 @@ impl NetworkFile {
         self.content.network.links.iter().map(|link| link.ends).collect()
     }
 
-    /// The conditions of a link, with those that the file has for it.
+    /// Returns `conditions`, overridden by those that the file gives for the link from one node to
+    /// another.
     pub fn apply(&self, conditions: LinkConditions, from: u32, to: u32) -> LinkConditions {
         let Conditions { latency, jitter, loss, bandwidth } =
             self.content.network.conditions(from, to).unwrap_or_default();
@@ -179,17 +183,17 @@ impl NetworkFile {
         self.content.region_of.get(node as usize).copied().flatten()
     }
 
-    /// The node with a name.
+    /// Returns the index of the node with this name.
     pub fn find(&self, name: &str) -> Option<u32> {
         self.content.names.get(name).copied()
     }
 
-    /// What the file says of a node.
+    /// Returns the attributes that the file gives for a node.
     pub fn node(&self, node: u32) -> Option<&formats::Node> {
         self.content.network.nodes.get(node as usize)
     }
 
-    /// A node's share of the hash power of all; `None` if the file has no hash power.
+    /// Returns a node's share of the total hash power, or `None` if the file gives no hash power.
     pub fn hash_power(&self, node: u32) -> Option<f64> {
         let own = self.node(node)?.hash_power.unwrap_or_default();
         (self.content.hash_power > 0.0).then(|| own / self.content.hash_power)
@@ -199,8 +203,8 @@ impl NetworkFile {
         self.content.longest_delay
     }
 
-    /// The name of a node on the dashboard. Presets select nodes by number, so a name such as `n3`
-    /// or `3` of another node than the third gets its number in front.
+    /// Returns a node's name for the dashboard. Presets select nodes by number, so a name such as
+    /// `n3` or `3` gets the node's real index in front if that differs.
     pub fn name(&self, node: u32) -> Option<String> {
         let name = &self.node(node)?.name;
         Some(match name.strip_prefix('n').unwrap_or(name).parse::<u32>() {

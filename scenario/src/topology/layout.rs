@@ -1,4 +1,4 @@
-//! Places for the nodes of a drawing that show the structure of their network.
+//! Graph layout: positions for the nodes of a drawing that show the structure of their network.
 //!
 //! Grids, lines and trees are drawn as such, and regions near their places on a map of the world.
 //! Other networks are laid out by stress majorization (Gansner, Koren and North, 2004): the
@@ -9,10 +9,10 @@ use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
 use std::f64::consts::TAU;
 
-/// Rounds of stress majorization. The places of 40 nodes no longer move by a column after half as
-/// many.
+/// The number of iterations of the stress majorization layout. The positions of 40 nodes no longer
+/// move by a column after half as many.
 const ROUNDS: usize = 200;
-/// Nodes in a row of a line, which then turns.
+/// How many nodes of a line topology are drawn in a row before it turns back.
 const LINE_WIDTH: u32 = 8;
 /// The places of [`REGIONS`] on a map from the west of America to Australia, in percent. They are
 /// as far apart as a drawing allows.
@@ -34,20 +34,21 @@ type Point = (f64, f64);
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Layout {
-    /// The column and row of each node, from 0 to [`Layout::SIZE`]. Without any, the nodes are
+    /// The column and row of each node, from 0 to [`Layout::SIZE`]. If it's empty, the nodes are
     /// drawn on a circle.
     pub places: Vec<(u16, u16)>,
-    /// The nodes of each group or region are close together.
+    /// Whether the nodes of each group or region are drawn close together.
     pub is_grouped: bool,
 }
 
 impl Layout {
     pub const SIZE: u16 = 1_000;
-    /// With more nodes, a terminal has no room for their links.
+    /// The most nodes that get a computed layout. With more, a terminal has no room for their
+    /// links.
     pub const MAX_NODES: usize = 40;
 
-    /// `groups` are names with their nodes. They are drawn apart if there are several, and they
-    /// contain all nodes.
+    /// Computes where to draw the nodes of a topology. `groups` are names with their nodes, and are
+    /// drawn apart if there are several and they contain all nodes.
     pub(crate) fn new(
         topology: &Topology,
         count: u32,
@@ -81,7 +82,7 @@ fn on_line(node: u32) -> Point {
     (f64::from(if row % 2 == 0 { column } else { LINE_WIDTH - 1 - column }), f64::from(row))
 }
 
-/// Leaves have equal distances, and each parent is above the middle of its children.
+/// Lays out a tree, with evenly spaced leaves and each parent above the middle of its children.
 fn tree(count: u32, arity: u32) -> Vec<Point> {
     fn place(node: u32, depth: f64, arity: u32, leaves: &mut f64, points: &mut [Point]) -> f64 {
         let first = node.saturating_mul(arity).saturating_add(1);
@@ -105,8 +106,8 @@ fn tree(count: u32, arity: u32) -> Vec<Point> {
     points
 }
 
-/// Each group is a small circle: on the map if all are known regions, and otherwise on a large
-/// circle.
+/// Lays out each group of nodes as a small circle: on the world map if all groups are known
+/// regions, and otherwise around a large circle.
 fn grouped(count: u32, groups: &[(&str, Vec<u32>)]) -> Vec<Point> {
     let on_map =
         |(name, _): &(&str, _)| Some(MAP[REGIONS.iter().position(|region| region == name)?]);
@@ -129,14 +130,15 @@ fn grouped(count: u32, groups: &[(&str, Vec<u32>)]) -> Vec<Point> {
     points
 }
 
-/// One of `count` points on a circle, clockwise from its left end.
+/// Returns one of `count` evenly spaced points on a circle, counted clockwise from its leftmost
+/// point.
 fn on_circle(center: Point, radius: f64, position: usize, count: usize) -> Point {
     let (sine, cosine) = (TAU * position as f64 / count as f64).sin_cos();
     (center.0 - radius * cosine, center.1 - radius * sine)
 }
 
-/// The hops between all pairs of nodes. Nodes without a path are a little further apart than any
-/// others.
+/// Returns the number of hops between each pair of nodes. Nodes without a path are a little further
+/// apart than any others.
 fn hops(count: usize, edges: &[(u32, u32)]) -> Vec<Vec<f64>> {
     let from = |start: usize| {
         let mut hops = vec![None; count];
@@ -163,7 +165,8 @@ fn hops(count: usize, edges: &[(u32, u32)]) -> Vec<Vec<f64>> {
         .collect()
 }
 
-/// Moves each node in turn to where the others want it. Near nodes count more.
+/// Lays out a graph by stress majorization, so that the distances between nodes approach their hop
+/// counts. Near nodes carry more weight.
 fn by_links(hops: &[Vec<f64>]) -> Vec<Point> {
     let mut points: Vec<Point> =
         (0..hops.len()).map(|node| on_circle((0.0, 0.0), 2.0, node, hops.len())).collect();
@@ -185,7 +188,7 @@ fn by_links(hops: &[Vec<f64>]) -> Vec<Point> {
     points
 }
 
-/// Stretches the points over the whole size in both directions.
+/// Scales the points to fill the layout's whole coordinate range on both axes.
 fn scaled(points: &[Point]) -> Vec<(u16, u16)> {
     let scale = |axis: fn(&Point) -> f64| {
         let (low, high) = points

@@ -142,14 +142,16 @@ fn edge_list(_: &mut SchemaGenerator) -> Schema {
     json_schema!({ "type": "array", "items": pair })
 }
 
-/// A default value.
+/// Returns the constant `N`, for use as a serde default.
 fn number<const N: u32>() -> u32 {
     N
 }
 
 impl Topology {
-    /// The links of `count` nodes as sorted pairs of indices, the smaller index first, without
-    /// duplicates. The same seed gives the same links. Every kind except [`Topology::Edges`] and
+    /// Generates the links of `count` nodes, as sorted pairs of indices with the smaller index
+    /// first and no duplicates.
+    ///
+    /// The same seed gives the same links. Every kind except [`Topology::Edges`] and
     /// [`Topology::File`] gives a connected graph. Parameters that are too large for `count` are
     /// reduced.
     pub fn edges(&self, count: u32, seed: u64) -> Vec<(u32, u32)> {
@@ -188,7 +190,7 @@ impl Topology {
         }
     }
 
-    /// The position of a node's region.
+    /// Returns the index of a node's region in the list of regions, if it has one.
     pub fn region_index(&self, node: u32) -> Option<usize> {
         match self.file() {
             Some(file) => file.region_index(node),
@@ -196,7 +198,7 @@ impl Topology {
         }
     }
 
-    /// The file that describes the network, if there is one.
+    /// Returns the file that describes the network, if there is one.
     pub fn file(&self) -> Option<&NetworkFile> {
         if let Self::File { file, .. } = self { Some(file) } else { None }
     }
@@ -205,8 +207,8 @@ impl Topology {
         self.region_index(node).map(|index| &self.regions()[index])
     }
 
-    /// The one-way latency that follows from the distance of two nodes, if the preset asks for
-    /// that, or else from their regions.
+    /// Returns the one-way latency between two nodes. It follows from their distance if the preset
+    /// asks for that, or else from their regions.
     pub fn latency(&self, from: u32, to: u32) -> Option<Duration> {
         if let Self::File { file, latency_per_km: Some(per_km), .. } = self
             && let Some(distance) = file.distance(from, to)
@@ -217,7 +219,8 @@ impl Topology {
         regions::latency(own, &self.region(from)?.name, &self.region(to)?.name)
     }
 
-    /// The highest latency and jitter of a link from a file.
+    /// Returns the longest delay (latency plus jitter) of any link in a network file, or zero for
+    /// other topologies.
     pub(crate) fn longest_delay(&self) -> Duration {
         let Self::File { file, latency_per_km, .. } = self else { return Duration::ZERO };
         let from_distance = latency_per_km.and_then(|per_km| {
@@ -228,7 +231,7 @@ impl Topology {
         file.longest_delay().max(from_distance.unwrap_or_default())
     }
 
-    /// An upper bound of the number of links, which is checked before they are created.
+    /// Returns an upper bound on the number of links, which is checked before they are created.
     pub(super) fn max_links(&self, count: u32) -> u64 {
         let count = u64::from(count);
         match self {
@@ -266,7 +269,7 @@ fn normalize(mut edges: Vec<(u32, u32)>, count: u32) -> Vec<(u32, u32)> {
     edges
 }
 
-/// The lowest node of each connected component, in order.
+/// Returns the lowest-numbered node of each connected component of a graph, in order.
 pub fn components(edges: &[(u32, u32)], count: u32) -> Vec<u32> {
     (0..)
         .zip(lowest_reachable(edges, count))
@@ -275,7 +278,7 @@ pub fn components(edges: &[(u32, u32)], count: u32) -> Vec<u32> {
         .collect()
 }
 
-/// For each node, the lowest node of its connected component.
+/// Returns, for each node of a graph, the lowest-numbered node of its connected component.
 pub fn lowest_reachable(edges: &[(u32, u32)], count: u32) -> Vec<u32> {
     let mut parent: Vec<u32> = (0..count).collect();
     fn root(parent: &mut [u32], mut node: u32) -> u32 {
@@ -316,7 +319,7 @@ pub fn tree(count: u32, arity: u32) -> Vec<(u32, u32)> {
     (1..count).map(|node| ((node - 1) / arity, node)).collect()
 }
 
-/// Rows of `width` nodes, of which the last may be shorter.
+/// Returns the links of a grid with rows of `width` nodes, of which the last may be shorter.
 pub fn grid(count: u32, width: Option<u32>) -> Vec<(u32, u32)> {
     let width = grid_width(count, width);
     let mut edges = Vec::new();
@@ -331,7 +334,7 @@ pub fn grid(count: u32, width: Option<u32>) -> Vec<(u32, u32)> {
     edges
 }
 
-/// The nodes in a row of a grid, which by default is square.
+/// Returns the number of nodes in a row of a grid, which by default is as square as possible.
 fn grid_width(count: u32, width: Option<u32>) -> u32 {
     width.unwrap_or(count.isqrt() + u32::from(count.isqrt().pow(2) < count)).max(1)
 }
@@ -359,14 +362,15 @@ pub struct AdditionalLinks {
 }
 
 impl AdditionalLinks {
-    /// The sorted `edges` of `count` nodes, and these.
+    /// Adds these links to the `edges` of `count` nodes, and returns all of them, sorted.
     pub fn add_to(&self, edges: Vec<(u32, u32)>, count: u32, seed: u64) -> Vec<(u32, u32)> {
         let mut neighbors = Neighbors::new(&edges, count);
         neighbors.add(self, seed);
         neighbors.edges()
     }
 
-    /// An upper bound of the number of links, which is checked before they are created.
+    /// Returns an upper bound on the number of additional links, which is checked before they are
+    /// created.
     pub fn max_links(&self, count: u32) -> u64 {
         let (from, to) = (u64::from(self.from.size(count)), u64::from(self.to.size(count)));
         from * self.degree.map_or(to, |degree| to.min(degree.into()))

@@ -7,7 +7,7 @@ use rumormill_node::util::derived_seed;
 use std::ops::Range;
 
 /// Adds the entries of `[[topology.link]]` to the sorted `edges` of `count` nodes. Returns how many
-/// links each has added.
+/// links each entry has added.
 pub(crate) fn add_links(
     edges: &mut Vec<(u32, u32)>,
     entries: &[AdditionalLinks],
@@ -27,11 +27,12 @@ pub(crate) fn add_links(
     added
 }
 
-/// The sorted neighbors of each node.
+/// A graph as adjacency lists: the sorted neighbors of each node.
 pub(crate) struct Neighbors(Vec<Vec<u32>>);
 
 impl Neighbors {
-    /// Leaves out loops, and links to missing nodes.
+    /// Builds adjacency lists from the `edges` of `count` nodes, leaving out self-loops and links
+    /// to missing nodes.
     pub(crate) fn new(edges: &[(u32, u32)], count: u32) -> Self {
         let mut neighbors = Self(vec![Vec::new(); count as usize]);
         for &(a, b) in edges {
@@ -46,7 +47,7 @@ impl Neighbors {
         self.0.len() as u32
     }
 
-    /// The links in order, each with the smaller index first.
+    /// Returns the links in sorted order, each with the smaller index first.
     pub(super) fn edges(&self) -> Vec<(u32, u32)> {
         let mut edges = Vec::new();
         for (node, neighbors) in (0..).zip(&self.0) {
@@ -57,7 +58,7 @@ impl Neighbors {
         edges
     }
 
-    /// Whether a node of `a` is linked to one of `b`.
+    /// Returns whether any node in `a` is linked to one in `b`.
     pub(crate) fn has_link(&self, a: &Selection, b: &Selection) -> bool {
         let count = self.count();
         let (fewer, more) = if a.size(count) <= b.size(count) { (a, b) } else { (b, a) };
@@ -72,7 +73,7 @@ impl Neighbors {
         neighbors.get(first).is_some_and(|neighbor| *neighbor < others.end)
     }
 
-    /// Returns false for a loop, and for a link that exists.
+    /// Links two nodes. Returns false if they are the same node, or are already linked.
     fn link(&mut self, a: u32, b: u32) -> bool {
         if a == b {
             return false;
@@ -85,7 +86,7 @@ impl Neighbors {
         true
     }
 
-    /// Returns the number of new links.
+    /// Adds the links that one `[[topology.link]]` entry describes, and returns how many are new.
     pub(super) fn add(&mut self, links: &AdditionalLinks, seed: u64) -> usize {
         let count = self.count();
         let targets = Numbered::new(&links.to, count);
@@ -96,7 +97,7 @@ impl Neighbors {
                 added += self.link_to_first(from, links.to.iter(count).collect(), targets.len);
                 continue;
             };
-            // So many that enough are left without the node itself and those that it is linked to.
+            // Draw enough that `degree` are left without the node itself and its current neighbors.
             let tried = (degree as usize + self.0[from as usize].len() + 1).min(targets.len);
             let others = sample(&mut rng, targets.len, tried)
                 .into_iter()
@@ -119,9 +120,10 @@ impl Neighbors {
     }
 }
 
-/// Finds the nodes of a selection by their position in it, without listing them all.
+/// An index that finds the nodes of a selection by their position in it, without listing them all.
 struct Numbered {
-    /// The position and the node at which each range begins.
+    /// The start of each contiguous range of the selection: its position in the selection, and its
+    /// first node.
     starts: Vec<(usize, u32)>,
     len: usize,
 }

@@ -17,7 +17,7 @@ use bytes::Bytes;
 /// frame, so that more urgent messages can be sent before the frame is complete.
 const CHUNK: u8 = 0x60;
 
-/// The header of a chunk with this many bytes of a longer frame.
+/// Returns the frame header for a chunk that carries this many bytes of a longer frame.
 pub fn chunk_header(priority: Priority, bytes: usize) -> [u8; FRAME_HEADER] {
     let [a, b, c, d] = (bytes as u32 + 1).to_le_bytes();
     [a, b, c, d, CHUNK + priority as u8]
@@ -26,27 +26,28 @@ pub fn chunk_header(priority: Priority, bytes: usize) -> [u8; FRAME_HEADER] {
 /// A frame of the stream.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Frame<'a> {
-    /// A message within its size cap.
+    /// A complete frame with a known message code, within that message's size cap.
     Known {
-        /// Message code. With the payload, it is the input of [`decode`](super::decode).
+        /// The frame's message code. With the payload, it is the input of
+        /// [`decode`](super::decode).
         code: u8,
-        /// The payload.
+        /// The frame's undecoded payload, which follows the message code.
         payload: &'a [u8],
-        /// Size of the frame.
+        /// The size of the whole frame in bytes.
         bytes: usize,
     },
     /// A skipped frame: its code is unknown, or it is a large block that was not requested.
     Unknown {
-        /// Message code.
+        /// The message code of the skipped frame.
         code: u8,
-        /// Size of the frame.
+        /// The size of the skipped frame in bytes.
         bytes: usize,
     },
-    /// The next bytes of a longer frame, for the reader of its priority.
+    /// A chunk: the next bytes of a longer frame, to be passed to the reader for its priority.
     Chunk {
-        /// Index in [`Priority::ALL`].
+        /// The chunk's priority, as an index into [`Priority::ALL`].
         priority: usize,
-        /// At least one byte.
+        /// The bytes of the longer frame that have just arrived, at least one.
         data: &'a [u8],
     },
 }
@@ -64,7 +65,7 @@ enum Header {
     Incomplete,
     Known(u8, usize),
     Unknown(u8, usize),
-    /// A chunk of this priority, with the size of its data.
+    /// The header of a chunk, with its priority and the size of its data.
     Chunk(usize, usize),
 }
 
@@ -73,10 +74,12 @@ enum Header {
 pub struct FrameReader {
     /// The start of a frame that arrives in pieces.
     buffer: Vec<u8>,
-    /// The frame in `buffer` was returned.
+    /// Whether the buffered frame has been returned to the caller, so that the buffer can be
+    /// cleared.
     delivered: bool,
     skip: Option<Skip>,
-    /// Priority of the current chunk, how much of it has not arrived yet, and its size.
+    /// The chunk that is being received: its priority, how many of its bytes are still to come, and
+    /// its size.
     chunk: Option<(usize, usize, usize)>,
     established: bool,
     largest_block: usize,
@@ -105,13 +108,14 @@ impl FrameReader {
         }
     }
 
-    /// The handshake completed: the size caps of the messages apply from the next frame on.
+    /// Marks the handshake as complete, so that each message's own size cap applies from the next
+    /// frame on.
     pub fn set_established(&mut self) {
         self.established = true;
     }
 
-    /// Sets whether a requested block is due. If not, blocks of more than 128 KiB are skipped, so
-    /// that peers cannot make the node buffer them.
+    /// Sets whether a requested block is expected. If not, blocks of more than 128 KiB are skipped,
+    /// so that peers cannot make the node buffer them.
     pub fn set_block_requested(&mut self, requested: bool) {
         self.block_requested = requested;
     }
@@ -185,7 +189,8 @@ impl FrameReader {
         }
     }
 
-    /// Size of the incomplete frame as far as it is known; `None` between frames.
+    /// Returns the size in bytes of the incomplete frame, as far as it is known, or `None` between
+    /// frames.
     pub fn partial(&self) -> Option<usize> {
         if let Some((_, _, bytes)) = self.chunk {
             return Some(bytes);
@@ -200,12 +205,12 @@ impl FrameReader {
         }
     }
 
-    /// What has arrived of a frame in earlier pieces.
+    /// Returns the bytes of the current frame that arrived in earlier reads.
     pub(super) fn buffered(&self) -> &[u8] {
         &self.buffer
     }
 
-    /// Allocated memory in bytes.
+    /// Returns how many bytes the reader has allocated for its buffer.
     pub fn capacity(&self) -> usize {
         self.buffer.capacity()
     }
@@ -274,25 +279,25 @@ impl FrameReader {
     }
 }
 
-/// The length field, if it has arrived.
+/// Returns the value of a frame's length prefix, if all four bytes of it have arrived.
 fn length(bytes: &[u8]) -> Option<usize> {
     bytes.first_chunk().map(|length| u32::from_le_bytes(*length) as usize)
 }
 
-/// Removes at most `count` bytes from the front.
+/// Removes at most `count` bytes from the front of `input`, and returns them.
 fn take<'a>(input: &mut &'a [u8], count: usize) -> &'a [u8] {
     let (taken, rest) = input.split_at(count.min(input.len()));
     *input = rest;
     taken
 }
 
-/// Bit of the code of a compressed message. Its payload is the size of the original payload (u32)
-/// and an LZ4 block.
+/// The bit of a message code that marks it as compressed. The payload is then the size of the
+/// original payload (u32) and an LZ4 block.
 const COMPRESSED: u8 = 0x80;
-/// LZ4 cannot expand data by more than this factor.
+/// The largest factor by which LZ4 decompression can expand data.
 const MAX_EXPANSION: usize = 255;
 
-/// The kind of message that a code stands for, and whether the payload is compressed.
+/// Returns the kind of message that a code stands for, and whether its payload is compressed.
 pub(super) fn message_kind(code: u8) -> Option<(MessageKind, bool)> {
     let (kind, is_compressed) =
         (MessageKind::from_code(code & !COMPRESSED)?, code & COMPRESSED != 0);
@@ -321,13 +326,14 @@ pub fn compress(frame: &[u8]) -> Option<Bytes> {
     Some(out.into())
 }
 
-/// The kind and the original payload of a frame; `None` unless it is compressed and valid.
+/// Decompresses a frame, and returns its kind and original payload, or `None` if it is uncompressed
+/// or invalid.
 pub(crate) fn expand(code: u8, payload: &[u8]) -> Option<(MessageKind, Vec<u8>)> {
     let (kind, true) = message_kind(code)? else { return None };
     Some((kind, decompress(payload, kind.max_payload()).ok()?))
 }
 
-/// Restores a payload of at most `max` bytes.
+/// Decompresses an LZ4 payload, whose original size may be at most `max` bytes.
 pub(super) fn decompress(compressed: &[u8], max: usize) -> Result<Vec<u8>, DecodeError> {
     let (length, data) = compressed.split_first_chunk().ok_or(DecodeError::Truncated)?;
     let length = u32::from_le_bytes(*length);

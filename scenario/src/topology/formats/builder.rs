@@ -1,4 +1,4 @@
-//! Joins the nodes and links of a file to a network.
+//! Assembles the nodes and links that are read from a file into a network, and checks it.
 
 use super::columns::{Column, Field, is_common_node_name, is_drawing};
 use super::near_matrix::is_total;
@@ -19,15 +19,15 @@ use std::cmp::Reverse;
 use std::collections::HashMap;
 use std::time::Duration;
 
-/// The values of one node or link, as texts.
+/// The attributes of one node or link in a network file, as unparsed text.
 #[derive(Debug, Default)]
 pub(super) struct Values<'t> {
     slots: [Option<(Column, Cow<'t, str>, usize)>; Field::COUNT],
 }
 
 impl<'t> Values<'t> {
-    /// Sets a value that is written at a position. Empty values, and what programs write for them,
-    /// are left out.
+    /// Sets an attribute to the text found at byte offset `at`. Empty values and placeholders for
+    /// them, such as `NaN`, are ignored.
     pub(super) fn set(&mut self, column: Column, text: impl Into<Cow<'t, str>>, at: usize) {
         let text = match text.into() {
             Cow::Borrowed(text) => Cow::Borrowed(text.trim()),
@@ -73,7 +73,8 @@ impl<'t> Values<'t> {
         Ok(Some((text, at)))
     }
 
-    /// A coordinate of at most this size. Anything else is none, because only some presets need it.
+    /// Parses a latitude or longitude of at most `most` degrees. An invalid one is ignored, because
+    /// only some presets need it.
     fn degrees(&self, field: Field, most: f64) -> Option<f64> {
         let (_, text, _) = self.slots[field as usize].as_ref()?;
         without_numpy(text)
@@ -84,17 +85,17 @@ impl<'t> Values<'t> {
     }
 }
 
-/// A node, and where it is first mentioned.
+/// A node that is being read from a network file, with the byte offset of its first mention.
 #[derive(Debug)]
 struct Draft {
     id: String,
     at: usize,
-    /// Its position among the nodes that the file describes; `None` if only links mention it.
+    /// The node's index among those that the file lists, or `None` if only links mention it.
     described: Option<usize>,
     node: Node,
 }
 
-/// One direction of a link, or both.
+/// A link as one entry of a network file gives it, for one direction or both.
 #[derive(Debug)]
 struct Direction {
     from: u32,
@@ -103,12 +104,14 @@ struct Direction {
     conditions: Conditions,
 }
 
-/// The highest of some numbers, and where the first of them is.
+/// The highest of the latencies or jitters that have no unit, and the byte offset of the first of
+/// them.
 #[derive(Clone, Copy, Debug)]
 struct Highest {
     value: f64,
     first_at: usize,
-    /// The lowest [`Column::seconds_below`] of their columns.
+    /// The threshold below which the unitless times are taken as seconds: the lowest
+    /// [`Column::seconds_below`] of their columns.
     seconds_below: f64,
 }
 
@@ -117,23 +120,25 @@ pub(super) struct Builder {
     pub numbers: Numbers,
     pub remarks: Remarks,
     nodes: Vec<Draft>,
-    /// The positions of nodes by their ids.
+    /// The index of each node, by its id in the file.
     ids: HashMap<String, u32>,
-    /// Number of nodes that the file describes.
+    /// The number of nodes that the file lists explicitly, rather than only mentioning them in
+    /// links.
     described: usize,
     directions: Vec<Direction>,
-    /// The highest latency and jitter without a unit.
+    /// The highest latency and the highest jitter that were given without a unit.
     without_unit: [Option<Highest>; 2],
-    /// Whether these are in seconds, as an earlier reading of the file has shown.
+    /// Whether unitless latencies and jitters are in seconds, as an earlier pass over the file has
+    /// shown.
     are_seconds: [bool; 2],
     unused: Vec<String>,
-    /// The number of bandwidths above the limit.
+    /// The number of bandwidths in the file that exceed the limit and were capped.
     too_fast: u64,
 }
 
 impl Builder {
-    /// A builder with which to read the file again, if its numbers show that the last letter of a
-    /// name such as `delays` is a unit.
+    /// Returns a builder with which to read the file again in seconds, if its numbers show that the
+    /// final `s` of a column name such as `delays` is a unit.
     pub(super) fn with_seconds(&self) -> Option<Self> {
         let are_seconds = self
             .without_unit
@@ -141,7 +146,7 @@ impl Builder {
         are_seconds.contains(&true).then(|| Self { are_seconds, ..Self::default() })
     }
 
-    /// Notes the name of a column, with its meaning or without any.
+    /// Records a column's name, either with its meaning or as unrecognized.
     pub(super) fn name(&mut self, name: &str, column: Option<Column>) {
         if let Some(column) = column {
             self.remarks.name(column, name);
@@ -153,13 +158,13 @@ impl Builder {
         }
     }
 
-    /// Whether a link can be expected to lead to this id. If the file has described its nodes, only
-    /// these count.
+    /// Returns whether `id` is likely to be the end of a link. If the file has listed its nodes,
+    /// only those count.
     pub(super) fn is_likely_node(&self, id: &str) -> bool {
         self.ids.contains_key(id) || self.described == 0 && is_common_node_name(id)
     }
 
-    /// Warns if the links that were read suggest that their header was a link too.
+    /// Warns if the links that were read suggest that their header row was really a link too.
     pub(super) fn check_header(&mut self, names: &[&str]) {
         let [source, target] = names else { return };
         if names.iter().any(|name| is_common_node_name(name) && self.ids.contains_key(*name)) {
@@ -172,7 +177,7 @@ impl Builder {
         }
     }
 
-    /// Adds a node that is described at a position.
+    /// Adds the node that the file describes at byte offset `at`.
     pub(super) fn node(&mut self, mut values: Values<'_>, at: usize) -> Result<(), Mistake> {
         let (id, name) = (values.text(Field::Id)?, values.text(Field::Name)?.map(|(name, _)| name));
         let Some((id, place)) = id.or_else(|| Some((name.clone()?, at))) else {
@@ -204,8 +209,8 @@ impl Builder {
         Ok(())
     }
 
-    /// Adds a link that is described at a position. `is_directed` says whether it is one direction,
-    /// if the link itself does not.
+    /// Adds the link that the file describes at byte offset `at`. `is_directed` applies unless the
+    /// link itself says whether it is directed.
     pub(super) fn link(
         &mut self,
         mut values: Values<'_>,
@@ -253,7 +258,7 @@ impl Builder {
         Ok(())
     }
 
-    /// The position of a node, which is new if nothing mentioned it before.
+    /// Returns the index of the node with this id, and creates the node if it is new.
     fn index(&mut self, id: &str, at: usize) -> Result<u32, Mistake> {
         if let Some(index) = self.ids.get(id) {
             return Ok(*index);
@@ -271,7 +276,8 @@ impl Builder {
         Ok(index)
     }
 
-    /// A number that is not negative, in its basic unit, where it is, and where its unit came from.
+    /// Parses a field as a non-negative number in its base unit. Returns it with its byte offset,
+    /// and where its unit came from.
     fn number(
         &mut self,
         values: &mut Values<'_>,
@@ -392,7 +398,8 @@ impl Builder {
         Ok(bytes)
     }
 
-    /// The network, if its parts fit together.
+    /// Checks that the nodes and links fit together, and returns the network with the remarks on
+    /// how it was read.
     pub(super) fn finish(mut self) -> Result<(Network, Remarks), Mistake> {
         if let Some(Unclear { at, text, is_probably_decimal }) =
             std::mem::take(&mut self.numbers).unclear()
@@ -461,7 +468,7 @@ impl Builder {
         ))
     }
 
-    /// If the file describes nodes, links must lead to these.
+    /// Checks that every link leads to a listed node, if the file lists its nodes.
     fn check_ends(&self) -> Result<(), Mistake> {
         let is_missing = |draft: &&Draft| self.described > 0 && draft.described.is_none();
         let Some(Draft { id, at, .. }) = self.nodes.iter().find(is_missing) else { return Ok(()) };
@@ -482,8 +489,8 @@ impl Builder {
         ))
     }
 
-    /// Puts the nodes in the order of their numbers, if their names differ in nothing else: `7`,
-    /// `n7`, `node-7`. Others are in the order of the file.
+    /// Sorts the nodes by number, if their names differ in nothing else, as in `7`, `n7` or
+    /// `node-7`. Otherwise they keep the order of the file.
     fn sort_nodes(&mut self) {
         let prefix = self.nodes[0].node.name.trim_end_matches(|c: char| c.is_ascii_digit());
         let number = |draft: &Draft| draft.node.name.strip_prefix(prefix)?.parse::<u64>().ok();
@@ -503,7 +510,7 @@ impl Builder {
         self.nodes = nodes.into_iter().map(|(_, draft)| draft).collect();
     }
 
-    /// Labels need not be unique, but names are.
+    /// Names all nodes by their ids if any two have the same label, because names must be unique.
     fn use_ids_for_equal_names(&mut self) {
         let mut names: Vec<_> = self.nodes.iter().map(|draft| &draft.node.name).collect();
         names.shared_sort();
@@ -512,7 +519,8 @@ impl Builder {
         }
     }
 
-    /// Joins the directions between the same nodes. One that is missing is like the other.
+    /// Merges the entries between each pair of nodes into one link. A missing direction copies the
+    /// other one.
     ///
     /// Of parallel links the best one counts. Their bandwidths do not add up, because a connection
     /// takes only one of them.

@@ -4,7 +4,7 @@ use super::values::Quantity;
 use crate::limits::MAX_LINK_LATENCY;
 use crate::values::decimal::Decimal;
 
-/// A value of a node or a link.
+/// An attribute of a node or a link that a network file can give.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, strum::Display)]
 #[strum(serialize_all = "snake_case")]
 pub(crate) enum Field {
@@ -19,16 +19,16 @@ pub(crate) enum Field {
     Longitude,
     Source,
     Target,
-    /// Whether the link is one direction only.
+    /// The attribute that says whether a link goes in one direction only.
     Directed,
     Latency,
     Jitter,
     Loss,
-    /// The unit of a latency that has none.
+    /// The attribute that gives the unit for latencies that have none.
     LatencyUnit,
-    /// The same for a bandwidth.
+    /// The attribute that gives the unit for bandwidths that have none.
     BandwidthUnit,
-    /// Of a link; of a node in both directions.
+    /// The bandwidth of a link, or of a node in both directions.
     Bandwidth,
 }
 
@@ -45,7 +45,7 @@ impl Field {
         }
     }
 
-    /// The field that can have the unit of this one.
+    /// Returns the field that can give the unit of this one, if there is any.
     pub(crate) fn unit(self) -> Option<Self> {
         match self {
             Self::Latency => Some(Self::LatencyUnit),
@@ -55,25 +55,28 @@ impl Field {
     }
 }
 
-/// What a column contains.
+/// The meaning of a column or attribute in a network file, as derived from its name.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(crate) struct Column {
     pub field: Field,
     pub is_of_links: bool,
-    /// The factor of the unit in its name.
+    /// The factor that converts the unit in the column's name to the base unit, if the name has
+    /// one.
     pub factor: Option<Decimal>,
-    /// Its name ends with an `s` that may be a plural. That is its unit if all numbers are below
-    /// this.
+    /// The threshold below which all of the column's numbers must be for a final `s` in its name to
+    /// mean seconds, rather than a plural.
     pub seconds_below: Option<f64>,
-    /// It has round trips, which are twice the latency.
+    /// Whether the column holds round-trip times, which are twice the latency.
     pub is_round_trip: bool,
-    /// If a node or link has several columns for one field, the lowest counts.
+    /// The column's precedence: if a node or link has several columns for one field, the lowest
+    /// rank wins.
     pub rank: usize,
-    /// The known name that it has, without a unit.
+    /// The recognized part of the column's name, without a unit.
     pub stem: &'static str,
 }
 
-/// Names in lower case, without anything but letters and digits. Those that come first count more.
+/// The recognized column names of each field, in lower case and with only letters and digits.
+/// Earlier names take precedence.
 type Names = &'static [(Field, &'static [&'static str])];
 
 const OF_NODES: Names = &[
@@ -198,10 +201,11 @@ const OF_LINKS: Names = &[
     ),
 ];
 
-/// Times from one node to another and back.
+/// The column names that stand for round-trip times.
 const ROUND_TRIPS: &[&str] = &["rtt", "roundtriptime", "roundtrip", "ping", "pingtime"];
 
-/// Names that most programs write, and that describe no network.
+/// Attribute names for drawing and bookkeeping that most programs write. They say nothing about the
+/// network, so they are ignored silently.
 const DRAWING: &[&str] = &[
     "",
     "id",
@@ -226,8 +230,10 @@ impl Column {
         Self::find(name, OF_NODES, false)
     }
 
-    /// Shadow 1 has two names whose numbers are in KiB/s. In GML, they are what igraph makes of
-    /// `bandwidth_up` and `bandwidth_down`.
+    /// Recognizes a node attribute of a GraphML file by its name.
+    ///
+    /// Shadow 1 has two names whose numbers are in KiB/s. In GML, the same two are what igraph
+    /// makes of `bandwidth_up` and `bandwidth_down`.
     pub(super) fn of_graphml_nodes(name: &str) -> Option<Self> {
         let mut column = Self::of_nodes(name)?;
         if matches!(name, "bandwidthup" | "bandwidthdown") {
@@ -250,7 +256,7 @@ impl Column {
         })
     }
 
-    /// A column without a unit, which counts more than all others.
+    /// Creates a column without a unit, which takes precedence over all others for its field.
     pub(crate) fn plain(field: Field, is_of_links: bool) -> Self {
         Self {
             field,
@@ -263,8 +269,8 @@ impl Column {
         }
     }
 
-    /// Whether this column of units is named after another column, as `LinkSpeedUnits` is after
-    /// `LinkSpeed`.
+    /// Returns whether this column of units is named after another column, as `LinkSpeedUnits` is
+    /// after `LinkSpeed`.
     pub(super) fn is_unit_of(&self, other: &Self) -> bool {
         other.field.unit() == Some(self.field)
             && !other.stem.is_empty()
@@ -278,7 +284,7 @@ impl Column {
     }
 }
 
-/// Whether a table can have this name for the ids or names of its nodes, or for the sources of its
+/// Returns whether a column name can stand for the ids or names of nodes, or for the sources of
 /// links.
 pub(super) fn names_nodes(name: &str) -> bool {
     let name = compact(name);
@@ -289,19 +295,22 @@ pub(super) fn names_nodes(name: &str) -> bool {
     lists.any(|(_, known)| known.contains(&&*name))
 }
 
-/// Whether these are the columns of a table of links.
+/// Returns whether the columns include both a source and a target, which makes them a table of
+/// links.
 pub(super) fn has_both_ends(columns: &[Option<Column>]) -> bool {
     [Field::Source, Field::Target]
         .iter()
         .all(|end| columns.iter().flatten().any(|column| column.field == *end))
 }
 
-/// Whether this name for an end of links is also a common name for a node.
+/// Returns whether a column name for a link's end, such as `node1`, is also a common name for a
+/// node.
 pub(super) fn is_common_node_name(name: &str) -> bool {
     ["node1", "node2", "nodea", "nodeb", "u", "v"].contains(&&*compact(name))
 }
 
-/// Whether nobody expects an effect of this name.
+/// Returns whether an attribute name, such as `x` or `color`, is only for drawing, so that it can
+/// be ignored silently.
 pub(super) fn is_drawing(name: &str) -> bool {
     DRAWING.contains(&&*compact(name))
 }
@@ -310,9 +319,10 @@ fn compact(name: &str) -> String {
     name.chars().filter(|c| c.is_alphanumeric()).flat_map(char::to_lowercase).collect()
 }
 
-/// What a name is, if it is in a list, with the unit behind it: `latency_ms`, `Latency (ms)`,
-/// `bandwidthMbps`, `avg_rtt`. Nothing depends on underscores, because igraph removes them when it
-/// writes GML.
+/// Matches a column name against the `known` names of a field, and parses the unit after it, as in
+/// `latency_ms`, `Latency (ms)`, `bandwidthMbps` or `avg_rtt`.
+///
+/// Nothing depends on underscores, because igraph removes them when it writes GML.
 fn recognize(name: &str, known: &[&'static str], plain: Column) -> Option<Column> {
     const SEPARATORS: [char; 6] = [' ', '_', '-', '.', '(', '['];
     let whole = compact(name);

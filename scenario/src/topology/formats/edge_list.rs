@@ -6,7 +6,8 @@ use super::columns::{Column, Field, has_both_ends, is_common_node_name};
 use super::values::{begins_with_number, is_missing};
 use super::{Mistake, limits};
 
-/// A line: its position, its cells, and what is in braces after them, as in `a b {'latency': 10}`.
+/// A line of an edge list: its byte offset, its cells, and the attributes in braces after them, as
+/// in `a b {'latency': 10}`.
 struct Line<'t> {
     at: usize,
     cells: Vec<&'t str>,
@@ -24,7 +25,7 @@ impl Line<'_> {
     }
 }
 
-/// The lines that aren't comments, with their positions.
+/// Returns the trimmed lines that are neither blank nor comments, with their byte offsets.
 fn raw_lines(text: &str) -> impl Iterator<Item = (usize, &str)> {
     let positions = text
         .split_inclusive('\n')
@@ -53,8 +54,8 @@ fn lines(text: &str) -> impl Iterator<Item = Line<'_>> {
     })
 }
 
-/// Whether all lines are links if spaces separate their cells, but not if commas do, as in
-/// `Salem,+OR Dover,+DE 30`.
+/// Returns whether the commas in an edge list are part of node names, as in
+/// `Salem,+OR Dover,+DE 30`: all lines are links if split at spaces, but not if split at commas.
 fn has_commas_in_names(text: &str) -> bool {
     let mut fits_commas = true;
     for (_, line) in raw_lines(text) {
@@ -69,13 +70,14 @@ fn has_commas_in_names(text: &str) -> bool {
     !fits_commas
 }
 
-/// Whether these are two names, followed only by values.
+/// Returns whether the cells look like a link: two names, followed only by numbers or missing
+/// values.
 fn is_link(cells: &[&str]) -> bool {
     let Some(values) = cells.get(2..) else { return false };
     values.iter().all(|cell| is_missing(cell) || begins_with_number(cell))
 }
 
-/// The parts of a text between its commas. A comma between two digits belongs to a number.
+/// Splits a text at its commas, except for a comma between two digits, which belongs to a number.
 fn split_outside_numbers(text: &str) -> Vec<&str> {
     let mut parts = Vec::new();
     let mut start = 0;
@@ -91,7 +93,8 @@ fn split_outside_numbers(text: &str) -> Vec<&str> {
     parts
 }
 
-/// Whether spaces separate the cells of a line with commas, as in `a b 50,050`.
+/// Returns whether a line's commas are only inside numbers, so that spaces separate its cells, as
+/// in `a b 50,050`.
 fn has_commas_only_in_numbers(line: &str) -> bool {
     let words_before_comma = line.split(',').next().unwrap_or_default().split_whitespace().count();
     words_before_comma > 2 && split_outside_numbers(line).len() == 1
@@ -101,15 +104,15 @@ fn unquote(text: &str) -> &str {
     text.trim().trim_matches(['"', '\''])
 }
 
-/// The columns that a line names, if it is a header. Only those with spaces between their names get
-/// here.
+/// Returns the columns that a line names, if it is a header. Only headers with spaces between their
+/// names get here, since the others are read as CSV.
 fn header(line: &Line<'_>) -> Option<Vec<Option<Column>>> {
     let columns: Vec<_> = line.cells.iter().map(|name| Column::of_links(name)).collect();
     has_both_ends(&columns).then_some(columns)
 }
 
-/// Whether the line at a position is a link, although its nodes have the names of columns, as in
-/// `node1 node2 10`.
+/// Returns whether the line at byte offset `at` is a link, although its nodes have the names of
+/// columns, as in `node1 node2 10`.
 pub(super) fn has_link_at(text: &str, at: usize) -> bool {
     let Some((index, line)) = lines(text).enumerate().find(|(_, line)| line.at == at) else {
         return false;
@@ -127,7 +130,8 @@ pub(super) fn has_link_at(text: &str, at: usize) -> bool {
         && lines(text).any(|other| other.cells != line.cells && other.shares_node_with(&line))
 }
 
-/// Whether a text begins as an edge list does. A header with unknown names must not become a link.
+/// Returns whether a text begins like an edge list. A header with unknown names must not be taken
+/// for a link.
 pub(super) fn is_edge_list(text: &str) -> bool {
     let Some(first) = lines(text).next().filter(|first| first.cells.len() >= 2) else {
         return false;

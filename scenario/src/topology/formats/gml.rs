@@ -7,7 +7,7 @@ use quick_xml::escape::unescape;
 use std::borrow::Cow;
 use std::collections::HashMap;
 
-/// A part of the text, with its position.
+/// A token of a GML file.
 #[derive(Debug)]
 enum Token<'t> {
     Open,
@@ -22,7 +22,7 @@ struct Tokens<'t> {
 }
 
 impl<'t> Tokens<'t> {
-    /// The next part and its position; `None` at the end.
+    /// Returns the next token and its byte offset, or `None` at the end of the text.
     fn next(&mut self) -> Result<Option<(Token<'t>, usize)>, Mistake> {
         loop {
             let rest = &self.text[self.at..];
@@ -58,7 +58,7 @@ impl<'t> Tokens<'t> {
         Ok(Some((token, at)))
     }
 
-    /// The next key of a list and its position; `None` at the end of the list.
+    /// Returns the next key of a GML list and its byte offset, or `None` at the end of the list.
     fn key(&mut self, depth: usize) -> Result<Option<(&'t str, usize)>, Mistake> {
         match self.next()? {
             Some((Token::Word(key), at)) => Ok(Some((key, at))),
@@ -74,7 +74,7 @@ impl<'t> Tokens<'t> {
         }
     }
 
-    /// The next value; `None` if it is a list, which begins here.
+    /// Returns the next GML value and its byte offset, or `None` if a nested list begins here.
     fn value(&mut self) -> Result<Option<(Cow<'t, str>, usize)>, Mistake> {
         match self.next()? {
             Some((Token::Word(text), at)) => Ok(Some((Cow::Borrowed(text), at))),
@@ -108,7 +108,7 @@ impl<'t> Tokens<'t> {
     }
 }
 
-/// Whether a text has the beginning of a graph, `graph [`, near its start.
+/// Returns whether a text looks like GML, with `graph [` near its start.
 pub(super) fn is_gml(text: &str) -> bool {
     let start = text[..text.floor_char_boundary(limits::VALUE)].to_ascii_lowercase();
     start.match_indices("graph").any(|(at, word)| {
@@ -117,7 +117,7 @@ pub(super) fn is_gml(text: &str) -> bool {
     })
 }
 
-/// The columns of the names that nodes or links have.
+/// A cache of what each GML key means, for either nodes or links.
 struct Keys<'t> {
     of: fn(&str) -> Option<Column>,
     known: HashMap<&'t str, Option<Column>>,
@@ -166,7 +166,7 @@ fn read_graph(tokens: &mut Tokens<'_>, mut builder: Builder) -> Result<Builder, 
     Ok(builder)
 }
 
-/// Reads the values of a node or link.
+/// Reads the attributes of one node or link, up to the end of its GML list.
 fn read_values<'t>(
     tokens: &mut Tokens<'t>,
     builder: &mut Builder,

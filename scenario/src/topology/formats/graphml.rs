@@ -8,15 +8,15 @@ use quick_xml::events::{BytesStart, Event};
 use quick_xml::{Error, Reader};
 use std::collections::HashMap;
 
-/// What `<key>` says of the values of nodes or links.
+/// The attributes that GraphML's `<key>` elements declare for either nodes or links.
 #[derive(Default)]
 struct Keys {
     columns: HashMap<String, Column>,
-    /// The values of elements without their own, and where they are.
+    /// The default value of each attribute that has one, with its byte offset.
     defaults: Vec<(Column, String, usize)>,
 }
 
-/// The node or link that is being read, or the text of a value.
+/// The GraphML `<node>` or `<edge>` element that is being read.
 struct Element {
     is_link: bool,
     is_directed: bool,
@@ -29,14 +29,14 @@ struct GraphReader {
     builder: Builder,
     of_nodes: Keys,
     of_links: Keys,
-    /// Links are directed unless they say something else.
+    /// Whether the graph's links are directed by default.
     is_directed: bool,
     has_graph: bool,
-    /// The columns of the last key, for nodes and for links.
+    /// The meaning of the most recent `<key>` element, for nodes and for links.
     key: [Option<Column>; 2],
     open: Option<Element>,
-    /// The columns of the value whose text follows, for nodes and for links, and what there is of
-    /// it.
+    /// The attribute value that is being read: its meaning for nodes and for links, its text so
+    /// far, and its byte offset.
     text: Option<([Option<Column>; 2], String, usize)>,
 }
 
@@ -102,7 +102,7 @@ fn syntax(error: &Error) -> String {
     format!("invalid XML: {error}")
 }
 
-/// The attributes of a tag.
+/// The attributes of an XML tag, as names and unescaped values.
 struct Attributes(Vec<(String, String)>);
 
 impl Attributes {
@@ -179,7 +179,7 @@ impl GraphReader {
         Ok(())
     }
 
-    /// Begins a node or a link.
+    /// Starts a node or a link from the attributes of its XML tag.
     fn element(&self, is_link: bool, attributes: &Attributes, at: usize) -> Element {
         let mut values = Values::default();
         let ends: &[_] = if is_link {
@@ -197,7 +197,7 @@ impl GraphReader {
         Element { is_link, is_directed, values, at }
     }
 
-    /// Notes what a key means for nodes and for links.
+    /// Records what a `<key>` element means for nodes and for links.
     fn key(&mut self, attributes: &Attributes) {
         let id = attributes.get("id").unwrap_or_default();
         // yEd has the names of nodes in its drawings.
@@ -223,7 +223,8 @@ impl GraphReader {
         self.key = columns;
     }
 
-    /// Adds to the text of a value, if it has a meaning.
+    /// Appends text to the attribute value that is being read, unless that attribute is
+    /// unrecognized.
     fn add(&mut self, more: &str, at: usize) -> Result<(), Mistake> {
         if let Some((columns, text, _)) = &mut self.text
             && *columns != [None, None]

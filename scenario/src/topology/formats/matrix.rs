@@ -23,11 +23,11 @@ pub(super) struct Row {
 
 pub(super) struct Matrix {
     rows: Vec<Row>,
-    /// The cells of a row before its first latency: 1 with labels, otherwise 0.
+    /// The number of cells in a row before its first latency: 1 if rows have labels, otherwise 0.
     indent: usize,
     senders: Vec<String>,
     receivers: Vec<String>,
-    /// The cell above the labels of the rows, which can name the unit.
+    /// The text of the matrix's top left cell, above the row labels, which can name the unit.
     corner: String,
     delimiter: Option<u8>,
 }
@@ -119,8 +119,9 @@ impl Matrix {
         (0..count).flat_map(move |from| (0..count).map(move |to| (from, to)))
     }
 
-    /// Whether it shows that its numbers are latencies: by an empty diagonal, by symmetry, by its
-    /// width, or by fractions in the columns where an edge list has its nodes.
+    /// Returns whether the table is clearly a latency matrix rather than an edge list. The evidence
+    /// is an empty diagonal, symmetry, its width, or fractions in the columns where an edge list
+    /// has its nodes.
     fn is_unambiguous(&self) -> bool {
         let count = self.rows.len();
         let mut ends = self.rows.iter().flat_map(|row| row.cells.iter().take(2));
@@ -139,8 +140,8 @@ impl Matrix {
         (has_fractions || has_shape) && words <= 1
     }
 
-    /// With both a row and a column of totals a matrix is still square, and they would become a
-    /// node.
+    /// Fails if the last row and column are totals. Such a matrix is still square, so they would
+    /// become a node.
     fn check_totals(&self) -> Result<(), Mistake> {
         let last = self.rows.len() - 1;
         let has_sums = (0..=last).all(|to| {
@@ -187,7 +188,7 @@ impl Matrix {
     }
 }
 
-/// The lines that are neither blank nor comments, with their positions.
+/// Returns the lines that are neither blank nor comments, with their byte offsets.
 pub(super) fn lines(text: &str) -> impl Iterator<Item = (usize, &str)> {
     let all = text
         .split_inclusive('\n')
@@ -199,18 +200,19 @@ pub(super) fn lines(text: &str) -> impl Iterator<Item = (usize, &str)> {
     })
 }
 
-/// A row can start with one of a spreadsheet's errors, which look like comments.
+/// Returns whether a line is a comment, rather than a row that starts with a spreadsheet error such
+/// as `#N/A`.
 fn is_comment(line: &str) -> bool {
     let errors = ["#N/A", "#DIV/0!", "#VALUE!", "#REF!", "#NUM!", "#NAME?"];
     line.starts_with(['#', '%']) && !errors.iter().any(|error| line.starts_with(error))
 }
 
-/// What separates the cells of a line, unless spaces do.
+/// Returns the character that separates the cells of a line, or `None` if spaces do.
 pub(super) fn delimiter(line: &str) -> Option<u8> {
     [b';', b'\t', b'|', b','].into_iter().find(|delimiter| line.as_bytes().contains(delimiter))
 }
 
-/// Without a delimiter, spaces separate the cells.
+/// Splits a line into cells at `delimiter`, or at spaces if there is none.
 pub(super) fn split(line: &str, delimiter: Option<u8>) -> Option<StringRecord> {
     let Some(delimiter) = delimiter else {
         return Some(line.split_whitespace().map(|cell| cell.trim_matches('"')).collect());
@@ -223,8 +225,8 @@ pub(super) fn split(line: &str, delimiter: Option<u8>) -> Option<StringRecord> {
     reader.records().next()?.ok()
 }
 
-/// Whether the first of this many rows has labels. pandas and R number the columns if they have no
-/// names.
+/// Returns whether `top`, the first of `rows` rows, holds column labels. pandas and R number the
+/// columns if they have no names.
 fn is_header(top: &StringRecord, rows: usize) -> bool {
     let corner = usize::from(rows == top.len());
     let labels = || top.iter().skip(corner);
@@ -243,7 +245,8 @@ fn is_header(top: &StringRecord, rows: usize) -> bool {
     has_room && (is_numbered || has_ids || !labels().all(is_value))
 }
 
-/// The label of a column as its row has it. Headers are often capitalized.
+/// Returns a column's label in the spelling of the matching row label, since headers are often
+/// capitalized.
 fn spelled_as(label: &str, row_labels: &[String]) -> String {
     let same = row_labels.iter().find(|known| *known == label);
     same.or_else(|| row_labels.iter().find(|known| known.eq_ignore_ascii_case(label)))
@@ -259,7 +262,8 @@ pub(super) fn is_value(cell: &str) -> bool {
     is_no_link(cell) || number(cell).is_some()
 }
 
-/// Programs write 0 or -1 for pairs that are not linked or were not measured.
+/// Returns whether a matrix cell means that there is no link: it's missing, infinite, or the 0 or
+/// -1 that programs write for pairs that are not linked or were not measured.
 pub(super) fn is_no_link(cell: &str) -> bool {
     is_missing(cell) || is_infinite(cell) || matches!(number(cell), Some(0.0 | -1.0))
 }

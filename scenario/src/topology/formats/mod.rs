@@ -34,82 +34,87 @@ use std::time::Duration;
 
 /// Limits of network files, each with its unit and reason.
 pub mod limits {
-    /// Size of a file in bytes. GraphML with 600,000 directions and four conditions for each takes
-    /// 150 MB.
+    /// The maximum size of a network file in bytes. GraphML with 600,000 directions and four
+    /// conditions for each takes 150 MB.
     pub const FILE: u64 = 256 << 20;
 
-    /// Links of a network. Networks that were measured have up to 300,000.
+    /// The most links that a network file may have. Networks that were measured have up to 300,000.
     pub const LINKS: usize = 500_000;
 
-    /// Length of a name in characters. Longer ones are descriptions, and no table has room for
-    /// them.
+    /// The maximum length of a name in characters. Longer ones are descriptions, and no table has
+    /// room for them.
     pub const NAME: usize = 100;
 
-    /// Length of one value, and of an XML tag, in bytes. More is a quotation mark that is missing,
-    /// or an attack.
+    /// The maximum length of one value, or of an XML tag, in bytes. Anything longer is a missing
+    /// quotation mark, or an attack.
     pub const VALUE: usize = 64 << 10;
 
-    /// Depth of lists in GML, and of elements in GraphML. Drawing programs nest ten.
+    /// The maximum nesting depth of lists in GML, and of elements in GraphML. Drawing programs nest
+    /// ten.
     pub const DEPTH: usize = 64;
 }
 
-/// Nodes and links with what a file says of them.
+/// A network as a file describes it: its nodes and links, with their attributes.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Network {
     pub nodes: Vec<Node>,
-    /// Sorted by their ends.
+    /// The network's links, sorted by the indices of their ends.
     pub links: Vec<Link>,
-    /// Names of columns or attributes without a meaning here, in the order of the file.
+    /// The names of the file's columns or attributes that weren't recognized, in the order of the
+    /// file.
     pub unused: Vec<String>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Node {
-    /// Unique.
+    /// The node's name, which is unique in its network.
     pub name: String,
     pub region: Option<String>,
-    /// Relative to the other nodes: a number of hashes, a stake or a share.
+    /// The node's mining power relative to the other nodes: a number of hashes, a stake or a share.
     pub hash_power: Option<f64>,
-    /// Bytes per second that it sends to all others together.
+    /// The node's total upload bandwidth, in bytes per second.
     pub upload: Option<u64>,
-    /// Bytes per second that it receives from all others together.
+    /// The node's total download bandwidth, in bytes per second.
     pub download: Option<u64>,
-    /// Latitude and longitude in degrees.
+    /// The node's latitude and longitude, in degrees.
     pub place: Option<(f64, f64)>,
 }
 
-/// A link between two nodes, which it names by their positions, the lower one first.
+/// A link between two nodes of a network file, which it names by their indices, the lower one
+/// first.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Link {
     pub ends: (u32, u32),
-    /// From the lower node to the higher one.
+    /// The link's conditions in the direction from the lower-numbered node to the higher one.
     pub there: Conditions,
+    /// The link's conditions in the direction from the higher-numbered node to the lower one.
     pub back: Conditions,
 }
 
-/// What a file says of one direction of a link.
+/// The latency, jitter, loss and bandwidth that a file gives for one direction of a link.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Conditions {
-    /// One way.
+    /// The link's one-way latency.
     pub latency: Option<Duration>,
     pub jitter: Option<Duration>,
-    /// Parts per million.
+    /// The link's packet loss rate, in parts per million.
     pub loss: Option<u32>,
-    /// Bytes per second.
+    /// The link's bandwidth, in bytes per second.
     pub bandwidth: Option<u64>,
 }
 
-/// Why a file is no network, where, and what to do about it.
+/// The error for a file that isn't a valid network. It says what is wrong, where, and what to do
+/// about it.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{file}{place}: {cause}")]
 pub struct NetworkFileError {
     file: String,
-    /// `:3:14`, or nothing if it is about the whole file.
+    /// The error's line and column, formatted as `:3:14`, or empty if it is about the whole file.
     place: String,
     cause: String,
 }
 
-/// A cause at a position in the text, in bytes.
+/// An error in a network file: its cause, and its byte offset in the text.
 #[derive(Debug, PartialEq, Eq)]
 struct Mistake {
     at: usize,
@@ -123,11 +128,11 @@ impl Mistake {
 }
 
 impl Network {
-    /// Reads a file, whose content determines the format. Also returns the SHA-256 of the file, or
-    /// of its content if it is compressed.
+    /// Reads a network from a file, whose content determines the format. Also returns the SHA-256
+    /// of the file, or of its content if it is compressed.
     ///
     /// # Errors
-    /// If it cannot be read, or is not a valid network.
+    /// If the file cannot be read, or is not a valid network.
     pub fn read(path: &Path) -> Result<(Self, Hash256), NetworkFileError> {
         Self::read_with_remarks(path).map(|(network, _, hash)| (network, hash))
     }
@@ -155,10 +160,11 @@ impl Network {
         Ok((network, remarks, hash))
     }
 
-    /// Reads a text. Errors call it `name`.
+    /// Parses a network from text in any supported format. `name` is the file name that errors
+    /// show.
     ///
     /// # Errors
-    /// If it is not a valid network.
+    /// If the text is not a valid network.
     pub fn parse(name: &str, text: &str) -> Result<Self, NetworkFileError> {
         Self::parse_with_remarks(name, text).map(|(network, _)| network)
     }
@@ -186,7 +192,8 @@ impl Network {
         })
     }
 
-    /// What the file says of the direction from one node to another, if they are linked.
+    /// Returns the link conditions that the file gives for the direction from one node to another,
+    /// if they are linked.
     pub fn conditions(&self, from: u32, to: u32) -> Option<Conditions> {
         let ends = (from.min(to), from.max(to));
         let link = &self.links[self.links.binary_search_by_key(&ends, |link| link.ends).ok()?];
@@ -197,7 +204,8 @@ impl Network {
 /// The characters of Windows-1252 from 0x80 to 0x9f. The others are those of Unicode.
 const WINDOWS_1252: &str = "€\u{81}‚ƒ„…†‡ˆ‰Š‹Œ\u{8d}Ž\u{8f}\u{90}‘’“”•–—˜™š›œ\u{9d}žŸ";
 
-/// The text in a file. What is not UTF-8 is Windows-1252: spreadsheets save CSV like that.
+/// Decodes a network file's bytes as UTF-8, or else as Windows-1252, which is how spreadsheets save
+/// CSV. Fails with advice if the file is binary.
 fn decode(bytes: Vec<u8>) -> Result<String, String> {
     let advice = match &bytes[..] {
         [0x1f, 0x8b, ..]

@@ -8,16 +8,18 @@ use super::columns::{Column, has_both_ends};
 use super::matrix::{Matrix, Row, delimiter, is_no_link, is_value, lines, number, split};
 use rumormill_node::small_set::SmallSet;
 
-/// Lines that may be above a matrix, and rows or columns that it may have too many.
+/// How many title lines, or surplus rows or columns, a table may have and still be diagnosed as a
+/// faulty matrix.
 const EXTRA: usize = 3;
 
-/// The smallest matrix whose numbers can show that it isn't an edge list.
+/// The size of the smallest matrix whose numbers can show that it isn't an edge list.
 const MIN_SIDE: usize = 3;
 
-/// Spreadsheets round their sums, so a total may be off by this fraction.
+/// The fraction by which a total may differ from the true sum, since spreadsheets round their sums.
 const ROUNDING: f64 = 0.001;
 
-/// What keeps a text from being a matrix; `None` if it isn't meant as one.
+/// Returns the error that keeps a text from being a valid matrix, or `None` if it isn't meant as
+/// one.
 pub(super) fn find_mistake(text: &str) -> Option<Mistake> {
     let (title_at, title) = lines(text).next()?;
     for (skipped, (at, line)) in lines(text).take(EXTRA + 1).enumerate() {
@@ -46,20 +48,21 @@ pub(super) fn find_mistake(text: &str) -> Option<Mistake> {
     None
 }
 
-/// Whether spreadsheets or pandas give this label to a row that sums up the others.
+/// Returns whether spreadsheets or pandas give this label to a row that sums up the others.
 pub(super) fn is_total(label: &str) -> bool {
     let words = ["total", "totals", "grand total", "sum", "all", "average", "avg", "mean"];
     words.iter().any(|word| label.trim_end_matches(':').eq_ignore_ascii_case(word))
 }
 
-/// Whether the last of some cells is the sum of the others, and more than zero.
+/// Returns whether the last cell is the sum of the others, and more than zero.
 pub(super) fn ends_with_sum(cells: &[&str]) -> bool {
     let Some((last, others)) = cells.split_last() else { return false };
     let sum: f64 = others.iter().filter_map(|cell| number(cell)).sum();
     number(last).is_some_and(|total| (total - sum).abs() < sum * ROUNDING)
 }
 
-/// The rows from a position on, unless there are far more of them than the first has cells.
+/// Splits the text from byte offset `start` into rows, or returns `None` if there are far more rows
+/// than the first has cells.
 fn rows_from(text: &str, start: usize) -> Option<Vec<Row>> {
     let rest = &text[start..];
     let (_, first) = lines(rest).next()?;
@@ -75,8 +78,8 @@ fn rows_from(text: &str, start: usize) -> Option<Vec<Row>> {
     Some(rows)
 }
 
-/// A line of an edge list has only numbers after its two ends, and at least one if it's as wide as
-/// a matrix.
+/// Returns whether a line is a title, rather than a row of values or a link. A link has only
+/// numbers after its two ends, and at least one if it's as wide as a matrix.
 fn is_title(line: &str) -> bool {
     let Some(cells) = split(line, delimiter(line)) else { return false };
     let cells: Vec<_> = cells.iter().filter(|cell| !cell.is_empty()).collect();
@@ -84,7 +87,8 @@ fn is_title(line: &str) -> bool {
     !is_link && !cells.iter().all(|cell| is_value(cell))
 }
 
-/// The mistake in a table of numbers whose rows and columns mostly have the same labels.
+/// Returns the error in a table of numbers whose rows and columns mostly have the same labels, if
+/// there is one.
 fn in_labels(rows: &[Row]) -> Option<Mistake> {
     let (header, body) = rows.split_first()?;
     if number(header.cells.get(0)?).is_some()
@@ -127,18 +131,20 @@ fn in_labels(rows: &[Row]) -> Option<Mistake> {
     }
 }
 
-/// Headers are often capitalized, so `labels` are in lower case.
+/// Returns whether `label` is among the lower-case `labels`, ignoring case, since headers are often
+/// capitalized.
 fn is_among(labels: &SmallSet<String>, label: &str) -> bool {
     labels.contains(&label.to_ascii_lowercase())
 }
 
-/// Whether a row has a label and then mostly numbers.
+/// Returns whether a row has a label and then mostly numbers.
 fn has_numbers(row: &Row) -> bool {
     let values = row.cells.iter().skip(1).filter(|cell| is_value(cell)).count();
     values >= 2 && values * 2 >= row.cells.len()
 }
 
-/// `own` and `other` are "row" and "column", in either order.
+/// Builds the error for a matrix row without a matching column, or the reverse. `own` and `other`
+/// are "row" and "column", in either order.
 fn unmatched(at: usize, label: &str, own: &str, other: &str) -> Mistake {
     let fix = if is_total(label) {
         "is a total, not a node: remove it".to_owned()
@@ -170,8 +176,8 @@ fn in_labeled_rows(body: &[Row], columns: usize) -> Option<Mistake> {
     None
 }
 
-/// The mistake in a table whose numbers look like latencies. It may have labels on its rows or its
-/// columns.
+/// Returns the error in the shape or cells of a table whose numbers look like latencies, if there
+/// is one. The table may have labels on its rows or its columns.
 fn in_shape(rows: &[Row]) -> Option<Mistake> {
     let header =
         rows.first().filter(|top| top.cells.len() >= MIN_SIDE && !top.cells.iter().any(is_value));
@@ -218,8 +224,9 @@ fn in_shape(rows: &[Row]) -> Option<Mistake> {
     })
 }
 
-/// Whether the top left square has an empty diagonal and mostly numbers elsewhere. The smallest one
-/// can do so by chance, so it also has to be symmetric, or be followed by its sums.
+/// Returns whether the table's top left square looks like a latency matrix, with an empty diagonal
+/// and mostly numbers elsewhere. The smallest one can do so by chance, so it also has to be
+/// symmetric, or be followed by its sums.
 fn has_latencies(table: &[Vec<&str>], side: usize) -> bool {
     let mut links = 0;
     let mut is_symmetric = true;
@@ -237,7 +244,8 @@ fn has_latencies(table: &[Vec<&str>], side: usize) -> bool {
     links * 2 > side * (side - 1) && (side > MIN_SIDE || is_symmetric || has_totals(table, side))
 }
 
-/// Whether each row of the top left square, or each of its columns, is followed by its sum.
+/// Returns whether each row of the table's top left square, or each of its columns, is followed by
+/// its sum.
 fn has_totals(table: &[Vec<&str>], side: usize) -> bool {
     if table[0].len() > side {
         return table.iter().all(|row| ends_with_sum(row));
@@ -247,7 +255,7 @@ fn has_totals(table: &[Vec<&str>], side: usize) -> bool {
     })
 }
 
-/// A text of the file, short enough for a message.
+/// Quotes a text from the file for an error message, and truncates it if it's long.
 fn quoted(text: &str) -> String {
     format!("{:?}", text.chars().take(super::limits::NAME).collect::<String>())
 }

@@ -9,18 +9,19 @@ use crate::values::decimal::Decimal;
 #[derive(Debug, Default)]
 pub(crate) struct Remarks {
     columns: Vec<Usage>,
-    /// What happened to the file, and what to do about it.
+    /// Warnings about how the file was read, each with what happened and what to do about it.
     pub warnings: Vec<(String, &'static str)>,
 }
 
-/// A column with numbers.
+/// How one numeric column of a network file was read: its meaning, its range of values and their
+/// units.
 #[derive(Debug)]
 struct Usage {
     column: Column,
     name: String,
-    /// The lowest and the highest of its values that count, in the basic unit.
+    /// The lowest and the highest of the column's values that were used, in the base unit.
     range: Option<(f64, f64)>,
-    /// Where their units came from.
+    /// Where the units of the column's values came from.
     units: Vec<Unit>,
 }
 
@@ -34,7 +35,7 @@ pub(crate) enum Unit {
 }
 
 impl Remarks {
-    /// Notes the name of a column.
+    /// Records the name that a recognized column has in the file.
     pub(crate) fn name(&mut self, column: Column, name: &str) {
         if self.columns.len() < limits::DEPTH
             && self.columns.iter().all(|usage| usage.column != column)
@@ -48,13 +49,13 @@ impl Remarks {
         }
     }
 
-    /// Whether a column of units applies to a column of numbers: unless it is named after another
-    /// one in the file.
+    /// Returns whether a column of units applies to a column of numbers. It does unless it is named
+    /// after another column in the file.
     pub(super) fn applies(&self, unit: &Column, numbers: &Column) -> bool {
         unit.is_unit_of(numbers) || !self.columns.iter().any(|usage| unit.is_unit_of(&usage.column))
     }
 
-    /// Notes a value that counts.
+    /// Records a value that was read from a column, for the summary of its range and units.
     pub(crate) fn add(&mut self, column: Column, value: f64, unit: Unit) {
         let Some(usage) = self.columns.iter_mut().find(|usage| usage.column == column) else {
             return;
@@ -67,8 +68,8 @@ impl Remarks {
         }
     }
 
-    /// A sentence for each column with numbers: `` `delay` is the latency of links, in ms
-    /// (assumed): 11 ms to 118 ms ``.
+    /// Returns a sentence for each numeric column, such as `` `delay` is the latency of links, in
+    /// ms (assumed): 11 ms to 118 ms ``.
     pub(crate) fn columns(&self) -> impl Iterator<Item = String> {
         self.columns.iter().filter_map(Usage::describe)
     }

@@ -4,21 +4,22 @@
 use crate::values::decimal::Decimal;
 use crate::values::parse::{share_unit, size_unit, time_unit};
 
-/// What a number measures.
+/// The kind of quantity that a number in a network file measures.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Quantity {
-    /// In nanoseconds.
+    /// A time, whose base unit is nanoseconds.
     Time,
-    /// In parts per million.
+    /// A proportion, whose base unit is parts per million.
     Share,
-    /// In bytes per second.
+    /// A bandwidth, whose base unit is bytes per second.
     Bandwidth,
-    /// Without a unit, or in one that all nodes share.
+    /// A relative weight such as hash power, without a unit or in one that all nodes share.
     Relative,
 }
 
 impl Quantity {
-    /// The factor of a unit; `None` if it is not one of this quantity.
+    /// Returns the factor that converts `unit` to the base unit, or `None` if it is not a unit of
+    /// this quantity.
     pub(crate) fn factor(self, unit: &str) -> Option<Decimal> {
         match self {
             // Units end at the second: `latency_min` is the lowest latency, and not one in minutes.
@@ -32,14 +33,14 @@ impl Quantity {
         }
     }
 
-    /// The same for the unit of a value, where a prefix alone stands for bits per second, as in
-    /// `10G`.
+    /// Returns the factor to the base unit for a unit that is written after a number, where a
+    /// prefix alone stands for bits per second, as in `10G`.
     pub(crate) fn value_factor(self, unit: &str) -> Option<Decimal> {
         let is_prefix = self == Self::Bandwidth && matches!(unit, "k" | "K" | "M" | "G" | "T");
         if is_prefix { size_unit(&format!("{unit}bit")) } else { self.factor(unit) }
     }
 
-    /// The name of the unit with this factor, if it is a usual one.
+    /// Returns the name of the unit with this conversion factor, if it is a common one.
     pub(crate) fn unit_name(self, factor: Decimal) -> Option<&'static str> {
         let names: &[_] = match self {
             Self::Time => &["ns", "µs", "ms", "s"],
@@ -56,7 +57,8 @@ impl Quantity {
         Some(if *name == "fraction" { "fractions of 1" } else { name })
     }
 
-    /// Formats a value in the basic unit.
+    /// Formats a value that is given in the base unit, as milliseconds, a percentage, or Mbit/s or
+    /// Gbit/s.
     pub(crate) fn format(self, value: f64) -> String {
         let (number, unit) = match self {
             Self::Time => (value / 1e6, " ms"),
@@ -68,7 +70,8 @@ impl Quantity {
         format!("{}{unit}", (number * 1e6).round() / 1e6)
     }
 
-    /// The factor of numbers without a unit, which are milliseconds, fractions, or Mbit/s.
+    /// Returns the conversion factor for numbers without a unit, which are taken as milliseconds,
+    /// fractions, or Mbit/s.
     pub(crate) fn default_factor(self) -> Decimal {
         match self {
             Self::Time | Self::Share => Decimal::new(1, 6),
@@ -78,8 +81,8 @@ impl Quantity {
     }
 }
 
-/// `Mbit/s`, `Mbps`, `MB/s`, `megabit`, `KiB/s`, `bytes_per_second`, `MBs`: a lower-case b is a
-/// bit.
+/// Returns the bytes per second of a bandwidth unit such as `Mbit/s`, `Mbps`, `MB/s`, `megabit`,
+/// `KiB/s`, `bytes_per_second` or `MBs`. A lower-case b is a bit.
 fn bandwidth_factor(unit: &str) -> Option<Decimal> {
     let unit = unit.replace(['_', '-', '.', ' '], "");
     let lower = unit.to_ascii_lowercase();
@@ -96,26 +99,26 @@ fn bandwidth_factor(unit: &str) -> Option<Decimal> {
     }
 }
 
-/// Whether a text is what spreadsheets, R, pandas, NetworkX or igraph write for a number that is
-/// missing.
+/// Returns whether a text is what spreadsheets, R, pandas, NetworkX or igraph write for a missing
+/// number.
 pub(super) fn is_missing(text: &str) -> bool {
     let words =
         ["", "-", "na", "n/a", "#n/a", "<na>", "nan", "+nan", "-nan", "nat", "null", "none"];
     words.iter().any(|word| text.eq_ignore_ascii_case(word))
 }
 
-/// Whether a text begins as a number does.
+/// Returns whether a text begins with a digit or a decimal point.
 pub(super) fn begins_with_number(text: &str) -> bool {
     text.starts_with(|first: char| first.is_ascii_digit() || first == '.')
 }
 
-/// Whether a text is what they write for infinity.
+/// Returns whether a text is one of the usual spellings of infinity, such as `inf`.
 pub(super) fn is_infinite(text: &str) -> bool {
     ["inf", "+inf", "infinity"].iter().any(|word| text.eq_ignore_ascii_case(word))
 }
 
-/// The number in `np.float64(1.5)`, which NetworkX writes for the values of NumPy. Other texts
-/// stay.
+/// Unwraps the number in `np.float64(1.5)`, which NetworkX writes for NumPy values. Other texts are
+/// returned unchanged.
 pub(super) fn without_numpy(text: &str) -> &str {
     let is_wrapped = text.get(..3).is_some_and(|start| start.eq_ignore_ascii_case("np."));
     text.strip_suffix(')')
@@ -137,22 +140,28 @@ impl Signed {
     }
 }
 
-/// Reads the numbers of a file, and notices which decimal mark it has.
+/// A parser for the numbers of one file, which works out whether the file uses a decimal point or a
+/// decimal comma.
 #[derive(Debug, Default)]
 pub(super) struct Numbers {
-    /// What separates the cells of a table. Spreadsheets use semicolons where a comma is the
-    /// decimal mark.
+    /// The character that separates the cells of the table. Spreadsheets use semicolons where a
+    /// comma is the decimal mark.
     pub delimiter: Option<u8>,
-    /// The first number that certainly has a decimal comma, and the first with a decimal point.
+    /// The byte offset of the first number that certainly has a decimal comma.
     comma: Option<usize>,
+    /// The byte offset of the first number that certainly has a decimal point.
     point: Option<usize>,
-    /// The first number such as `1,234` or `1.234`, which can be 1234 or less than 2.
+    /// The byte offset and text of the first number such as `1,234`, whose comma may be a decimal
+    /// mark or a thousands separator.
     unclear_comma: Option<(usize, String)>,
+    /// The byte offset and text of the first number such as `1.234`, whose point may be a decimal
+    /// mark or a thousands separator.
     unclear_point: Option<(usize, String)>,
 }
 
 impl Numbers {
-    /// The value of a number at a position in the file; `None` if it is not a finite number.
+    /// Parses the number at byte offset `at` of the file, and notes its decimal mark. Returns
+    /// `None` if it is not a finite number.
     pub(super) fn parse(&mut self, text: &str, at: usize) -> Option<Signed> {
         let (points, commas) = (text.matches('.').count(), text.matches(',').count());
         // Spaces and apostrophes between the digits of large numbers.
@@ -185,7 +194,8 @@ impl Numbers {
         in_threes.then(|| Signed::parse(&format!("{}.{decimals}", groups.concat())))?
     }
 
-    /// A number that can mean two things, where the others do not tell which.
+    /// Returns the first number whose separator is ambiguous, if the file's other numbers do not
+    /// settle it.
     pub(super) fn unclear(self) -> Option<Unclear> {
         let has_semicolons = self.delimiter == Some(b';');
         let comma = self.unclear_comma;
@@ -204,15 +214,17 @@ impl Numbers {
     }
 }
 
-/// A number such as `50,050`.
+/// An ambiguous number such as `50,050`, whose separator may mark decimals or thousands.
 pub(super) struct Unclear {
     pub at: usize,
     pub text: String,
-    /// The delimiter leaves room for this reading, and no other number contradicts it.
+    /// Whether the separator probably marks decimals: the cell delimiter leaves room for that
+    /// reading, and no other number contradicts it.
     pub is_probably_decimal: bool,
 }
 
-/// Notes whether a number with one mark shows that it is a decimal one.
+/// Records a number with a single comma or point, either as proof that this is the decimal mark, or
+/// as ambiguous.
 fn note(
     text: &str,
     mark: char,

@@ -8,14 +8,14 @@ use rumormill_node::link::MILLION;
 use std::fmt::Write;
 use std::time::Duration;
 
-/// Values of nodes and links with their names, which contain the units.
+/// The attributes of a node or link for export, as names that contain the unit, and values.
 type Named = Vec<(&'static str, String)>;
 
 const OF_NODES: [&str; 4] = ["region", "hash_power", "upload_mbit_s", "download_mbit_s"];
 const OF_LINKS: [&str; 4] = ["latency_ms", "jitter_ms", "loss_percent", "bandwidth_mbit_s"];
 
 impl Network {
-    /// The network as GraphML, for NetworkX, Gephi, igraph and yEd.
+    /// Formats the network as GraphML, for NetworkX, Gephi, igraph and yEd.
     pub fn to_graphml(&self) -> String {
         let (is_directed, directions) = self.directions();
         let mut text =
@@ -66,7 +66,7 @@ impl Network {
         text + "  </graph>\n</graphml>\n"
     }
 
-    /// The network as CSV: a table of nodes, and after an empty line one of links.
+    /// Formats the network as CSV: a table of nodes, and after an empty line one of links.
     pub fn to_csv(&self) -> String {
         let values = |names: [&'static str; 4], values: &Named| {
             names.map(|name| {
@@ -90,7 +90,8 @@ impl Network {
             + &table([&["source", "target"][..], &OF_LINKS].concat(), self.directions().1.map(link))
     }
 
-    /// Each direction of each link, or each link once if all are the same in both directions.
+    /// Returns whether the network is directed, and the links to write: both directions of each, or
+    /// each link once if all are symmetric.
     fn directions(&self) -> (bool, impl Iterator<Item = (u32, u32, Conditions)>) {
         let is_directed = self.links.iter().any(|link| link.there != link.back);
         let both = move |link: &Link| {
@@ -107,7 +108,7 @@ impl Network {
 
 fn table(header: Vec<&str>, rows: impl Iterator<Item = Vec<String>>) -> String {
     let mut writer = WriterBuilder::new().comment(Some(b'#')).from_writer(Vec::new());
-    // Memory does not fail.
+    // Writing to memory does not fail.
     let _ = writer.write_record(header);
     rows.for_each(|row| drop(writer.write_record(row)));
     String::from_utf8(writer.into_inner().unwrap_or_default()).unwrap_or_default()
@@ -137,16 +138,16 @@ fn link_values(conditions: &Conditions) -> Named {
     OF_LINKS.into_iter().zip(values).filter_map(|(name, value)| Some((name, value?))).collect()
 }
 
-/// Marks a text with an apostrophe if a spreadsheet would take it for a formula.
+/// Escapes a text with a leading apostrophe if a spreadsheet would take it for a formula.
 fn mark(text: &str) -> String {
     let begins_formula = text.trim_start_matches('\'').starts_with(FORMULA);
     if begins_formula { format!("'{text}") } else { text.to_owned() }
 }
 
-/// Whether [`mark`] changed this text.
+/// Returns whether a text has the leading apostrophe with which [`mark`] escapes formulas.
 pub(super) fn is_marked(text: &str) -> bool {
     text.starts_with('\'') && text.trim_start_matches('\'').starts_with(FORMULA)
 }
 
-/// What formulas begin with.
+/// The characters that begin a formula in a spreadsheet.
 const FORMULA: [char; 4] = ['=', '@', '+', '-'];
