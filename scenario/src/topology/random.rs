@@ -6,13 +6,14 @@ use rand::{RngExt, SeedableRng};
 use rumormill_node::link::MILLION;
 use std::collections::BTreeSet;
 
-/// A generator for links only: other users of the same seed get other numbers.
+/// Returns a random number generator for links only, so that other users of the same seed draw
+/// different numbers.
 pub(super) fn generator(seed: u64) -> ChaCha8Rng {
     ChaCha8Rng::seed_from_u64(seed ^ u64::from_le_bytes(*b"topology"))
 }
 
-/// `degree / 2` random circles through these nodes, and random pairs if the degree is odd. The
-/// first circle connects all nodes; each has 2 to `degree` links.
+/// Returns the links of `degree / 2` random cycles through these nodes, plus random pairs if the
+/// degree is odd. The first cycle connects all nodes, and each node gets 2 to `degree` links.
 pub(super) fn circles(nodes: &[u32], degree: u32, rng: &mut ChaCha8Rng) -> Vec<(u32, u32)> {
     let degree = degree.max(2) as usize;
     if nodes.len() <= degree {
@@ -37,16 +38,18 @@ pub(super) fn circles(nodes: &[u32], degree: u32, rng: &mut ChaCha8Rng) -> Vec<(
     edges
 }
 
-/// Fisher-Yates.
+/// Shuffles a slice in place with the Fisher-Yates algorithm.
 fn shuffle(order: &mut [u32], rng: &mut ChaCha8Rng) {
     for last in (1..order.len()).rev() {
         order.swap(last, rng.random_range(0..=last));
     }
 }
 
-/// Watts and Strogatz (1998): a circle in which each node is linked to its `degree` nearest ones.
-/// With probability `rewire` the far end of a link moves to a random node. Components that this
-/// separates are connected again.
+/// Generates a small-world graph (Watts and Strogatz, 1998) from a ring in which each node is
+/// linked to its `degree` nearest ones.
+///
+/// With probability `rewire`, in parts per million, the far end of a link moves to a random node.
+/// Components that this separates are connected again.
 pub(super) fn small_world(count: u32, degree: u32, rewire: u32, seed: u64) -> Vec<(u32, u32)> {
     let mut rng = generator(seed);
     let side = (degree / 2).clamp(1, (count.saturating_sub(1) / 2).max(1));
@@ -74,8 +77,9 @@ pub(super) fn small_world(count: u32, degree: u32, rewire: u32, seed: u64) -> Ve
     connect_components(edges.into_iter().collect(), count, &mut rng)
 }
 
-/// Barabási and Albert (1999): starts with a full mesh of `degree + 1` nodes. Each further node is
-/// linked to `degree` others, with a probability proportional to their number of links.
+/// Generates a scale-free graph (Barabási and Albert, 1999), starting with a full mesh of
+/// `degree + 1` nodes. Each further node is linked to `degree` others, with a probability
+/// proportional to their number of links.
 pub(super) fn scale_free(count: u32, degree: u32, seed: u64) -> Vec<(u32, u32)> {
     let mut rng = generator(seed);
     let degree = degree.clamp(1, count.saturating_sub(1).max(1));
@@ -95,8 +99,8 @@ pub(super) fn scale_free(count: u32, degree: u32, seed: u64) -> Vec<(u32, u32)> 
     edges
 }
 
-/// A configuration model: each node gets a number of link ends from the distribution, and the ends
-/// are paired at random. Components are connected.
+/// Generates a graph with a given degree distribution by the configuration model: each node gets a
+/// number of link ends, and the ends are paired at random. Separate components are then connected.
 pub(super) fn with_degrees(count: u32, degrees: &[DegreeShare], seed: u64) -> Vec<(u32, u32)> {
     let mut rng = generator(seed);
     let mut nodes: Vec<u32> = (0..count).collect();
@@ -119,7 +123,8 @@ pub(super) fn with_degrees(count: u32, degrees: &[DegreeShare], seed: u64) -> Ve
     )
 }
 
-/// Links the lowest node of each further component to a lower one.
+/// Makes a graph connected, by linking the lowest node of each further component to a random lower
+/// node.
 fn connect_components(edges: Vec<(u32, u32)>, count: u32, rng: &mut ChaCha8Rng) -> Vec<(u32, u32)> {
     let mut edges = normalize(edges, count);
     for lowest in components(&edges, count).into_iter().skip(1) {

@@ -64,7 +64,8 @@ const ROUND_TRIPS_MS: &[&[u16]] = &[
 /// The regions and the pairs of them that have a latency, built in or from a preset's table.
 pub(crate) struct KnownLatencies<'t> {
     regions: SmallSet<&'t str>,
-    /// The lower name comes first.
+    /// The pairs of regions for which the preset gives a latency, each with the alphabetically
+    /// lower name first.
     pairs: SmallSet<(&'t str, &'t str)>,
 }
 
@@ -78,7 +79,8 @@ impl<'t> KnownLatencies<'t> {
         Self { regions: named.chain(REGIONS).collect(), pairs: pairs.collect() }
     }
 
-    /// Other names are misspelled.
+    /// Returns whether a region name is built in or appears in the preset's latency table. Any
+    /// other name is misspelled.
     pub(crate) fn has_region(&self, name: &str) -> bool {
         self.regions.contains(&name)
     }
@@ -88,7 +90,7 @@ impl<'t> KnownLatencies<'t> {
     }
 }
 
-/// One-way latency between two regions, or within one; `None` if it is not known.
+/// Returns the one-way latency between two regions, or within one, or `None` if it is not known.
 pub(super) fn latency(table: &[RegionLatency], a: &str, b: &str) -> Option<Duration> {
     let is_pair = |entry: &&RegionLatency| matches!(&entry.between[..], [x, y] if (x == a && y == b) || (x == b && y == a));
     if let Some(entry) = table.iter().find(is_pair) {
@@ -99,7 +101,8 @@ pub(super) fn latency(table: &[RegionLatency], a: &str, b: &str) -> Option<Durat
     Some(Duration::from_micros(u64::from(ROUND_TRIPS_MS[a.max(b)][a.min(b)]) * 500))
 }
 
-/// Random links within each region, and `bridges` links between random nodes of any two.
+/// Generates random links within each region, and `bridges` links between random nodes of any two
+/// regions.
 pub(super) fn regions(
     regions: &[Region],
     degree: u32,

@@ -10,10 +10,11 @@ use ratatui::layout::Rect;
 use rumormill_scenario::preset::gallery::Choice;
 use rumormill_scenario::values::shell;
 
-/// The list takes this percentage of the screen, within these columns.
+/// The width of the picker's list, as a percentage of the screen.
 const LIST_SHARE: u16 = 30;
+/// The minimum and maximum width of the picker's list, in columns.
 const LIST_COLUMNS: (u16, u16) = (28, 40);
-/// A narrower screen has only the list.
+/// The screen width in columns below which the picker shows only the list, without a preview.
 const ROOM_FOR_PREVIEW: u16 = 60;
 
 const OVER_RUN: Offer = Offer {
@@ -25,7 +26,7 @@ const WITHOUT_RUN: Offer = Offer { actions: Some(&[Up, Down, Enter, Filter, Quit
 enum Row {
     Gap,
     Heading(&'static str),
-    /// With its position among the entries.
+    /// A row with a preset or lesson, and its position among the entries.
     Entry(usize, Choice),
 }
 

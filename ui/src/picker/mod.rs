@@ -16,25 +16,27 @@ use preview::Preview;
 use rumormill_scenario::preset::gallery::{self, Choice, Group};
 use rumormill_scenario::state::model::{HostCommand, PlaybackRequest};
 
-/// Entries by which a page key moves.
+/// How many entries the Page Up and Page Down keys move the selection by.
 const PAGE: u16 = 10;
 
 pub(crate) struct Picker {
-    /// Only the entries that match the search.
+    /// The groups of presets and lessons, with only the entries that match the search.
     groups: Vec<Group>,
-    /// `None` if there are none.
+    /// The highlighted preset or lesson, or `None` if nothing matches the search.
     selected: Option<Choice>,
     search: InputLine,
     is_searching: bool,
-    /// The user has started the selected entry.
+    /// Whether the user has started the selected entry.
     has_started: bool,
     scroll: Scroll,
-    /// Of the entry that was drawn last. Reading a preset takes too long to do it for each frame.
+    /// The cached preview of the entry that was drawn last. Reading a preset takes too long to do
+    /// it for each frame.
     preview: Option<Preview>,
 }
 
 impl Picker {
-    /// Opens on what follows the current story, so that going on takes one key.
+    /// Creates the preset picker, with the sequel of the current story selected, so that going on
+    /// takes one key.
     pub(crate) fn new(ui: &UiState) -> Self {
         let sequel = ui.snapshot.stage.as_ref().and_then(|stage| stage.sequel.as_ref()?.choice());
         let mut picker = Self {
@@ -54,12 +56,13 @@ impl Picker {
         if self.is_searching { InputMode::Filter } else { InputMode::Picker }
     }
 
-    /// What the user has started.
+    /// Returns the preset or lesson that the user has started, if any.
     pub(crate) const fn choice(&self) -> Option<Choice> {
         if self.has_started { self.selected } else { None }
     }
 
-    /// Returns [`Outcome::Back`] to be closed.
+    /// Handles a key's action in the picker. Returns [`Outcome::Back`] if the picker should be
+    /// closed.
     pub(crate) fn perform(&mut self, action: Action) -> Outcome {
         if let Some(rows) = row_step(action, PAGE) {
             self.step(rows);
@@ -92,7 +95,7 @@ impl Picker {
         }
     }
 
-    /// Selects the entry at this position among those that are listed, or else the last one.
+    /// Selects the listed entry at this position, or the last one if there are fewer.
     pub(crate) fn select(&mut self, position: usize) {
         self.selected = self.choices().take(position.saturating_add(1)).last();
     }
@@ -122,7 +125,7 @@ impl Picker {
     }
 }
 
-/// `words` is in lower case.
+/// Returns whether a preset or lesson matches all search `words`, which must be in lower case.
 fn is_match(choice: Choice, group: &str, words: &str) -> bool {
     let title = choice.title().unwrap_or_default();
     let text =

@@ -15,16 +15,18 @@ use rumormill_scenario::state::model::Layout;
 use rumormill_scenario::values::format;
 use std::f64::consts::{GOLDEN_RATIO, TAU};
 
-/// More nodes fill a disk as dots, because their symbols would merge on a ring.
+/// The most nodes that the preview draws on a ring. More fill a disk as dots, because their symbols
+/// would merge.
 const MAX_RING: u32 = 80;
-/// With more links, only every third dot of a line is drawn, so that they don't merge into a blot.
+/// The most links that the preview draws as solid lines. With more, only every third dot is drawn,
+/// so that they don't merge into a blot.
 const MAX_SOLID_LINKS: usize = 110;
-/// The rows below the description: the facts and the command, each after a gap.
+/// The number of rows below the preview's description: the facts and the command, each after a gap.
 const LAST_ROWS: u16 = 4;
-/// Links can't be followed in a lower picture.
+/// The minimum height in rows of the network picture. Links can't be followed in a lower one.
 const MIN_PICTURE: u16 = 4;
 
-/// Shares of the width and the height of the picture.
+/// A position in the picture, as fractions of its width and height.
 type Point = (f64, f64);
 
 pub(super) struct Preview {
@@ -37,7 +39,7 @@ pub(super) struct Preview {
 }
 
 impl Preview {
-    /// `None` if this program has no such preset or lesson.
+    /// Builds the preview of a preset or lesson, or returns `None` if this program has no such one.
     pub(super) fn new(choice: Choice) -> Option<Self> {
         match choice {
             Choice::Preset(name) => Some(Self::of_preset(choice, &Preset::find(name).ok()?)),
@@ -153,7 +155,8 @@ fn count_nodes(preset: &Preset) -> String {
     }
 }
 
-/// The places that the dashboard gives the nodes, if it has a layout for them.
+/// Returns the position of each node in the preview: from the preset's layout if it has one, and
+/// otherwise on a ring or a disk.
 fn points(preset: &Preset) -> Vec<Point> {
     let places = preset.layout().places;
     if !places.is_empty() {
@@ -177,13 +180,15 @@ fn points(preset: &Preset) -> Vec<Point> {
     points
 }
 
-/// The point at a share of the radius and a share of a turn, clockwise from the top.
+/// Returns the point at a fraction of the radius and a fraction of a full turn, clockwise from the
+/// top.
 fn polar(radius: f64, turn: f64) -> Point {
     let (sine, cosine) = (turn * TAU).sin_cos();
     (0.5 + radius * sine / 2.0, 0.5 - radius * cosine / 2.0)
 }
 
-/// The outermost points are in the middle of their cells.
+/// Converts a point to the coordinates of a Braille dot in `area`. The outermost points land in the
+/// middle of their cells.
 fn dot(area: Rect, (x, y): Point) -> (i32, i32) {
     let columns = f64::from(area.width - 1) * 2.0;
     let rows = f64::from(area.height - 1) * 4.0;

@@ -11,22 +11,23 @@ use std::time::Duration;
 pub(crate) struct ChainCopy {
     original: Vec<CopiedBlock>,
     pub blocks: Vec<Block>,
-    /// The position of the selected block.
+    /// The index of the selected block in the copied chain.
     pub selected: usize,
-    /// Its amount, while the user types that.
+    /// The input line for the selected block's payment amount, while the user is typing one.
     pub input: Option<AmountInput>,
-    /// The search that is running, or else the last one, with the position of its block.
+    /// The nonce search that is running, or else the last one, with the index of its block.
     pub search: Option<(usize, Search)>,
 }
 
 pub(crate) struct AmountInput {
     pub line: InputLine,
-    /// What the payment has while the line is no amount.
+    /// The payment's amount before editing, which it keeps while the input isn't a valid amount.
     pub previous: u64,
 }
 
 impl AmountInput {
-    /// A point at the end is the beginning of the decimals.
+    /// Parses the typed amount of coins, or returns `None` if it's invalid. A trailing decimal
+    /// point is accepted.
     pub(super) fn amount(&self) -> Option<u64> {
         parse_coins(self.line.text().trim().trim_end_matches('.')).ok()
     }
@@ -35,18 +36,19 @@ impl AmountInput {
 /// Why nodes would reject a block.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Flaw {
-    /// Its hash is above the target.
+    /// The block's hash is above the proof-of-work target.
     Work,
-    /// The block before it no longer has the hash that it names.
+    /// The previous block no longer has the hash that this block names as its parent.
     Parent,
-    /// Its first payment isn't the one that the payer signed.
+    /// The block's first payment isn't the one that the payer signed.
     Signature,
-    /// It is sound itself, but an earlier block isn't.
+    /// The block itself is valid, but an earlier block isn't.
     Ancestor,
 }
 
 impl ChainCopy {
-    /// The block in the middle is selected, so that one sees what happens on both sides of it.
+    /// Creates an editable copy of the blocks. The middle one is selected, so that the effects of a
+    /// change show on both sides of it.
     pub(crate) fn new(original: &[CopiedBlock]) -> Self {
         let blocks = original.iter().map(CopiedBlock::to_block).collect();
         Self {
@@ -70,17 +72,17 @@ impl ChainCopy {
         self.selected = position.min(self.blocks.len() - 1);
     }
 
-    /// The block at a position as its miner made it.
+    /// Returns the block at an index as it was mined, without the user's changes.
     pub(crate) fn original(&self, position: usize) -> Block {
         self.original[position].to_block()
     }
 
-    /// The amount of the selected block's first payment, if it has any.
+    /// Returns the amount of the selected block's first payment, if it has any.
     pub(crate) fn amount(&self) -> Option<u64> {
         Some(self.blocks[self.selected].transactions.first()?.transfer.amount)
     }
 
-    /// The payment follows each change of the input.
+    /// Applies an edit to the amount that is being typed, and updates the block's payment to match.
     pub(super) fn edit(&mut self, change: &mut dyn FnMut(&mut InputLine)) {
         let Some(input) = &mut self.input else { return };
         change(&mut input.line);
@@ -88,7 +90,8 @@ impl ChainCopy {
         self.set_amount(amount);
     }
 
-    /// Changes that amount, and the Merkle root with it. Only the payer could make a new signature.
+    /// Sets the amount of the selected block's first payment, and recomputes the Merkle root. The
+    /// signature stays, since only the payer could make a new one.
     fn set_amount(&mut self, amount: u64) {
         let block = &mut self.blocks[self.selected];
         let Some(payment) =
@@ -101,8 +104,8 @@ impl ChainCopy {
         self.search = None;
     }
 
-    /// Puts the selected block on top of the one before it, and begins to search for its nonce.
-    /// Returns false if it needs no new one.
+    /// Relinks the selected block to the one before it, and begins to search for a new nonce.
+    /// Returns false if it needs none.
     pub(crate) fn mine(&mut self) -> bool {
         let position = self.selected;
         if self.has_work(position) && self.has_parent(position) {
@@ -120,7 +123,8 @@ impl ChainCopy {
         self.search.as_ref().is_some_and(|(_, search)| search.is_running)
     }
 
-    /// Lets time pass on the screen. Returns whether anything has changed.
+    /// Advances the animated nonce search by the elapsed time, and returns whether anything has
+    /// changed.
     pub(crate) fn advance(&mut self, by: Duration) -> bool {
         let Some((position, search)) = &mut self.search else { return false };
         let header = &mut self.blocks[*position].header;
@@ -135,12 +139,14 @@ impl ChainCopy {
         header.has_work(&header.id())
     }
 
-    /// The parent of the first block isn't in the copy, so it can't change.
+    /// Returns whether a block's parent hash matches the previous block. That is always true of the
+    /// first block, whose parent isn't in the copy.
     pub(crate) fn has_parent(&self, position: usize) -> bool {
         position == 0 || self.blocks[position].header.parent == self.blocks[position - 1].id()
     }
 
-    /// Only the first payment can be changed.
+    /// Returns whether a block's first payment, the only one that can be changed, still has a valid
+    /// signature.
     pub(crate) fn has_signature(&self, position: usize) -> bool {
         self.blocks[position]
             .transactions
@@ -148,7 +154,7 @@ impl ChainCopy {
             .is_none_or(|payment| payment.verify(payment.transfer.chain).is_ok())
     }
 
-    /// The first thing that a node would find wrong with a block.
+    /// Returns the first reason for which a node would reject a block, or `None` if it's valid.
     pub(crate) fn flaw(&self, position: usize) -> Option<Flaw> {
         if !self.has_work(position) {
             Some(Flaw::Work)

@@ -15,7 +15,8 @@ use crate::view_id::ViewId;
 use ratatui::layout::Rect;
 use rumormill_scenario::preset;
 
-/// The other keys of the first view work too.
+/// The keys that the footer normally lists on the presentation stage. The other keys of the first
+/// view work too.
 const USUAL_KEYS: Offer = Offer {
     actions: Some(&[
         PreviousStep,
@@ -34,20 +35,21 @@ const USUAL_KEYS: Offer = Offer {
     names: &[(Show(ViewId::Cluster), "dashboard")],
 };
 
-/// Beside a copy of blocks.
+/// The keys that the footer lists while an editable copy of blocks is shown.
 const COPY_KEYS: Offer = Offer {
     actions: Some(&[PreviousStep, NextStep, Up, Down, EditPayment, Remine, Back, Help, Quit]),
     names: &[(Up, "block"), (Down, "block"), (Back, "start over")],
 };
 
-/// While letters go into a text to hash.
+/// The keys that the footer lists while the user types a text to hash.
 const HASHING_KEYS: Offer = Offer {
     actions: Some(&[PreviousStep, NextStep, EmptyInput, CancelInput]),
     names: &[(CancelInput, "stop typing")],
 };
 
 impl StageState {
-    /// `None` while a view is drawn instead.
+    /// Returns the presentation stage to draw in this frame, or `None` while a dashboard view is
+    /// drawn instead.
     pub(crate) fn shown<'a>(&'a self, ui: &'a UiState, pacing: Pacing) -> Option<ShownStage<'a>> {
         if self.lacks_room {
             return None;
@@ -69,7 +71,7 @@ impl StageState {
     }
 }
 
-/// The stage in one frame.
+/// The presentation stage as it is drawn in one frame.
 #[derive(Clone, Copy)]
 pub(crate) struct ShownStage<'a> {
     stage: &'a preset::Stage,
@@ -78,7 +80,8 @@ pub(crate) struct ShownStage<'a> {
 }
 
 impl<'a> ShownStage<'a> {
-    /// A note's values are those of its moment, so the picture has them only while it stands still.
+    /// Returns what the slide's note mentions, for the panels to highlight. Nothing is highlighted
+    /// while the run goes on, because the note's values are those of its moment.
     pub(crate) fn spotlight(self) -> Spotlight<'a> {
         if self.pacing.is_waiting {
             Spotlight::new(&self.stage.mentions)
@@ -95,7 +98,7 @@ impl<'a> ShownStage<'a> {
         head::title(ctx, line, self.stage, self.pacing);
     }
 
-    /// Returns what the note leaves of the page.
+    /// Draws the slide's note at the top of the page, and returns the area that is left.
     pub(crate) fn draw_note(self, ctx: &mut RenderContext<'_>, page: Rect) -> Rect {
         head::note(ctx, page, self.stage, self.pacing)
     }
@@ -104,8 +107,8 @@ impl<'a> ShownStage<'a> {
         panels::draw(ctx, page, self.stage, self.state);
     }
 
-    /// Draws what the note names and no panel has shown, or else what comes next. Returns false if
-    /// there is neither.
+    /// Draws a line with the values that the slide's note mentions but no panel has shown, or else
+    /// with what comes next. Returns false if there is neither.
     pub(crate) fn draw_remark(
         self,
         ctx: &mut RenderContext<'_>,

@@ -7,12 +7,14 @@ use rumormill_scenario::preset::{Stage, StagePanel, hash_of_text};
 use std::time::Duration;
 
 const FIRST_TEXT: &str = "Hello, world";
-/// The values of a hex digit. Each further zero makes a hash that many times as rare.
+/// The number of values of a hex digit. Each further leading zero makes a hash that many times as
+/// rare.
 const DIGIT_VALUES: u64 = 16;
-/// As in the schema of presets. A recording could ask for a search that never ends.
+/// The most leading zeros that the hashing demo searches for, as in the schema of presets. A
+/// recording could otherwise ask for a search that never ends.
 const MAX_ZEROS: u8 = 5;
 
-/// What a stage does with the text.
+/// What the hashing demo does with the user's text: only hash it, or search for a nonce.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Task {
     Hash,
@@ -20,11 +22,11 @@ enum Task {
 }
 
 pub(crate) struct HashedText {
-    /// It outlasts its step, so that the next one can mine it.
+    /// The text that the user types. It outlasts its step, so that the next one can mine it.
     line: InputLine,
-    /// `None` while the stage has no such panel.
+    /// What the current slide does with the text, or `None` while it has no hash panel.
     task: Option<Task>,
-    /// Letters go into the text, and not to the keys of the stage.
+    /// Whether typed letters go into the text, rather than acting as shortcut keys.
     pub is_typing: bool,
     pub search: Option<Search>,
 }
@@ -36,7 +38,8 @@ impl Default for HashedText {
 }
 
 impl HashedText {
-    /// A panel that appears is ready for typing, and begins its search.
+    /// Updates the hashing demo for the current slide. A hash panel that has just appeared takes
+    /// the keyboard, and begins its search.
     pub(super) fn follow(&mut self, stage: Option<&Stage>) {
         let task = stage.and_then(task_of);
         if task != self.task {
@@ -74,7 +77,8 @@ impl HashedText {
         self.search.as_ref().is_some_and(|search| search.is_running)
     }
 
-    /// Lets time pass on the screen. Returns whether anything has changed.
+    /// Advances the animated nonce search by the elapsed time, and returns whether anything has
+    /// changed.
     pub(crate) fn advance(&mut self, by: Duration) -> bool {
         let Some(search) = &mut self.search else { return false };
         let text = self.line.text();
@@ -95,7 +99,7 @@ fn task_of(stage: &Stage) -> Option<Task> {
     })
 }
 
-/// What a try puts behind the text.
+/// Returns what is appended to the text in order to try a nonce.
 pub(crate) fn suffix(nonce: u64) -> String {
     format!(" {nonce}")
 }

@@ -10,7 +10,8 @@ use crate::state::input_line::InputLine;
 use crate::state::location::Screen;
 use crate::view_id::ViewId;
 
-/// Performs an action that leads to the stage or away from it. `None` for any other.
+/// Performs an action that switches to the presentation stage or away from it. Returns `None` for
+/// any other action.
 pub(crate) fn enter_or_leave(action: Action, mode: InputMode, ui: &mut UiState) -> Option<Outcome> {
     use Action::*;
     match action {
@@ -28,13 +29,13 @@ pub(crate) fn enter_or_leave(action: Action, mode: InputMode, ui: &mut UiState) 
 }
 
 impl StageState {
-    /// Whether a mode is one of the stage's.
+    /// Returns whether the presentation stage handles the keys in this input mode.
     pub(crate) const fn has_keys(mode: InputMode) -> bool {
         matches!(mode, InputMode::Stage | InputMode::Amount | InputMode::HashedText)
     }
 
-    /// The mode while letters go into a text on the stage. One that nobody sees must not take the
-    /// keys.
+    /// Returns the input mode of the stage's text field that is being typed into, if any. A field
+    /// that nobody sees must not take the keys.
     pub(crate) fn text_mode(&self, ui: &UiState) -> Option<InputMode> {
         if self.is_asking() {
             return Some(InputMode::Amount);
@@ -42,8 +43,8 @@ impl StageState {
         (self.hashed.is_typing && self.shows_text(ui)).then_some(InputMode::HashedText)
     }
 
-    /// Performs an action on the copy of blocks or on the text to hash. `None` if it is for
-    /// neither.
+    /// Performs an action on the editable copy of blocks or on the text to hash. Returns `None` if
+    /// it is for neither.
     pub(crate) fn experiment(
         &mut self,
         action: Action,
@@ -67,8 +68,8 @@ impl StageState {
         Some(Outcome::Nothing)
     }
 
-    /// Inserts all of a text, or says why it inserts nothing. `None` if the user types somewhere
-    /// else.
+    /// Inserts a text into the stage's active field, either whole or not at all. Returns `None` if
+    /// the user is typing somewhere else.
     pub(crate) fn insert(&mut self, text: &str, mode: InputMode) -> Option<Outcome> {
         let mut fits = true;
         match mode {
@@ -84,7 +85,7 @@ impl StageState {
         self.insert(text, InputMode::HashedText).unwrap_or(Outcome::Nothing)
     }
 
-    /// Whether the rows that a click can hit are the copied blocks.
+    /// Returns whether clicks on rows select the copied blocks of the tampering demo.
     pub(crate) fn has_rows(&self, ui: &UiState) -> bool {
         self.shown_copy(ui).is_some()
     }
@@ -99,17 +100,17 @@ impl StageState {
         self.copy.as_ref()?.input.as_ref()
     }
 
-    /// Whether the last line asks for an amount.
+    /// Returns whether the footer is prompting for a payment amount.
     pub(crate) fn is_asking(&self) -> bool {
         self.amount_input().is_some()
     }
 
-    /// Gives the letters back to the keys of the stage.
+    /// Stops typing into the text to hash, so that letters act as shortcut keys again.
     pub(crate) const fn stop_typing(&mut self) {
         self.hashed.is_typing = false;
     }
 
-    /// Stops asking. The amount stays as it is.
+    /// Closes the prompt for a payment amount. The amount stays as it is.
     pub(crate) fn close_input(&mut self) {
         if let Some(copy) = &mut self.copy {
             copy.input = None;

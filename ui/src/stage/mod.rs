@@ -1,7 +1,11 @@
-//! The stage: what a demo or a lesson shows in place of the views. Only `app` uses this folder.
+//! The stage: the presentation screen that a demo or a lesson shows in place of the dashboard's
+//! views. Only `app` uses this folder.
 //!
-//! This file has its state, and puts it on the stack of screens. `keys` has what its keys do,
-//! `draw` its parts of a frame, and `panels` its pictures. The audience can experiment with a
+//! Each step of a story is a slide, with a *note* (the narration at the top) and up to three large
+//! panels. The note *names* nodes, blocks and *figures* (metrics), which the panels then highlight.
+//!
+//! This file has the stage's state, and puts it on the stack of screens. `keys` has what its keys
+//! do, `draw` its parts of a frame, and `panels` its pictures. The audience can experiment with a
 //! `chain_copy` and a `hashed_text`, both of which `search` for a nonce.
 
 mod chain_copy;
@@ -25,16 +29,16 @@ use std::time::Duration;
 
 #[derive(Default)]
 pub(crate) struct StageState {
-    /// The blocks that were last offered to change. They outlast their step, so that the presenter
-    /// can return to them.
+    /// The editable copy of blocks for the tampering demo. It outlasts its step, so that the
+    /// presenter can return to it.
     copy: Option<ChainCopy>,
     hashed: HashedText,
-    /// The last frame was too small for a stage.
+    /// Whether the last frame was too small to show the presentation stage.
     lacks_room: bool,
 }
 
 impl StageState {
-    /// Follows a snapshot that is about to replace the one in `ui`.
+    /// Updates the presentation stage for a new snapshot, before it replaces the one in `ui`.
     pub(crate) fn prepare_for(&mut self, next: &Snapshot, ui: &mut UiState) {
         self.hashed.follow(next.stage.as_deref());
         if let Some(stage) = &next.stage {
@@ -56,7 +60,8 @@ impl StageState {
         self.lacks_room = !has_room;
     }
 
-    /// Lets time pass for the searches that are shown. Returns whether the screen changes.
+    /// Advances the visible nonce searches by the elapsed time, and returns whether the screen
+    /// needs redrawing.
     pub(crate) fn animate(&mut self, by: Duration, ui: &UiState) -> bool {
         let has_mined = self.shown_copy_mut(ui).is_some_and(|copy| copy.advance(by));
         let has_hashed = self.shows_text(ui) && self.hashed.advance(by);
@@ -69,7 +74,7 @@ impl StageState {
         mines_copy || mines_text
     }
 
-    /// The text to hash, while it is on the screen.
+    /// Returns the text in the hashing demo, while that is on the screen.
     pub(crate) fn hashed_text(&self, ui: &UiState) -> Option<&str> {
         self.shows_text(ui).then(|| self.hashed.line().text())
     }
@@ -93,8 +98,8 @@ impl StageState {
     }
 }
 
-/// Makes the stage the first screen. It is shown at once, unless the user has chosen another view,
-/// or runs a protocol, which only the views show.
+/// Puts the presentation stage at the bottom of the stack of screens. It is shown at once, unless
+/// the user has chosen another view, or runs a protocol, which only the views show.
 fn take_place(next: &Snapshot, ui: &mut UiState) {
     if !matches!(ui.location.first(), Screen::Stage) {
         ui.location.insert_first(Screen::Stage);
@@ -109,7 +114,8 @@ fn take_place(next: &Snapshot, ui: &mut UiState) {
     }
 }
 
-/// A slide looks the same whichever one came before it.
+/// Resets the view state when the slide or the run changes, so that a slide looks the same
+/// whichever one came before it.
 fn forget_previous_slide(next: &Snapshot, ui: &mut UiState) {
     // The title changes with the run of a lesson.
     let is_next_run = next.title != ui.snapshot.title;

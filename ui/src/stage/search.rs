@@ -4,21 +4,22 @@ use rumormill_node::chain::{BlockId, Header};
 use std::collections::VecDeque;
 use std::time::Duration;
 
-/// The first tries come one by one, so that one can see each of them fail.
+/// How many of a search's first attempts are shown one by one, so that the audience can see each of
+/// them fail.
 const SLOW_TRIES: u32 = 6;
 const SLOW_TRY: Duration = Duration::from_millis(250);
-/// How long an average search takes after them.
+/// How long an average nonce search takes on screen, after its first slow attempts.
 const SEARCH_TIME: Duration = Duration::from_secs(3);
-/// Hashes between two frames. More would delay the keys.
+/// The most hashes that are computed between two frames. More would delay the keys.
 const MAX_TRIES_AT_ONCE: u64 = 20_000;
-/// The latest tries that are kept, enough to fill a large panel.
+/// How many of a search's latest attempts are kept, enough to fill a large panel.
 const KEPT_TRIES: usize = 40;
 
 pub(crate) struct Search {
-    /// One hash in so many is low enough.
+    /// The proof-of-work difficulty: on average, one hash in this many is low enough.
     pub difficulty: u64,
     pub tries: u64,
-    /// Nonces with their hashes, oldest first.
+    /// The most recently tried nonces with their hashes, oldest first.
     pub latest: VecDeque<(u64, BlockId)>,
     pub is_running: bool,
     elapsed: Duration,
@@ -39,7 +40,8 @@ impl Search {
         hash.0 <= Header::target(self.difficulty).0
     }
 
-    /// Lets time pass on the screen. Returns whether anything has changed.
+    /// Tries the nonces that are due after the elapsed time, hashing each with `hash_with`. Returns
+    /// whether it tried any.
     pub(crate) fn advance(
         &mut self,
         by: Duration,

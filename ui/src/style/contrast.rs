@@ -4,13 +4,14 @@
 use super::palette::ColorDepth;
 use ratatui::style::Color;
 
-/// Steps in which a color is moved towards black or white.
+/// The number of steps in which a color is blended towards black or white to gain contrast.
 const STEPS: u8 = 50;
-/// The colors before this one are up to the user.
+/// The first index of the 256-color palette with a fixed color. Those before it are configured by
+/// the user.
 const FIRST_FIXED_INDEX: u8 = 16;
 const FIRST_GRAY_INDEX: u8 = 232;
 
-/// Red, green and blue.
+/// A color as its red, green and blue components.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Rgb(pub [u8; 3]);
 
@@ -18,13 +19,14 @@ impl Rgb {
     const BLACK: Self = Self([0; 3]);
     const WHITE: Self = Self([255; 3]);
 
-    /// From `0xrrggbb`.
+    /// Creates a color from a number of the form `0xrrggbb`.
     pub(super) const fn new(color: u32) -> Self {
         let [_, red, green, blue] = color.to_be_bytes();
         Self([red, green, blue])
     }
 
-    /// What a color looks like, unless that is up to the user.
+    /// Returns the RGB value of a terminal color, or `None` if it depends on the user's
+    /// configuration.
     pub(super) fn of(color: Color) -> Option<Self> {
         match color {
             Color::Rgb(red, green, blue) => Some(Self([red, green, blue])),
@@ -50,8 +52,8 @@ impl Rgb {
         0.2126 * red + 0.7152 * green + 0.0722 * blue
     }
 
-    /// The ratio by which the Web Content Accessibility Guidelines judge whether a text is legible:
-    /// from 1 to 21.
+    /// Returns the contrast ratio of two colors, from 1 to 21, by which the Web Content
+    /// Accessibility Guidelines judge whether a text is legible.
     pub(super) fn contrast(self, other: Self) -> f64 {
         let [one, other] = [self, other].map(|color| color.luminance() + 0.05);
         one.max(other) / one.min(other)
@@ -61,8 +63,8 @@ impl Rgb {
         self.contrast(Self::WHITE) >= self.contrast(Self::BLACK)
     }
 
-    /// This color, made lighter on a dark background or darker on a light one until it has a
-    /// contrast.
+    /// Returns this color, made lighter on a dark background or darker on a light one until it
+    /// reaches the given contrast ratio.
     pub(super) fn with_contrast(self, background: Self, contrast: f64, depth: ColorDepth) -> Color {
         let limit = if background.is_dark() { Self::WHITE } else { Self::BLACK };
         let mut mixtures =

@@ -1,6 +1,6 @@
 //! The words that one needs to read the dashboard.
 
-/// Words with their meanings, in the order in which one meets them.
+/// The dashboard's glossary: terms with their meanings, in the order in which a user meets them.
 pub(crate) const WORDS: &[(&str, &str)] = &[
     ("node", "A program that keeps a copy of the chain and talks to others"),
     ("peer", "A node that another one is connected to"),
@@ -30,7 +30,7 @@ pub(crate) const WORDS: &[(&str, &str)] = &[
     ("out/s", "Bytes sent per second"),
 ];
 
-/// Words that are only explained where they are selected.
+/// Further glossary terms with their meanings, which are only explained where they are selected.
 const DETAILS: &[(&str, &str)] = &[
     ("to start", "The node has not started yet"),
     ("starting", "The node has just started, and has no peer yet"),
@@ -80,12 +80,13 @@ const DETAILS: &[(&str, &str)] = &[
     ("bandwidth", "The link carries at most this many bytes per second"),
 ];
 
-/// The meaning of a word.
+/// Returns the glossary's definition of a term, if it has one.
 pub(crate) fn meaning(word: &str) -> Option<&'static str> {
     WORDS.iter().chain(DETAILS).find(|(known, _)| *known == word).map(|(_, meaning)| *meaning)
 }
 
-/// Explains something by a word: `behind: blocks that a node does not have yet`
+/// Returns `name` followed by the glossary's definition of `word`, such as
+/// `behind: blocks that a node does not have yet`.
 pub(crate) fn explain(name: &str, word: &str) -> Option<String> {
     let meaning = meaning(word)?;
     let (first, rest) = meaning.split_at_checked(1)?;

@@ -10,7 +10,8 @@ pub enum GlyphSet {
 }
 
 impl GlyphSet {
-    /// For symbols that are used in a single place.
+    /// Returns the Unicode or the ASCII variant, according to this glyph set. It's for symbols that
+    /// are used in a single place.
     pub(crate) fn choose<T>(self, unicode: T, ascii: T) -> T {
         if self == Self::Unicode { unicode } else { ascii }
     }
@@ -27,22 +28,22 @@ pub(crate) struct Glyphs {
     pub paused: &'static str,
     pub adversary: &'static str,
     pub external_peer: &'static str,
-    /// A node behind a router.
+    /// The symbol of a node behind a router.
     pub router: &'static str,
     pub notice: &'static str,
     pub ellipsis: &'static str,
     pub arrow: &'static str,
-    /// A running replay.
+    /// The symbol of a replay that is playing.
     pub play: &'static str,
     pub separator: &'static str,
-    /// A block.
+    /// The symbol of a block that is on its way between nodes.
     pub message: &'static str,
     pub payment: &'static str,
-    /// What the user has sent.
+    /// The symbol of a payment or message that the user has sent.
     pub yours: &'static str,
-    /// A payment on the card of a block.
+    /// The symbol of a payment on the card of a block.
     pub in_block: &'static str,
-    /// The selected row.
+    /// The symbol that marks the selected row.
     pub pointer: &'static str,
     pub border: border::Set<'static>,
 }

@@ -5,28 +5,30 @@ use super::contrast::Rgb;
 use ratatui::style::Color;
 use std::ops::RangeInclusive;
 
-/// The least contrast of text with the background.
+/// The minimum contrast ratio of text with the background.
 pub(super) const TEXT_CONTRAST: f64 = 4.5;
-/// The same for links, and for frames.
+/// The minimum contrast ratio of links and of the focused frame with the background.
 pub(super) const LINE_CONTRAST: f64 = 2.5;
+/// The minimum contrast ratio of ordinary frames with the background.
 pub(super) const BORDER_CONTRAST: f64 = 1.5;
-/// The contrast of the selected row: enough to be seen, but not so much that the text in it fades.
+/// The allowed contrast ratios of the selected row's background: enough to be seen, but not so much
+/// that the text in it fades.
 pub(super) const SELECTION_CONTRAST: RangeInclusive<f64> = 1.18..=1.7;
 
 /// How many colors a terminal has.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum ColorDepth {
-    /// Those that the user has configured in the terminal.
+    /// Only the sixteen ANSI colors, which the user has configured in the terminal.
     #[default]
     Sixteen,
     /// The 256 colors of xterm.
     Indexed,
-    /// Any mixture of red, green and blue.
+    /// True color, with any mixture of red, green and blue.
     Rgb,
 }
 
-/// A color as red, green and blue, and its number among the 256 colors. The nearest number would
-/// make some colors equal.
+/// A palette color, both as an RGB value and as an index into the 256 xterm colors. The index is
+/// chosen explicitly, because the nearest one would make some colors equal.
 #[derive(Clone, Copy)]
 pub(super) struct Shade(u32, u8);
 
@@ -39,7 +41,7 @@ impl Shade {
         }
     }
 
-    /// The color, adjusted if it has too little contrast with a background.
+    /// Returns the color, adjusted if it has less than the given contrast with a background.
     pub(super) fn on(self, background: Rgb, contrast: f64, depth: ColorDepth) -> Color {
         let color = self.color(depth);
         if Rgb::of(color).is_some_and(|color| color.contrast(background) >= contrast) {
@@ -48,8 +50,8 @@ impl Shade {
         Rgb::new(self.0).with_contrast(background, contrast, depth)
     }
 
-    /// The same for the background of the selected row, which is then a shade of the terminal's
-    /// own.
+    /// Returns the color for the background of the selected row. If its contrast is out of range, a
+    /// shade of the terminal's own background is used instead.
     pub(super) fn as_selection(self, background: Rgb, depth: ColorDepth) -> Color {
         let color = self.color(depth);
         if Rgb::of(color)
@@ -64,35 +66,37 @@ impl Shade {
 /// The number of nodes that have colors of their own.
 pub(crate) const NODE_COLORS: usize = 8;
 
-/// The number of colors for values that have an order.
+/// The number of colors in the scale for ordered values.
 pub(crate) const STEPS: usize = 5;
 
-/// No color has two meanings. Ordinary text keeps the color of the terminal, and so does the
-/// background.
+/// The dashboard's colors for a dark or a light background. No color has two meanings. Ordinary
+/// text keeps the color of the terminal, and so does the background.
 pub(super) struct Palette {
-    /// What the terminal's background is taken to be if it doesn't tell.
+    /// The background color that is assumed if the terminal doesn't report its own.
     pub background: Rgb,
     pub label: Shade,
     pub border: Shade,
-    /// The frame of the panel with the focus, and links.
+    /// The color of links, and of the frame of the focused panel.
     pub line: Shade,
-    /// The background of the selected row.
+    /// The background color of the selected row.
     pub selection: Shade,
-    /// Green: good, or the user's own.
+    /// The green for what is good, or the user's own.
     pub ok: Shade,
-    /// Amber.
+    /// The amber for warnings.
     pub warn: Shade,
-    /// Red.
+    /// The red for errors and adversaries.
     pub bad: Shade,
-    /// Blue: where the user is, and what is in progress.
+    /// The blue for where the user is, and for what is in progress.
     pub active: Shade,
     pub inbound: Shade,
     pub outbound: Shade,
-    /// Neighbors differ most, and the one that is nearest to green comes late.
+    /// The colors that tell nodes apart. Adjacent ones differ most, and the one that is nearest to
+    /// green comes late.
     pub nodes: [Shade; NODE_COLORS],
-    /// Branches A and B. Further ones are rare, and have only their letters.
+    /// The colors of the chain's branches A and B. Further branches are rare, and have only their
+    /// letters.
     pub branches: [Shade; 2],
-    /// For values that have an order, from cold to warm.
+    /// The color scale for ordered values, from cold to warm.
     pub steps: [Shade; STEPS],
 }
 

@@ -16,18 +16,18 @@ use strum::VariantArray;
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, strum::Display, VariantArray)]
 #[strum(serialize_all = "kebab-case")]
 pub enum ThemeName {
-    /// On a terminal that tells its background, [`Dark`](Self::Dark) or [`Light`](Self::Light).
-    /// Otherwise sixteen colors that are legible on both.
+    /// The adaptive theme: [`Dark`](Self::Dark) or [`Light`](Self::Light) on a terminal that
+    /// reports its background, and otherwise sixteen colors that are legible on both.
     #[default]
     Default,
-    /// For light backgrounds.
+    /// The theme for terminals with a light background.
     Light,
     HighContrast,
-    /// Uses blue and red instead of green and red.
+    /// A theme for color-blind users, with blue and red instead of green and red.
     ColorBlind,
-    /// No colors, only bold, underlined and reversed text.
+    /// A theme without colors, with only bold, underlined and reversed text.
     Mono,
-    /// For dark backgrounds.
+    /// The theme for terminals with a dark background.
     Dark,
 }
 
@@ -43,15 +43,15 @@ impl FromStr for ThemeName {
     }
 }
 
-/// Whose color a name has.
+/// The role of a node, which decides the color of its name.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum Tint {
     #[default]
     Plain,
-    /// The node whose dashboard it is.
+    /// The color of the user's own node, whose dashboard this is.
     Own,
     Adversary,
-    /// One of the colors for nodes, which repeat.
+    /// The node color with this index. The colors repeat.
     Numbered(usize),
 }
 
@@ -59,35 +59,36 @@ pub(crate) enum Tint {
 pub(crate) struct Theme {
     pub has_palette: bool,
     pub text: Style,
-    /// Headers, units and other secondary text.
+    /// The style of headers, units and other secondary text.
     pub label: Style,
     pub border: Style,
-    /// Titles and important values.
+    /// The style of titles and important values.
     pub title: Style,
-    /// Keys, and where the user is.
+    /// The style of key names, and of the marks that show where the user is.
     pub accent: Style,
-    /// The frame of the panel with the focus.
+    /// The style of the focused panel's frame.
     pub focus: Style,
-    /// The current tab.
+    /// The style of the current tab.
     pub tab: Style,
     pub ok: Style,
-    /// In progress.
+    /// The style of something that is in progress.
     pub busy: Style,
     pub warn: Style,
     pub bad: Style,
     pub inbound: Style,
     pub outbound: Style,
     pub link: Style,
-    /// A busy link.
+    /// The style of a link with much traffic.
     pub hot: Style,
     /// The styles of branches of the chain.
     branches: [Style; 5],
     steps: [Style; STEPS],
     nodes: [Style; NODE_COLORS],
-    /// Applied over a selected row. With sixteen colors it removes them, so that the row looks the
-    /// same in every terminal.
+    /// The style that is applied over a selected row. With sixteen colors it removes them, so that
+    /// the row looks the same in every terminal.
     pub selection: Style,
-    /// Applied over something small that is selected, such as a node in the topology.
+    /// The style that is applied over something small that is selected, such as a node in the
+    /// topology.
     pub cursor: Style,
 }
 
@@ -103,8 +104,8 @@ impl Theme {
         }
     }
 
-    /// The palette that suits a terminal with more than sixteen colors, once that has told its
-    /// background.
+    /// Returns the dark or light theme that suits the background which a terminal with more than
+    /// sixteen colors has reported.
     #[cfg(any(feature = "terminal", test))]
     pub(crate) fn on_background(background: Rgb, depth: ColorDepth) -> Self {
         Self::with_palette(
@@ -274,8 +275,8 @@ impl Theme {
         }
     }
 
-    /// The style of a rank among `count` values in order. The first and the last are as far apart
-    /// as the colors allow.
+    /// Returns the style on the color scale for a rank among `count` ordered values. The first and
+    /// the last are as far apart as the colors allow.
     pub(crate) fn step(&self, rank: usize, count: usize) -> Style {
         let step = if count > STEPS {
             rank * STEPS / count
@@ -285,7 +286,7 @@ impl Theme {
         self.steps[step.min(STEPS - 1)]
     }
 
-    /// The letter and the style of a branch of the chain.
+    /// Returns the letter and the style of a branch of the chain.
     pub(crate) fn branch(&self, branch: u8) -> (&'static str, Style) {
         (branch_letter(branch), self.branches[usize::from(branch) % self.branches.len()])
     }

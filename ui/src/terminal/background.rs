@@ -14,15 +14,17 @@ use std::io::{self, Write as _};
 use std::time::{Duration, Instant};
 
 const QUESTION: &[u8] = b"\x1b]11;?\x1b\\";
-/// How long the first frame waits for the answer. A later one still applies.
+/// How long the first frame waits for the terminal to report its background color. A later answer
+/// still applies.
 pub(super) const WAIT: Duration = Duration::from_millis(150);
-/// Longest pause within an answer. After that, characters are keys again.
+/// The longest pause within the terminal's answer about its background. After that, characters
+/// count as keys again.
 const MAX_PAUSE: Duration = Duration::from_secs(3);
-/// How long an answer is expected. Some terminals never give one.
+/// How long an answer to the background color query is expected. Some terminals never give one.
 const MAX_DELAY: Duration = Duration::from_secs(6);
 
-/// Asks, unless the user has chosen a theme or the answer would be of no use. Returns whether it
-/// has.
+/// Asks the terminal for its background color, unless the user has chosen a theme or the answer
+/// would be of no use. Returns whether it asked.
 pub(super) fn ask(options: &Options) -> io::Result<bool> {
     // GNU screen passes the question on to all of its terminals, and Eterm prints it.
     let cannot_answer = std::env::var("TERM")
@@ -44,20 +46,21 @@ enum State {
     Keys,
     /// The last event was Esc, which may be the first byte of an answer.
     AfterEscape,
-    /// The text of an answer so far.
+    /// The terminal's answer is being read, and this is its text so far.
     Answer(String),
     /// An answer has ended with Esc, so a backslash follows.
     AfterAnswer,
 }
 
-/// Takes the terminal's answers out of its events.
+/// A filter that picks the terminal's answers to the background color query out of the input
+/// events.
 #[derive(Default)]
 pub(super) struct Answers {
     state: State,
     last_event: Option<Instant>,
-    /// The background that the terminal has told, until it is taken.
+    /// The background color that the terminal has reported, until it is taken.
     pub(super) background: Option<Rgb>,
-    /// When the terminal was asked, until it answers.
+    /// When the terminal was asked for its background color, while the answer is pending.
     asked: Option<Instant>,
 }
 
@@ -66,7 +69,7 @@ impl Answers {
         self.asked = Some(asked);
     }
 
-    /// Returns its gesture, unless it is a part of an answer.
+    /// Returns the user input in an event, or `None` if the event is part of the terminal's answer.
     pub(super) fn filter(&mut self, event: Event, now: Instant) -> Option<Gesture> {
         let Event::Gesture(gesture) = event else {
             self.state = State::Answer(String::new());
@@ -131,8 +134,8 @@ impl Answers {
     }
 }
 
-/// Whether a character continues an answer about a color: `11;rgb:` or `11;rgba:`, and groups of
-/// hex digits with slashes between them.
+/// Returns whether a character continues the terminal's answer about a color: `11;rgb:` or
+/// `11;rgba:`, and groups of hex digits with slashes between them.
 fn can_follow(text: &str, character: char) -> bool {
     if let Some((_, color)) = text.split_once(':') {
         return color.len() < "0000/0000/0000/0000".len()
@@ -142,7 +145,8 @@ fn can_follow(text: &str, character: char) -> bool {
     ["10;rgb:", "10;rgba:", "11;rgb:", "11;rgba:"].iter().any(|start| start.starts_with(&longer))
 }
 
-/// Each part has one to four digits.
+/// Parses the color in a terminal's answer such as `11;rgb:1e1e/1e1e/2e2e`. Each component has one
+/// to four hex digits.
 fn parse(text: &str) -> Option<Rgb> {
     let part = |digits: &str| {
         let highest = [0xf, 0xff, 0xfff, 0xffff].get(digits.len().checked_sub(1)?)?;

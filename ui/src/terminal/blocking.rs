@@ -5,7 +5,8 @@ use std::io::{self, BufRead, ErrorKind, Read, Write};
 use std::thread;
 use std::time::Duration;
 
-/// With the usual 64 KiB in a pipe, this still allows for 30 MB/s.
+/// The pause before retrying an operation that would block. With the usual 64 KiB in a pipe, this
+/// still allows for 30 MB/s.
 const RETRY: Duration = Duration::from_millis(2);
 
 /// A reader or writer that waits, where the one inside would fail with [`ErrorKind::WouldBlock`].

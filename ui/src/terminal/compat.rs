@@ -48,8 +48,8 @@ pub fn show(
     open(options, switching, program)
 }
 
-/// [`show`] for a program that can only carry out a [`UserCommand`]. The user isn't offered the
-/// other actions.
+/// Runs the dashboard like [`show`], for a program that can only carry out a [`UserCommand`]. The
+/// user isn't offered the other actions.
 ///
 /// # Errors
 /// Those of [`show`].

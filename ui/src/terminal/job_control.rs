@@ -5,10 +5,12 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
 use std::time::Duration;
 
-/// A shell sends no signal when it brings a running job to the foreground.
+/// The interval for checking whether the job is in the foreground again. A shell sends no signal
+/// when it brings a running job there.
 const POLL: Duration = Duration::from_millis(100);
 
-/// Whether this job has the terminal; `None` if that is closed or has no job control.
+/// Returns whether this process is the terminal's foreground job, or `None` if the terminal is
+/// closed or has no job control.
 fn is_in_foreground() -> Option<bool> {
     #[cfg(unix)]
     return rustix::termios::tcgetpgrp(std::io::stdout())
@@ -22,8 +24,8 @@ pub(super) fn is_in_background() -> bool {
     is_in_foreground() == Some(false)
 }
 
-/// Returns false if `should_stop` is set first. A job in the background outlives its terminal, as
-/// one that was started there does.
+/// Blocks until this process is the foreground job, and returns false if `should_stop` is set
+/// first. A job in the background outlives its terminal, as one that was started there does.
 pub(super) fn wait_for_foreground(should_stop: &AtomicBool) -> bool {
     if !is_in_background() {
         return true;

@@ -37,29 +37,34 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
 use std::time::{Duration, Instant};
 
-/// Interval for polling snapshots while the user presses keys.
+/// The interval for polling snapshots while the user is pressing keys.
 const ACTIVE_POLL: Duration = Duration::from_millis(100);
-/// Interval otherwise. It is also the delay until `should_stop` takes effect.
+/// The interval for polling snapshots while the user is idle. It is also the delay until
+/// `should_stop` takes effect.
 const IDLE_POLL: Duration = Duration::from_millis(250);
-/// Time without events until the dashboard is idle.
+/// How long the user must be inactive before the dashboard polls less often.
 const IDLE_AFTER: Duration = Duration::from_secs(3);
-/// Time between pictures of something that moves.
+/// The time between the frames of an animation.
 const ANIMATION_FRAME: Duration = Duration::from_millis(80);
-/// If a poll takes this much longer than requested, the process was stopped, and another program
-/// may have changed the terminal.
+/// The delay, beyond the requested wait, after which a poll indicates that the process was
+/// suspended, and another program may have changed the terminal.
 const SUSPENDED: Duration = Duration::from_secs(2);
 
-/// For a pseudo-terminal whose size was never set, as under `script` in CI.
+/// The width that is assumed for a pseudo-terminal whose size was never set, as under `script` in
+/// CI.
 const USUAL_COLUMNS: u16 = 80;
+/// The height that is assumed for a pseudo-terminal whose size was never set.
 const USUAL_ROWS: u16 = 24;
 
-/// Not the size of a terminal. When the size changes, the screen is cleared and drawn again.
+/// A placeholder size that no terminal has. Storing it looks like a resize, so the screen is
+/// cleared and drawn again.
 const CLEAR: (u16, u16) = (0, 0);
 
-/// The process was stopped and continues.
+/// Whether the process has resumed after being suspended, so that the terminal must be set up
+/// again.
 static RESUMED: AtomicBool = AtomicBool::new(false);
 
-/// The dashboard has changed the terminal and not restored it.
+/// Whether the dashboard has changed the terminal's mode and not yet restored it.
 static ACTIVE: AtomicBool = AtomicBool::new(false);
 
 fn output() -> impl Write {
@@ -85,7 +90,7 @@ pub fn restore_terminal() {
     let _ = out.flush();
 }
 
-/// Columns of the terminal; `None` without one.
+/// Returns the width of the terminal in columns, or `None` if standard output isn't one.
 pub fn terminal_columns() -> Option<usize> {
     io::stdout().is_terminal().then(|| size().ok()).flatten().map(|(columns, _)| columns.into())
 }
@@ -107,6 +112,8 @@ fn closed() -> io::Error {
     io::Error::new(io::ErrorKind::BrokenPipe, "the terminal was closed")
 }
 
+/// Replaces an I/O error with "the terminal was closed" if that is its cause.
+///
 /// Operations on a closed terminal fail with various errors. On Linux, EIO comes a moment before it
 /// stops being a terminal.
 fn explain(error: io::Error) -> io::Error {
@@ -129,7 +136,8 @@ fn enter(has_mouse: bool) -> io::Result<()> {
     Ok(())
 }
 
-/// [`show`] with the dashboard's own type of commands.
+/// Runs the dashboard like [`show`], but passes on the user's commands as the dashboard's own
+/// `HostCommand`s.
 ///
 /// # Errors
 /// Those of [`show`].
@@ -176,27 +184,29 @@ fn open(
     result.map_err(explain)
 }
 
-/// The program that runs the dashboard. [`show`] describes the fields.
+/// The callbacks and the stop flag of the program that runs the dashboard. [`show`] describes the
+/// fields.
 struct Program<'a> {
     latest: &'a mut dyn FnMut() -> Option<RunSnapshot>,
     should_stop: &'a AtomicBool,
     commands: CommandSet,
-    /// Also gets the snapshot that the user sees.
+    /// The callback that receives each of the user's commands, with the snapshot that the user
+    /// sees.
     on_command: &'a mut dyn FnMut(HostCommand, &Snapshot),
     on_suspend: &'a mut dyn FnMut(),
 }
 
-/// An [`App`] on the terminal.
+/// The event loop that runs an [`App`] on the terminal.
 struct Dashboard<'a> {
     app: App,
     program: Program<'a>,
     screen: Terminal<CrosstermBackend<Box<dyn Write>>>,
     size: (u16, u16),
     has_mouse: bool,
-    /// The colors of the terminal, if the theme adapts to its background.
+    /// The terminal's color depth, if the theme adapts to its background.
     adaptive_colors: Option<ColorDepth>,
     keyboard: Keyboard,
-    /// Those that are read and not yet handled.
+    /// The user inputs that have been read but not yet handled.
     inputs: Vec<Gesture>,
     needs_redraw: bool,
     /// The least time between two frames.
@@ -207,8 +217,10 @@ struct Dashboard<'a> {
 }
 
 impl Drop for Dashboard<'_> {
-    /// A [`Terminal`] that is dropped shows the cursor, which is up to `restore_terminal`. If that
-    /// fails it prints an error, which panics when standard error is the closed terminal.
+    /// Detaches the [`Terminal`] from the output before it is dropped.
+    ///
+    /// It would otherwise show the cursor, which is up to `restore_terminal`. If that fails it
+    /// prints an error, which panics when standard error is the closed terminal.
     fn drop(&mut self) {
         *self.screen.backend_mut() = CrosstermBackend::new(Box::new(io::sink()));
     }
@@ -277,8 +289,10 @@ impl<'a> Dashboard<'a> {
         Ok(None)
     }
 
-    /// It follows each wait, so that the app knows when a key was pressed, and a snapshot isn't
-    /// charged with the time before it.
+    /// Advances the app's animations and sends any command that has become due.
+    ///
+    /// It is called after each wait, so that the app knows when a key was pressed, and a snapshot
+    /// isn't charged with the time before it.
     fn pass_time(&mut self) {
         if self.last_animation.elapsed() >= ANIMATION_FRAME {
             self.needs_redraw |= self.app.animate(self.last_animation.elapsed());
@@ -289,7 +303,8 @@ impl<'a> Dashboard<'a> {
         }
     }
 
-    /// Gives the app what changes without the user: the run, and the terminal's background.
+    /// Passes the app what changes without the user: the latest snapshot, and the terminal's
+    /// background color.
     fn update(&mut self) {
         if let Some(snapshot) = (self.program.latest)() {
             self.needs_redraw |= self.app.set_run_snapshot(snapshot);
@@ -353,7 +368,7 @@ impl<'a> Dashboard<'a> {
             .map_or(Duration::ZERO, |last| self.frame_time.saturating_sub(last.elapsed()))
     }
 
-    /// Waits for the user until something else is due.
+    /// Waits for user input until the next frame, animation step or poll is due.
     fn await_inputs(&mut self) -> io::Result<()> {
         let wait = if self.needs_redraw {
             self.until_next_frame()
@@ -403,11 +418,12 @@ impl<'a> Dashboard<'a> {
     }
 }
 
-/// GNU screen passes on at most 768 bytes at a time.
+/// The size of the pieces in which an escape sequence is sent through GNU screen, which passes on
+/// at most 768 bytes at a time.
 const SCREEN_BYTES: usize = 700;
 
-/// Copies through the terminal (OSC 52), which also works over SSH, and through a clipboard
-/// program, since not all terminals support that.
+/// Copies a text to the clipboard through the terminal (OSC 52), which also works over SSH, and
+/// through a clipboard program, since not all terminals support that.
 fn copy_to_clipboard(text: String) -> io::Result<()> {
     let sequence = crossterm::clipboard::CopyToClipboard::to_clipboard_from(&text);
     if env::var_os("STY").is_some() {
@@ -441,7 +457,7 @@ fn through_screen(sequence: &[u8]) -> Vec<u8> {
     sequence.chunks(SCREEN_BYTES).flat_map(|part| [b"\x1bP", part, b"\x1b\\"].concat()).collect()
 }
 
-/// Programs that may be installed, with their arguments.
+/// Returns the clipboard programs to try on this platform, each with its arguments.
 fn programs() -> &'static [&'static [&'static str]] {
     if cfg!(windows) {
         &[&["clip"]]

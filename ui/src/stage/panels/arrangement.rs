@@ -8,20 +8,21 @@ use rumormill_scenario::preset::{PanelKind, Stage, StagePanel, Subject};
 
 const MAX_PANELS: usize = 3;
 const MAX_FIGURES: usize = 4;
-/// With fewer columns, two panels beside each other and a third below them are too much to take in.
+/// The width in columns from which two panels may stand side by side with a third below. In less,
+/// that is too much to take in.
 const ROOM_FOR_THREE: u16 = 100;
-/// With fewer columns, this is a phone, where only the top of the page is in view without
-/// scrolling.
+/// The width in columns below which the screen counts as a phone, where only the top of the page is
+/// in view without scrolling.
 const WIDER_THAN_PHONE: u16 = 80;
-/// The percentage of a row that figures take beside another panel.
+/// The percentage of a row's width that a panel of metrics takes beside another panel.
 const FIGURES_SHARE: u16 = 36;
 
-/// The room that a panel takes, with its frame.
+/// The size that a panel needs, including its frame.
 #[derive(Clone, Copy)]
 struct Need {
     columns: u16,
     rows: u16,
-    /// It has no use for more; `None` if it can use any number.
+    /// The most rows that the panel can make use of, or `None` if it can use any number.
     most_rows: Option<u16>,
 }
 
@@ -32,18 +33,18 @@ struct Slot<'a> {
     priority: Priority,
 }
 
-/// The order in which panels give way.
+/// A panel's importance, which decides the order in which panels are dropped when room is short.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Priority {
     Background,
-    /// It shows something that the note names.
+    /// The panel shows something that the slide's note mentions.
     Named,
     Main,
 }
 
 impl Need {
-    /// The main panel needs enough to be understood on its own, and any other enough to be
-    /// recognized.
+    /// Returns the size that a kind of panel needs. The main panel needs enough to be understood on
+    /// its own, and any other enough to be recognized.
     fn of(kind: PanelKind, is_main: bool, stage: &Stage, size: Size) -> Self {
         let inside = |columns, rows: u16, most_rows: Option<u16>| Self {
             columns,
@@ -70,15 +71,15 @@ impl Need {
     }
 }
 
-/// Whether a panel tells its story from left to right, and so never shares its row with just one
-/// other panel.
+/// Returns whether a kind of panel reads from left to right, and so never shares its row with just
+/// one other panel.
 const fn is_wide(kind: PanelKind) -> bool {
     use PanelKind::{Chain, Conversation, Download, Hash, Punch, Streams, Tamper};
     matches!(kind, Chain | Download | Conversation | Punch | Streams | Tamper | Hash)
 }
 
-/// The panels of the preset, and the figures that only the note names. Those join the first panel
-/// of figures, or else get their own.
+/// Returns the slide's panels, with any metrics that only its note mentions. Those join the first
+/// panel of metrics, or else get their own.
 fn panels(stage: &Stage) -> Vec<StagePanel> {
     let mut panels = stage.panels[..stage.panels.len().min(MAX_PANELS)].to_vec();
     let added = figures::unlisted(stage);
@@ -143,7 +144,7 @@ pub(super) fn arrange(stage: &Stage, area: Rect, size: Size) -> Vec<(StagePanel,
     slots.into_iter().map(|slot| (slot.panel.clone(), area)).collect()
 }
 
-/// The ways to put panels into rows, the best first.
+/// Returns the possible ways to group the panels into rows, the best first.
 fn shapes<'s, 'a>(slots: &'s [Slot<'a>], width: u16) -> Vec<Vec<&'s [Slot<'a>]>> {
     let stacked = slots.chunks(1).collect();
     match slots {
@@ -155,7 +156,8 @@ fn shapes<'s, 'a>(slots: &'s [Slot<'a>], width: u16) -> Vec<Vec<&'s [Slot<'a>]>>
     }
 }
 
-/// `None` if any panel would get less than it needs.
+/// Assigns an area to each panel of these rows, or returns `None` if any would get less than it
+/// needs.
 fn place(rows: &[&[Slot<'_>]], area: Rect) -> Option<Vec<(StagePanel, Rect)>> {
     let mut areas = Vec::new();
     let mut rest = area;
@@ -184,7 +186,8 @@ fn left_width(left: &Slot<'_>, right: &Slot<'_>, width: u16) -> Option<u16> {
     Some(layout::share(width, percent).clamp(left.need.columns, most))
 }
 
-/// Each row gets what it needs, and the rest is dealt out evenly to those that can use it.
+/// Returns the height of each row of panels, or `None` if they don't fit. Each row gets what it
+/// needs, and the rest is dealt out evenly to those that can use it.
 fn heights(rows: &[&[Slot<'_>]], height: u16) -> Option<Vec<u16>> {
     let least = |slots: &&[Slot<'_>]| slots.iter().map(|slot| slot.need.rows).max().unwrap_or(0);
     let most = |slots: &[Slot<'_>]| {

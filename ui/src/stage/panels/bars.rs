@@ -11,13 +11,13 @@ use rumormill_scenario::preset::Stage;
 pub(super) struct Bar {
     pub label: String,
     pub value: u64,
-    /// The value as text.
+    /// The bar's value, formatted for display.
     pub text: String,
     pub style: Style,
 }
 
-/// The cells of a bar for a part of a whole that has so many columns. A part above zero is always
-/// visible.
+/// Returns the filled cells of a bar that shows `part` of `whole`, where the whole takes `columns`.
+/// A part above zero is always visible.
 pub(super) fn filled(ctx: &RenderContext<'_>, part: u64, whole: u64, columns: usize) -> String {
     let cells = (part.min(whole) as f64 / whole.max(1) as f64 * columns as f64).round() as usize;
     // A full block would merge with the bar in the next row.
@@ -31,7 +31,8 @@ pub(super) fn filled(ctx: &RenderContext<'_>, part: u64, whole: u64, columns: us
 /// The most rows that a bar takes, with the gap below it.
 pub(super) const MAX_STEP: u16 = 4;
 
-/// The rows for each of so many bars that fill an area. The last one needs no gap.
+/// Returns the number of rows from one bar to the next, so that `count` bars fill `rows`. The last
+/// one needs no gap.
 pub(super) fn step(rows: u16, count: usize) -> usize {
     (usize::from(rows + 1) / count.max(1)).clamp(1, MAX_STEP.into())
 }
@@ -68,12 +69,13 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, bars: &[Bar], step: 
     }
 }
 
-/// The color for a rank, of which neighbors differ.
+/// Returns the palette color for an index, such that adjacent indices differ.
 pub(super) fn numbered(ctx: &RenderContext<'_>, rank: usize) -> Style {
     if ctx.theme.has_palette { ctx.theme.tint(Tint::Numbered(rank)) } else { ctx.theme.accent }
 }
 
-/// What a stream is called by its block time, and its color.
+/// Returns the name of a block stream ("slow", "medium" or "fast", by its block time) and its
+/// color.
 pub(super) fn stream(ctx: &RenderContext<'_>, stage: &Stage, stream: u8) -> (&'static str, Style) {
     let own = stage.streams.get(usize::from(stream));
     let rank = stage.streams.iter().filter(|time| Some(*time) > own).count();

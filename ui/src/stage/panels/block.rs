@@ -15,11 +15,11 @@ use rumormill_scenario::preset::{PanelKind, Stage, Subject};
 use rumormill_scenario::state::model::{BlockPlace, ChainBlock};
 use rumormill_scenario::values::format;
 
-/// Columns of a label with the mark before it.
+/// The width in columns of a row's label, including the pointer before it.
 const LABEL: usize = 15;
 /// The fewest digits of a hash that are shown.
 const MIN_DIGITS: usize = 14;
-/// Miners that are listed before the first block.
+/// The most miners that the block panel lists before the first block is found.
 const MINERS: usize = 4;
 
 struct Row {
@@ -30,21 +30,24 @@ struct Row {
     style: Style,
 }
 
-/// How the rows share the height of the panel.
+/// The vertical layout of the block panel: which rows get large type, and the space between them.
 #[derive(Debug, PartialEq, Eq)]
 struct Spacing {
-    /// The parts that are repeated in large type, and its size.
+    /// The parts of the block header that are repeated in large type.
     large: Vec<BlockPart>,
+    /// The size of the large type.
     size: DigitSize,
-    /// The empty rows after each row, and between two groups.
+    /// The number of empty rows after each row of the block panel.
     step: u16,
+    /// The number of empty rows between two groups of rows.
     gap: u16,
-    /// The empty rows above the first one.
+    /// The number of empty rows above the first row of the block panel.
     margin: u16,
 }
 
 impl Spacing {
-    /// `wanted` has the parts that deserve large type, the most important first.
+    /// Computes the vertical layout for a panel of this height. `wanted` has the parts that deserve
+    /// large type, the most important first.
     fn new(rows: u16, groups: u16, wanted: &[BlockPart], largest: DigitSize, height: u16) -> Self {
         let gaps = groups.saturating_sub(1);
         let mut free = height.saturating_sub(rows);
@@ -181,7 +184,8 @@ impl Row {
     }
 }
 
-/// Who searches for the first block, and the target.
+/// Returns the groups of rows that are shown before the first block: the miners with their hash
+/// rates, and the target.
 fn search(ctx: &RenderContext<'_>) -> Vec<Vec<Row>> {
     let mut tries = Vec::new();
     let mut targets = Vec::new();
@@ -207,7 +211,8 @@ fn search(ctx: &RenderContext<'_>) -> Vec<Vec<Row>> {
     vec![tries, targets]
 }
 
-/// What goes into the hash, the hash, and a copy that was refused.
+/// Returns the groups of rows that describe a block: its header fields, its hash and target, and
+/// any altered copy that a node refused.
 fn rows(ctx: &RenderContext<'_>, block: &ChainBlock) -> Vec<Vec<Row>> {
     let hash = block.hashes.0.to_string();
     let zeros = format::plural(leading_zeros(&hash) as u64, "leading zero", "leading zeros");

@@ -10,16 +10,16 @@ use crate::style::glyphs::GlyphSet;
 use ratatui::layout::Rect;
 use rumormill_scenario::preset::{Comparison, Stage, StageFigure};
 
-/// The least rows of a figure: its label, and a bar for each run.
+/// The minimum height in rows of a metric in the comparison: its label, and a bar for each run.
 const FIGURE_ROWS: u16 = 3;
 const MAX_GAP: u16 = 2;
-/// Columns between the two large numbers, with their arrow.
+/// The width in columns of the arrow between the two large numbers.
 const ARROW: u16 = 9;
 
-/// Where the parts of an answer go.
+/// The layout of a lesson's before-and-after comparison.
 #[derive(Debug)]
 struct AnswerLayout {
-    /// Of the first figure. With [`DigitSize::Text`], it has only its bars.
+    /// The digit size of the first metric. With [`DigitSize::Text`], it has only its bars.
     digits: DigitSize,
     /// The rows from one bar to the next.
     step: u16,
@@ -27,8 +27,9 @@ struct AnswerLayout {
 }
 
 impl AnswerLayout {
-    /// The rows go to the digits first, then to the gaps, and then to the bars. `texts` are the
-    /// values of the first figure, if they can be large.
+    /// Lays out `count` metrics in an area. Spare rows go to the large digits first, then to the
+    /// gaps, and then to the bars. `texts` are the values of the first metric, if they can be
+    /// large.
     fn new(count: u16, texts: Option<&[String; 2]>, area: Rect) -> Self {
         let mut spare = area.height.saturating_sub(count * FIGURE_ROWS);
         let digits = texts.map_or(DigitSize::Text, |texts| digit_size(texts, area.width, spare));
@@ -54,7 +55,7 @@ impl AnswerLayout {
     }
 }
 
-/// The largest digits with which both values fit beside each other.
+/// Returns the largest digit size with which both values fit beside each other.
 fn digit_size([before, after]: &[String; 2], columns: u16, rows: u16) -> DigitSize {
     let mut sizes = DigitSize::LARGEST_FIRST.into_iter();
     let fitting = sizes.find(|size| {
@@ -68,7 +69,8 @@ fn digit_rows(size: DigitSize) -> u16 {
     if size == DigitSize::Text { 0 } else { size.rows() }
 }
 
-/// The rows of two bars. The second one needs no gap below it.
+/// Returns the number of rows that two bars take, `step` rows apart. The second one needs no gap
+/// below it.
 fn bar_rows(step: u16) -> u16 {
     (2 * step - 1).max(2)
 }

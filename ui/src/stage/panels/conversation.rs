@@ -11,21 +11,24 @@ use rumormill_scenario::preset::{Stage, Subject};
 use rumormill_scenario::state::model::{Node, Snapshot};
 use rumormill_scenario::values::format;
 
-/// The two ends, and a node that the second one relays for.
+/// The most node cards above a conversation: its two ends, and a node that the second one relays
+/// for.
 const MAX_CARDS: u16 = 3;
-/// The fewest columns of a card, and those between two of them.
+/// The minimum width of a node's card, in columns.
 const CARD: u16 = 22;
+/// The width in columns of the link between two node cards.
 const LINK: u16 = 3;
-/// The rows that the cards leave for the messages: without large digits, and with them.
+/// The number of rows that must be left for the messages for node cards to be shown.
 const MESSAGE_ROWS: u16 = 13;
+/// The number of rows that must be left for the messages for node cards to use large digits.
 const ROOMY_MESSAGE_ROWS: u16 = 20;
-/// The rows of a card: its outline, its height, and its blocks.
+/// The height of a node's card in rows: its outline, its chain height, and its blocks.
 const CARD_ROWS: u16 = 4;
 const LARGE: DigitSize = DigitSize::Wide;
 
 #[derive(Debug, PartialEq, Eq)]
 struct Cards {
-    /// Empty if the messages need all the room.
+    /// The area for the row of node cards, which is empty if the messages need all the room.
     row: Rect,
     count: u16,
     is_large: bool,
@@ -73,8 +76,8 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage, node:
     link_diagram::draw(ctx, cards.messages, node, peer);
 }
 
-/// The two ends, and then another node: the one that the note names, or else a peer of the second
-/// end.
+/// Returns the nodes that get a card: the two ends of the conversation, and then the node that the
+/// slide's note mentions, or else a peer of the second end.
 fn cast<'a>(ctx: &RenderContext<'a>, stage: &Stage, node: u32, peer: u32) -> Vec<&'a Node> {
     let snapshot = ctx.snapshot;
     let mut indices = vec![node, peer];
@@ -145,7 +148,7 @@ fn draw_card(ctx: &mut RenderContext<'_>, card: Rect, node: &Node, highest: u64,
     }
 }
 
-/// The amount of a payment by this node that still waits for a block.
+/// Returns the amount of a payment by this node that still waits for a block, if there is one.
 fn pending_amount(snapshot: &Snapshot, node: &Node) -> Option<u64> {
     let mut waiting = snapshot.payments.iter().filter(|payment| payment.status.is_waiting());
     waiting
@@ -153,8 +156,8 @@ fn pending_amount(snapshot: &Snapshot, node: &Node) -> Option<u64> {
         .map(|payment| payment.transfer.amount)
 }
 
-/// A square for each block, which is hollow while the node has only its header. In a long chain, a
-/// square stands for several.
+/// Draws a square for each block of a node's chain, which is hollow while the node has only its
+/// header. In a long chain, a square stands for several.
 fn draw_blocks(ctx: &mut RenderContext<'_>, row: Rect, height: u64, headers: u64, highest: u64) {
     let theme = ctx.theme;
     let [block, header, missing] = ctx.glyphs.set.choose(["■", "□", "·"], ["#", "o", "."]);

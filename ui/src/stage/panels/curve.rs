@@ -1,4 +1,4 @@
-//! A figure over time, beside another one.
+//! A line chart of a metric over time, optionally beside a second one.
 
 use super::{frame, subject};
 use crate::canvas::layout;
@@ -17,14 +17,14 @@ use std::time::Duration;
 
 type Points<'a> = &'a [(Duration, u64)];
 
-/// The axis of a share ends at multiples of this many parts per million.
+/// The step, in parts per million, to which the bounds of a percentage axis are rounded.
 const SHARE_STEP: u64 = 50_000;
-/// A share jumps while it is that of few blocks, so the first of this many parts of the time
-/// doesn't count for its axis.
+/// The divisor that gives the initial part of a run which is ignored when scaling a percentage
+/// axis. A share jumps while it's based on few blocks.
 const SETTLING: u32 = 8;
-/// Columns of an entry of the legend, beside its label and its value.
+/// The columns that a legend entry takes in addition to its label and its value.
 const LEGEND_SPACING: usize = 8;
-/// Columns from one dot to the next, in a curve that has no color of its own.
+/// The distance in columns between the dots of a curve that has no color of its own.
 const DOT_SPACING: u16 = 2;
 
 struct Series<'a> {
@@ -39,7 +39,8 @@ impl Series<'_> {
         self.points.last().map(|(_, value)| *value)
     }
 
-    /// `name` is that of the selected node.
+    /// Returns the width in columns of this curve's legend entry. `name` is that of the node that
+    /// the story is about.
     fn legend_columns(&self, name: &str) -> usize {
         let value = self.value().map(|value| self.figure.format(value)).unwrap_or_default();
         width(&self.figure.label(name)) + width(&value) + LEGEND_SPACING
@@ -55,7 +56,7 @@ struct Bounds {
 }
 
 impl Bounds {
-    /// `None` without any point.
+    /// Computes the axis bounds that cover the curves, or returns `None` if they have no points.
     fn new<'a>(
         curves: impl Iterator<Item = Points<'a>>,
         is_share: bool,
@@ -82,13 +83,13 @@ impl Bounds {
         Some(Self { lowest: 0, highest: highest.max(1), end })
     }
 
-    /// A value beyond the axis stays there, so that its curve leaves the chart instead of running
-    /// along the edge.
+    /// Converts a sample to chart coordinates. A value beyond the axis isn't clamped, so that its
+    /// curve leaves the chart instead of running along the edge.
     fn point(&self, at: Duration, value: u64) -> (f64, f64) {
         (at.min(self.end).as_secs_f64(), value as f64)
     }
 
-    /// The corners of a staircase, because each value holds until the next one.
+    /// Returns the corner points of a step curve, in which each value holds until the next one.
     fn staircase(&self, points: Points<'_>) -> Vec<(f64, f64)> {
         let ends = points.iter().skip(1).map(|(at, _)| *at).chain([self.end]);
         points
@@ -98,7 +99,7 @@ impl Bounds {
             .collect()
     }
 
-    /// The values at even distances.
+    /// Samples a curve at evenly spaced times, for drawing it as dots.
     fn samples(&self, points: Points<'_>, dots: u32) -> Vec<(f64, f64)> {
         let mut samples = Vec::new();
         for dot in 0..=dots {
@@ -132,7 +133,8 @@ pub(super) fn draw(
     draw_chart(ctx, plot, &all, &bounds);
 }
 
-/// The figure first.
+/// Returns the curves to draw, with their styles: that of `figure` first, and then that of
+/// `beside`.
 fn series<'a>(
     ctx: &RenderContext<'a>,
     stage: &Stage,
@@ -227,8 +229,8 @@ fn chart<'a>(
     Chart::new(vec![dataset]).x_axis(x_axis).y_axis(y_axis)
 }
 
-/// Adds a layer to a picture. Where both have a curve, they take turns, so that neither hides the
-/// other.
+/// Merges a layer into a picture. Where both have a curve, they alternate by column, so that
+/// neither hides the other.
 fn interleave(picture: &mut Buffer, layer: &Buffer) {
     for position in layer.area.positions() {
         let is_free = picture[position].symbol() == " ";

@@ -9,14 +9,14 @@ use ratatui::layout::Rect;
 use ratatui::style::Style;
 use ratatui::symbols::pixel::QUADRANTS;
 
-/// The width and the height of a character in the font.
+/// The width and the height of a character in the bitmap font, in pixels.
 const PIXELS: u16 = 8;
-/// The width of a decimal point or a comma. The font would make them as wide as a digit.
+/// The width of a decimal point or a comma, in pixels. The font would make them as wide as a digit.
 const SEPARATOR_PIXELS: u16 = 4;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum DigitSize {
-    /// Ordinary text.
+    /// The size of ordinary terminal text, one cell per character.
     Text,
     Narrow,
     Wide,
@@ -28,7 +28,7 @@ impl DigitSize {
     pub(super) const LARGEST_FIRST: [Self; 5] =
         [Self::Huge, Self::Tall, Self::Wide, Self::Narrow, Self::Text];
 
-    /// The width and the height of a pixel, in halves of a cell.
+    /// Returns the width and the height of a font pixel at this size, in half cells.
     const fn pixel(self) -> (u16, u16) {
         match self {
             Self::Text | Self::Narrow => (1, 1),
@@ -56,7 +56,8 @@ impl DigitSize {
         if unit.is_empty() { digits } else { digits + 1 + width(unit) }
     }
 
-    /// A percent sign is smaller than its digits, where it can be.
+    /// Returns the size at which a character is drawn. A percent sign is smaller than its digits,
+    /// where it can be.
     const fn of(self, character: char) -> Self {
         match (self, character) {
             (Self::Huge | Self::Tall, '%') => Self::Wide,
@@ -70,7 +71,7 @@ impl DigitSize {
     }
 }
 
-/// The number at the start of a text, and the rest.
+/// Splits a text into the number at its start, and the rest.
 fn split(text: &str) -> (&str, &str) {
     let end =
         text.find(|character: char| !character.is_ascii_digit() && !".,%".contains(character));
@@ -119,7 +120,8 @@ pub(super) fn draw_character(
     draw_glyph(ctx.buf, cell.intersection(ctx.buf.area), glyph(character), size, style);
 }
 
-/// The rows of an ASCII character, each with its leftmost pixel in the lowest bit.
+/// Returns the bitmap of an ASCII character as eight rows, each with its leftmost pixel in the
+/// lowest bit.
 fn glyph(character: char) -> [u8; 8] {
     let mut rows = match character {
         '.' => BASIC_LEGACY[character as usize].map(|row| row >> 2),

@@ -12,14 +12,14 @@ use rumormill_scenario::state::model::Node;
 use rumormill_scenario::values::format;
 
 const STEPS: u16 = 3;
-/// Columns of a label.
+/// The width in columns of the label before a progress bar.
 const LABEL: u16 = 14;
 /// Columns between a bar and its count.
 const GAP: u16 = 2;
-/// Large digits leave a bar at least this many columns.
+/// The minimum width in columns that large digits must leave for a progress bar.
 const MIN_BAR: u16 = 24;
 
-/// How far a node is with each step.
+/// A node's sync progress: how many headers and blocks it has downloaded, and how many there are.
 pub(super) struct Progress {
     pub headers: u64,
     downloaded: u64,
@@ -41,27 +41,29 @@ impl Progress {
 
 struct Step {
     label: &'static str,
-    /// It goes below the label, if there is room.
+    /// A remark that is shown below the progress bar's label, if there is room.
     remark: String,
     count: u64,
-    /// What a note may call that count.
+    /// The subject by which a slide's note can mention this step's count, so that it's highlighted.
     subject: Subject,
     style: Style,
 }
 
-/// The measures of the three bars.
+/// The layout of the three progress bars of a chain download.
 #[derive(Debug, PartialEq, Eq)]
 struct Bands {
-    /// The rows of a bar, and from one bar to the next.
+    /// The height of a progress bar, in rows.
     thickness: u16,
+    /// The number of rows from one progress bar to the next.
     pitch: u16,
     size: DigitSize,
-    /// Columns of a count.
+    /// The width in columns of the count after a progress bar.
     counts: u16,
 }
 
 impl Bands {
-    /// No count is wider than the `total`.
+    /// Lays out the progress bars in an area. `total` is the formatted goal, which no count is
+    /// wider than.
     fn new(area: Rect, total: &str, has_large_type: bool) -> Self {
         let pitch = ((area.height + 1) / STEPS).max(1);
         let thickness = (pitch - 1).max(1);
@@ -144,7 +146,8 @@ fn steps(ctx: &RenderContext<'_>, node: &Node, progress: &Progress) -> [Step; ST
     ]
 }
 
-/// Without a gap below it, a full block would merge with the next bar.
+/// Draws a progress bar. Without a gap below it, it uses lower blocks, since full ones would merge
+/// with the next bar.
 fn draw_bar(ctx: &mut RenderContext<'_>, area: Rect, step: &Step, whole: u64, has_gap: bool) {
     let theme = ctx.theme;
     let [full, track] =

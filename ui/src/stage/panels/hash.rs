@@ -14,10 +14,10 @@ use crate::state::{Hit, RenderContext};
 use ratatui::layout::{Margin, Rect};
 use rumormill_scenario::values::format;
 
-/// Rows of the text with its outline.
+/// The height in rows of the text field, with its outline.
 const FIELD_ROWS: u16 = 3;
-/// The rows that large digits must leave: the field, an arrow, the whole hash, a gap, a heading,
-/// and a few below it.
+/// The number of rows that large digits must leave for the rest of the hash panel: the field, an
+/// arrow, the whole hash, a gap, a heading, and a few below it.
 const OTHER_ROWS: u16 = FIELD_ROWS + 4 + 4;
 /// Columns between a shorter text and its hash.
 const GAP: usize = 2;
@@ -76,7 +76,7 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, text: &HashedText, z
     }
 }
 
-/// `suffix` has the nonce that is hashed with the text.
+/// Draws the field with the text to hash. `suffix` has the nonce that is hashed with the text.
 fn draw_field(ctx: &mut RenderContext<'_>, field: Rect, text: &HashedText, suffix: &str) {
     let theme = ctx.theme;
     let (prompt, style) = if text.is_typing {
@@ -113,7 +113,7 @@ fn draw_field(ctx: &mut RenderContext<'_>, field: Rect, text: &HashedText, suffi
     ctx.cursor = cursor;
 }
 
-/// What the hash was one key earlier, two keys earlier, and so on.
+/// Draws the hashes of the text without its last character, its last two, and so on.
 fn draw_shorter_texts(ctx: &mut RenderContext<'_>, parts: &Parts, text: &str) {
     let theme = ctx.theme;
     if text.chars().nth(1).is_none() {
@@ -135,7 +135,8 @@ fn draw_shorter_texts(ctx: &mut RenderContext<'_>, parts: &Parts, text: &str) {
     }
 }
 
-/// A text that is too long loses its start, because it changes at its end.
+/// Shortens a text to `columns` by replacing its start with an ellipsis, because it changes at its
+/// end.
 fn end_of(text: &str, columns: usize, ellipsis: &str) -> String {
     if width(text) <= columns {
         return text.to_owned();

@@ -13,17 +13,21 @@ use rumormill_scenario::values::format;
 
 /// Columns between the parts of the title line.
 const GAP: usize = 3;
-/// A longer story, or a narrower screen, has only the numbers of its steps.
+/// The most steps for which the title line shows a row of progress dots. A longer story shows only
+/// the step's number.
 const MAX_DOTS: u32 = 12;
+/// The width in columns from which the title line shows a row of progress dots.
 const ROOM_FOR_DOTS: u16 = 90;
-/// Columns of a long note. The panels keep still as long as notes are no longer.
+/// The length of a long slide note, in columns, for which room is always reserved. The panels keep
+/// still as long as notes are no longer.
 const USUAL_NOTE: usize = 180;
-/// Rows of a note: one for its time, and one for its button.
+/// The minimum height of a slide's note in rows: one for its time, and one for its button.
 const MIN_ROWS: usize = 2;
-/// Rows of the screen from which the note has a margin.
+/// The screen height in rows from which a slide's note gets a margin.
 const ROOM_FOR_MARGIN: u16 = 36;
-/// Columns left of a note, for its bar, and right of it, for its button or its time.
+/// The number of columns to the left of a slide's note, for its colored bar.
 const BAR: u16 = 3;
+/// The number of columns to the right of a slide's note, for its button or its time.
 const CORNER: u16 = 12;
 
 pub(crate) fn title(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage, pacing: Pacing) {
@@ -72,22 +76,24 @@ pub(crate) fn title(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage, paci
     }
 }
 
-/// Where the parts of a note go.
+/// The layout of the card that shows a slide's note.
 #[derive(Debug)]
 struct NoteLayout<'a> {
-    /// All of it, with its background.
+    /// The whole area of the note's card, including its background.
     card: Rect,
     text: Rect,
     lines: Vec<&'a str>,
-    /// One row at its upper right, and one at its lower right.
+    /// The row at the upper right of the note, for its time.
     time: Rect,
+    /// The row at the lower right of the note, for its button.
     corner: Rect,
-    /// What is left for the panels.
+    /// The area below the note, which is left for the panels.
     rest: Rect,
 }
 
 impl<'a> NoteLayout<'a> {
-    /// `margin` is the number of empty rows on each side of the card, and inside it.
+    /// Lays out a slide's note at the top of an area. `margin` is the number of empty rows on each
+    /// side of the card, and inside it.
     fn new(note: &'a str, area: Rect, margin: u16) -> Self {
         let columns = usize::from(area.width.saturating_sub(2 + BAR + CORNER)).max(1);
         let reserved = USUAL_NOTE.div_ceil(columns).max(MIN_ROWS);
@@ -111,8 +117,8 @@ impl<'a> NoteLayout<'a> {
     }
 }
 
-/// Draws the last note at the upper edge of an area, with the key that goes on, and returns the
-/// rest.
+/// Draws the latest note of the story at the top of an area, with the key that advances it, and
+/// returns the area below.
 pub(crate) fn note(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage, pacing: Pacing) -> Rect {
     let theme = ctx.theme;
     let snapshot = ctx.snapshot;
@@ -156,7 +162,8 @@ pub(crate) fn note(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage, pacin
     place.rest
 }
 
-/// The word on the button of a note, if it has one.
+/// Returns the label of the button that advances the story ("next", "resume" or "skip"), or `None`
+/// if there is no button.
 fn effect_of_next(stage: &Stage, pacing: Pacing) -> Option<&'static str> {
     if stage.comparison.is_some() {
         None
@@ -168,7 +175,7 @@ fn effect_of_next(stage: &Stage, pacing: Pacing) -> Option<&'static str> {
     }
 }
 
-/// Writes a line of a note, and underlines what stands out in the picture.
+/// Draws a line of a slide's note, and underlines the words that are highlighted in the panels.
 fn draw_line(ctx: &mut RenderContext<'_>, row: Rect, line: &str, style: Style) {
     let theme = ctx.theme;
     ctx.line(row).put(line, style);
@@ -181,7 +188,8 @@ fn draw_line(ctx: &mut RenderContext<'_>, row: Rect, line: &str, style: Style) {
     }
 }
 
-/// Where a line has these words, but not as a part of a longer word or number.
+/// Returns the byte offsets at which a line contains `words`, except as part of a longer word or
+/// number.
 fn places_of(words: &str, line: &str) -> Vec<usize> {
     let mut places = Vec::new();
     for (start, _) in line.match_indices(words) {
@@ -194,8 +202,8 @@ fn places_of(words: &str, line: &str) -> Vec<usize> {
     places
 }
 
-/// Says what comes after the note: the next step, or the next story. Returns false if there is
-/// nothing to say.
+/// Draws a line that says what comes next: the next step, or the next story. Returns false if there
+/// is nothing to say.
 pub(crate) fn draw_outlook(
     ctx: &mut RenderContext<'_>,
     line: Rect,
@@ -251,7 +259,8 @@ fn draw_sequel(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage) -> bool {
     true
 }
 
-/// The lines of a text if they can break between its sentences, which reads best.
+/// Wraps a text only between its sentences, which reads best. Returns `None` if that doesn't fit
+/// into `most` lines.
 fn sentences(mut text: &str, columns: usize, most: usize) -> Option<Vec<&str>> {
     let mut lines = Vec::new();
     while width(text) > columns {

@@ -33,7 +33,8 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect) {
     }
 }
 
-/// `None` for a word that only looks like the name of a node.
+/// Returns the entry to display for something that a slide's note mentions, or `None` for a word
+/// that only looks like the name of a node.
 fn entry(ctx: &RenderContext<'_>, mention: &Mention) -> Option<Entry> {
     let mut entry = Entry {
         before: String::new(),

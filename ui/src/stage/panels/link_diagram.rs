@@ -37,13 +37,15 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, node: u32, peer: u32
     diagram.draw_row(ctx, explanation, explained, frame::Part::Fields(&mut Scroll::default()));
 }
 
-/// When the run last left a note. What has happened since is new to the audience.
+/// Returns the time at which the run last moved on from a slide's note. What has happened since is
+/// new to the audience.
 fn start_of_step(snapshot: &Snapshot) -> Duration {
     let mut notes = snapshot.story.iter().rev().filter(|moment| moment.scene.note.is_some());
     notes.nth(snapshot.waits_for_reader().into()).map_or(Duration::ZERO, |moment| moment.at)
 }
 
-/// The new message whose kind the note names first, or else the latest message.
+/// Returns the diagram row to explain: the new message whose kind the slide's note mentions first,
+/// or else the latest message.
 fn explained_row<'a>(
     sequence: &'a Sequence,
     since: Duration,

@@ -16,26 +16,28 @@ use rumormill_scenario::state::model::{AccountId, BlockPlace, PaymentStatus, Sna
 use rumormill_scenario::values::format;
 use std::cmp::Reverse;
 
-/// Columns of the line behind the next block, with its margins.
+/// The width in columns, including margins, of the line between the next block's payments and the
+/// others.
 const DIVIDER: u16 = 2;
 /// The most columns from one payment to the next.
 const MAX_STEP: usize = 24;
-/// The latest blocks, which may not have reached all nodes.
+/// How many of the latest blocks are assumed not to have reached all nodes yet.
 const SPREADING_BLOCKS: usize = 3;
 /// Columns between two entries of the legend.
 const GAP: u16 = 2;
-/// The columns from the divider on that the legend needs with all its words.
+/// The number of columns, to the right of the divider, that the legend needs for its full wording.
 const ROOM_FOR_LEGEND: u16 = 54;
 
-/// What sets a payment apart, beyond its fee.
+/// What sets a pending payment apart in the mempool chart, beyond its fee.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Kind {
     Plain,
-    /// It was in a block that has been dropped.
+    /// The payment was in a block that a reorg has dropped.
     Returned,
-    /// No fee can get it into the next block, because an earlier one of its sender has to go first.
+    /// No fee can get the payment into the next block, because an earlier one of its sender has to
+    /// go first.
     HeldBack,
-    /// It offers enough, but the miner hasn't selected it.
+    /// The payment offers a high enough fee, but the miner hasn't selected it.
     LeftOut,
 }
 
@@ -51,12 +53,13 @@ impl Kind {
     }
 }
 
-/// The listed payments that wait, in the order of their columns.
+/// The pending payments in the mempool chart, in the order in which they are drawn.
 struct Queue {
     transfers: Vec<Transfer>,
-    /// For each of them.
+    /// The kind of each pending payment, in the same order as the transfers.
     kinds: Vec<Kind>,
-    /// How many of them the next block has; `None` if no miner has told, as in old recordings.
+    /// How many of the pending payments are selected for the next block, or `None` if no miner has
+    /// reported that, as in old recordings.
     selected: Option<usize>,
 }
 
@@ -113,7 +116,8 @@ impl Queue {
     }
 }
 
-/// The payments in the latest blocks. A node that lacks those blocks still reports them as pending.
+/// Returns the payer, nonce and receiver of each payment in the latest blocks. A node that lacks
+/// those blocks still reports them as pending.
 fn just_mined(snapshot: &Snapshot) -> SmallSet<(AccountId, u64, AccountId)> {
     let mut mined = Vec::new();
     for block in snapshot.chain.iter().rev().take(SPREADING_BLOCKS) {
@@ -127,18 +131,18 @@ fn just_mined(snapshot: &Snapshot) -> SmallSet<(AccountId, u64, AccountId)> {
     mined.into_iter().collect()
 }
 
-/// Where the columns of a queue go.
+/// The layout of the mempool chart, which has a vertical bar for each pending payment.
 struct Columns {
     plot: Rect,
     count: usize,
-    /// The number of those before the divider.
+    /// The number of payments that go into the next block, and are drawn before the divider.
     in_block: usize,
     highest_fee: u64,
 }
 
 impl Columns {
-    /// The offset of a payment in the plot. Payments share a column if there are more than the plot
-    /// has.
+    /// Returns the horizontal offset of a payment's bar in the plot. Payments share a column if
+    /// there are more than the plot has.
     fn x(&self, position: usize) -> u16 {
         self.offset(position) + if position >= self.in_block { DIVIDER } else { 0 }
     }
@@ -147,22 +151,23 @@ impl Columns {
         usize::from(self.plot.width.saturating_sub(DIVIDER)).min(self.count * MAX_STEP)
     }
 
-    /// The same without the divider.
+    /// Returns the horizontal offset of a payment's bar, not counting the width of the divider.
     fn offset(&self, position: usize) -> u16 {
         (position * self.room() / self.count) as u16
     }
 
-    /// The columns of a payment, without the gap behind it.
+    /// Returns the width in columns of a payment's bar, without the gap after it.
     fn width(&self) -> u16 {
         (self.room() / self.count).saturating_sub(1).max(1) as u16
     }
 
-    /// The offset of the line behind the next block; `None` if all payments are in it.
+    /// Returns the horizontal offset of the line after the next block's payments, or `None` if all
+    /// payments are in that block.
     fn divider(&self) -> Option<u16> {
         (self.in_block < self.count).then(|| self.x(self.in_block) - DIVIDER)
     }
 
-    /// The height of a fee in eighths of a row.
+    /// Returns the height of the bar for a fee, in eighths of a row.
     fn eighths(&self, fee: u64) -> u16 {
         (u128::from(fee) * 8 * u128::from(self.plot.height)).div_ceil(self.highest_fee.into())
             as u16
@@ -172,7 +177,7 @@ impl Columns {
         self.eighths(fee).div_ceil(8)
     }
 
-    /// Rows count from the bottom.
+    /// Returns a one-row area of the plot at offset `x`, with `row` counted from the bottom.
     fn cells(&self, x: u16, row: u16, width: u16) -> Rect {
         Rect::new(self.plot.x + x, self.plot.bottom().saturating_sub(row + 1), width, 1)
             .intersection(self.plot)
@@ -296,7 +301,8 @@ fn draw_legend(
     }
 }
 
-/// With the size of a block, if the note names it.
+/// Returns the legend entry for the next block, with the block's capacity if the slide's note
+/// mentions it.
 fn next_block_entry(ctx: &RenderContext<'_>, block_capacity: u64, style: Style) -> Phrase {
     let entry = Phrase::new("next block", style);
     let size = format::plural(block_capacity, "payment", "payments");
@@ -306,8 +312,8 @@ fn next_block_entry(ctx: &RenderContext<'_>, block_capacity: u64, style: Style) 
     entry.text(": room for ", style).value(&size, style)
 }
 
-/// The fee below each column. Where they are too narrow: below the first, the last one in the
-/// block, and the last of all.
+/// Draws the fee below each payment's bar. If the bars are too narrow, it labels only the first,
+/// the last one in the block, and the last of all.
 fn draw_fees(ctx: &mut RenderContext<'_>, row: Rect, queue: &Queue, columns: &Columns) {
     let positions = if usize::from(columns.width()) >= "0.01".len() {
         (0..columns.count).collect()
@@ -329,7 +335,7 @@ fn draw_fees(ctx: &mut RenderContext<'_>, row: Rect, queue: &Queue, columns: &Co
     }
 }
 
-/// Points out the payments of named nodes: above a low column, and beside a high one.
+/// Labels the payments of named nodes: above a low bar, and beside a high one.
 fn draw_names(ctx: &mut RenderContext<'_>, queue: &Queue, columns: &Columns) {
     let style = ctx.theme.ok.bold();
     let [down, stem, left] = ctx.glyphs.set.choose(["↓", "│", "← "], ["v", "|", "< "]);
@@ -375,7 +381,8 @@ fn draw_names(ctx: &mut RenderContext<'_>, queue: &Queue, columns: &Columns) {
     }
 }
 
-/// `None` unless the payer is a named node.
+/// Returns the label for a payment, with its payer, receiver and fee, or `None` unless the payer is
+/// a named node.
 fn label(
     ctx: &RenderContext<'_>,
     transfer: &Transfer,

@@ -9,21 +9,22 @@ use ratatui::layout::Rect;
 use ratatui::style::Style;
 use rumormill_scenario::values::format;
 
-/// The hex digits of a whole hash.
+/// The number of hex digits in a whole hash.
 pub(super) const HASH_DIGITS: usize = 64;
-/// Columns of the nonce in a list of tries.
+/// The width in columns of the nonce in a list of mining attempts.
 const NONCE: usize = 10;
-/// Columns of a verdict on a try, with the gap before it.
+/// The width in columns of the verdict on a mining attempt, including the gap before it.
 const VERDICT: usize = 20;
 
-/// The largest type that leaves a hash no more than these rows; `None` if there is only ordinary
-/// text.
+/// Returns the largest digit size at which a hash fits into `rows`, or `None` if only ordinary text
+/// is possible.
 pub(super) fn large_size(ctx: &RenderContext<'_>, rows: u16) -> Option<DigitSize> {
     let sizes: &[DigitSize] = ctx.glyphs.set.choose(&[DigitSize::Tall, DigitSize::Wide], &[]);
     sizes.iter().copied().find(|size| size.rows() <= rows)
 }
 
-/// As many of the first digits of a hash as fit. Its leading zeros stand out.
+/// Draws as many of a hash's first digits as fit, in large type, with its leading zeros
+/// highlighted.
 pub(super) fn draw_large_hash(
     ctx: &mut RenderContext<'_>,
     area: Rect,
@@ -56,8 +57,8 @@ pub(super) fn progress(search: &Search) -> String {
     )
 }
 
-/// The latest tries that fit, the last one at the bottom. `success` says what is good about a hash
-/// that is low enough.
+/// Draws the latest attempts of a nonce search that fit, the last one at the bottom. `failure` and
+/// `success` are the verdicts for a hash that is too high, and for one that is low enough.
 pub(super) fn draw_tries(
     ctx: &mut RenderContext<'_>,
     area: Rect,

@@ -34,7 +34,8 @@ use ratatui::style::Style;
 use rumormill_scenario::preset::{Stage, StagePanel, Subject};
 use rumormill_scenario::state::model::{AccountId, Node};
 
-/// The rows inside a frame from which the first one stays empty.
+/// The inner height of a panel's frame, in rows, from which its first row is left empty as a
+/// margin.
 const ROOM_FOR_MARGIN: u16 = 12;
 
 pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage, state: &StageState) {
@@ -81,18 +82,18 @@ fn draw_panel(
     }
 }
 
-/// The node that the story is about.
+/// Returns the node that the story is about, which is node 0 by default.
 fn subject<'a>(ctx: &RenderContext<'a>, stage: &Stage) -> Option<&'a Node> {
     ctx.snapshot.node(stage.subject.unwrap_or(0))
 }
 
-/// Whether the preset has given a node a name, or it spends coins twice. Its payments are a part of
-/// the story.
+/// Returns whether a node is a character in the story, whose payments are shown: the preset has
+/// given it a name, or it double-spends.
 fn is_named(node: &Node) -> bool {
     node.spends_twice() || !node.is_numbered()
 }
 
-/// The node of an account, if it [`is_named`].
+/// Returns the node that owns an account, if it's a character in the story (see [`is_named`]).
 fn named<'a>(ctx: &RenderContext<'a>, account: &AccountId) -> Option<&'a Node> {
     let id = account.to_string();
     ctx.snapshot.nodes.iter().find(|node| node.id == id).filter(|node| is_named(node))
@@ -107,8 +108,8 @@ fn frame(ctx: &mut RenderContext<'_>, area: Rect, title: &str, note: &str) -> Re
         .inner(Margin::new(columns, 0))
 }
 
-/// Makes cells that show a subject stand out if the note names it. It is for the title of a frame,
-/// which has no style of its own.
+/// Highlights already drawn cells if the slide's note mentions their subject. It is for the title
+/// of a frame, which has no style of its own.
 fn spot_cells(ctx: &mut RenderContext<'_>, cells: Rect, subject: &Subject) {
     if !cells.is_empty() {
         let style = ctx.spot(subject, Style::new());

@@ -13,14 +13,16 @@ use rumormill_scenario::preset::{Stage, Subject};
 use rumormill_scenario::state::model::{Ban, Node, Peer};
 use rumormill_scenario::values::format;
 
-/// Columns of a reputation behind the longest bar, with the gaps around it.
+/// The width in columns of the reputation number after the longest bar, including the gaps around
+/// it.
 const NUMBER: u16 = 7;
-/// Columns of what an adversary is called.
+/// The width in columns of a peer's role, which is "attacker" or "honest".
 const ROLE: u16 = 11;
-/// Bytes per second. Less does not fill a bar, so that pings do not look like a flood.
+/// The lowest full scale of the traffic bars, in bytes per second, so that pings do not look like a
+/// flood.
 const MIN_RATE: u64 = 10_000;
-/// The least reputation that fills a bar. It is a little beyond the limit for a connection, so that
-/// this is in sight.
+/// The lowest full scale of the reputation bars. It is a little beyond the disconnect threshold, so
+/// that the threshold is in view.
 const MIN_REPUTATION: f64 = 25.0;
 /// The most rows from one peer to the next.
 const MAX_STEP: u16 = 5;
@@ -32,7 +34,7 @@ enum Row<'a> {
     Peer(&'a Peer),
 }
 
-/// The columns of the table, each with the rows of all peers.
+/// The layout of the table of peers: an area for each column, spanning the rows of all peers.
 struct Table {
     head: Rect,
     names: Rect,
@@ -40,10 +42,11 @@ struct Table {
     reputations: Rect,
     numbers: Rect,
     rates: Rect,
-    /// Rows from one peer to the next, and those of its bars.
+    /// The number of rows from one peer to the next.
     step: u16,
+    /// The height of a peer's bars, in rows.
     thickness: u16,
-    /// Rows above the first peer.
+    /// The number of empty rows above the first peer.
     lead: u16,
 }
 
@@ -78,34 +81,35 @@ impl Table {
         ((self.names.height + self.step - self.thickness - self.lead) / self.step).into()
     }
 
-    /// The rows of a peer's bar in a column.
+    /// Returns the area of a peer's bar within a column of the table.
     fn bar(&self, column: Rect, position: usize) -> Rect {
         let above = self.lead + position as u16 * self.step;
         layout::top(layout::top(column, above).1, self.thickness).0
     }
 
-    /// The row of a peer's text in a column.
+    /// Returns the row for a peer's text within a column of the table.
     fn text(&self, column: Rect, position: usize) -> Rect {
         layout::row(self.bar(column, position), usize::from((self.thickness - 1) / 2))
     }
 }
 
-/// What the ends of the bars stand for.
+/// The reputation and the traffic rate that a full-length bar stands for.
 struct Scale {
     reputation: f64,
     rate: u64,
 }
 
 impl Scale {
-    /// The cells from zero to a reputation, in a column that has zero in its middle.
+    /// Returns the length in cells of the bar for a reputation, in a column that has zero in its
+    /// middle.
     fn cells(&self, reputation: f64, column: Rect) -> u16 {
         let half = column.width.saturating_sub(1) / 2;
         ((reputation.abs() / self.reputation * f64::from(half)).ceil() as u16).min(half)
     }
 }
 
-/// A note about an honest node and a peer that it has or has banned is shown from that node's side.
-/// Any other is about the `selected` one.
+/// Returns the node whose peers are shown: an honest node that the slide's note mentions along with
+/// one of its current or banned peers, or else `selected`.
 fn viewpoint<'a>(ctx: &RenderContext<'a>, stage: &Stage, selected: &'a Node) -> &'a Node {
     // The mentions of the stage outlast the pause, so the panel stays with its node until the next
     // note.
@@ -142,8 +146,8 @@ impl<'a> Row<'a> {
         }
     }
 
-    /// Those that the note names come first, so that they are never cut off. Bans follow, and then
-    /// the rarer kind of peers.
+    /// Returns the sort key of a row. Peers that the slide's note mentions come first, so that they
+    /// are never cut off. Bans follow, and then attackers or honest peers, whichever are fewer.
     fn rank(&self, ctx: &RenderContext<'_>, are_most_hostile: bool) -> (u8, Option<u32>) {
         let node = self.node(ctx);
         let rank = match node {
@@ -219,8 +223,8 @@ fn draw_frame(ctx: &mut RenderContext<'_>, area: Rect, node: &Node, peers: usize
     inside
 }
 
-/// The titles of the columns, and lines at a reputation of zero and at the one that ends a
-/// connection.
+/// Draws the column titles, and vertical lines at a reputation of zero and at the disconnect
+/// threshold.
 fn draw_axes(ctx: &mut RenderContext<'_>, table: &Table, scale: &Scale, rows: usize) {
     let theme = ctx.theme;
     let [zero, limit] = ctx.glyphs.set.choose(["│", "┊"], ["|", ":"]);
@@ -245,7 +249,7 @@ fn draw_axes(ctx: &mut RenderContext<'_>, table: &Table, scale: &Scale, rows: us
     head.skip(1).column(usize::from(table.rates.x - table.head.x)).put("sends", theme.label);
 }
 
-/// Returns the style of the row's node.
+/// Draws a peer's symbol and name, and returns the style of its node.
 fn draw_name(ctx: &mut RenderContext<'_>, area: Rect, row: &Row<'_>) -> Style {
     let node = row.node(ctx);
     let (symbol, style) = match (row, node) {
@@ -306,7 +310,8 @@ fn draw_reputation(
     ctx.line(row).skip(usize::from(end) + 1).put(&number, style);
 }
 
-/// `rate` is `None` until it has been measured.
+/// Draws the rate at which a peer sends, as a bar and a number. `rate` is `None` until it has been
+/// measured.
 fn draw_rate(
     ctx: &mut RenderContext<'_>,
     table: &Table,

@@ -1,4 +1,4 @@
-//! A line of text, of which some words may be what the note names.
+//! A line of styled text, in which the words that a slide's note mentions are highlighted.
 
 use crate::canvas::line_writer::width;
 use crate::state::RenderContext;
@@ -24,7 +24,8 @@ impl Phrase {
         self.subject(text, None, style)
     }
 
-    /// Adds a number with its unit or noun, written as in a note.
+    /// Appends a number with its unit or noun, which is highlighted if the slide's note has the
+    /// same words.
     pub(super) fn value(self, text: &str, style: Style) -> Self {
         self.subject(text, Some(Subject::Value(text.to_owned())), style)
     }
@@ -39,7 +40,8 @@ impl Phrase {
         u16::try_from(columns).unwrap_or(u16::MAX)
     }
 
-    /// A subject that is cut off doesn't count as shown.
+    /// Draws the phrase, and highlights the parts that the slide's note mentions. A part that is
+    /// cut off doesn't count as shown.
     pub(super) fn draw(&self, ctx: &mut RenderContext<'_>, row: Rect) {
         let mut used = 0;
         for part in &self.0 {

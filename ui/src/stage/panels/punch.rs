@@ -11,14 +11,14 @@ use rumormill_scenario::preset::{HolePunch, PunchPhase, Subject};
 use rumormill_scenario::values::format;
 use std::time::Duration;
 
-/// Columns of a time with the gap behind it.
+/// The width in columns of a message's timestamp, including the gap after it.
 const TIME: u16 = 8;
 /// Columns from a node to its router.
 const TO_ROUTER: u16 = 4;
-/// Rows of the names and the addresses.
+/// The number of rows above the sequence diagram, for the nodes' names and the routers' addresses.
 const HEAD: u16 = 2;
-/// The rows of the messages begin a new paragraph at these positions: the blocked dial, and then
-/// each phase.
+/// The indices of the messages that get extra space above them: the blocked dial, and then the
+/// first of each phase.
 const PARAGRAPHS: [u16; 5] = [0, 1, 2, 4, 6];
 const MESSAGES: u16 = 8;
 
@@ -37,17 +37,18 @@ struct Arrow {
     label: String,
 }
 
-/// The columns of the diagram, and the rows of its messages.
+/// The layout of the hole-punching sequence diagram: the columns of its lifelines, and the rows of
+/// its messages.
 #[derive(Debug, PartialEq, Eq)]
 struct Lanes {
-    /// In the order of [`Party`].
+    /// The screen column of each node's lifeline, in the order of [`Party`].
     nodes: [u16; 3],
     routers: [u16; 2],
     head: Rect,
     body: Rect,
     /// Rows from one message to the next.
     step: u16,
-    /// Further rows before a paragraph.
+    /// The number of extra rows before each phase of the hole punch.
     gap: u16,
 }
 
@@ -76,8 +77,8 @@ impl Lanes {
         )
     }
 
-    /// The part of a row that is in the open Internet, on the side of the node behind a router that
-    /// a message leaves or reaches.
+    /// Returns the area for a message's label: the part of its row that stands for the open
+    /// Internet, on the side of the NATed node that the message leaves or reaches.
     fn label_area(&self, row: Rect, arrow: &Arrow) -> Rect {
         let [_, middle, _] = self.nodes;
         match (arrow.from, arrow.to) {
@@ -89,12 +90,12 @@ impl Lanes {
     }
 }
 
-/// The cells of a row from one column up to another.
+/// Returns the cells of a row from one column up to, but not including, another.
 fn span(row: Rect, from: u16, to: u16) -> Rect {
     Rect { x: from, width: to.saturating_sub(from), ..row }
 }
 
-/// All messages after the blocked dial.
+/// Returns an arrow for each message of a hole punch after the blocked dial.
 fn arrows(punch: &HolePunch, [first, second]: [&str; 2]) -> [Arrow; MESSAGES as usize - 1] {
     use Party::{First, Second, Via};
     use PunchPhase::{Dial, Handshake, Introduction, Request};
@@ -112,7 +113,8 @@ fn arrows(punch: &HolePunch, [first, second]: [&str; 2]) -> [Arrow; MESSAGES as 
     ]
 }
 
-/// `until` is the last phase that is shown. It stands out.
+/// Draws a hole punch as a sequence diagram. `until` is the last phase to show, which is
+/// highlighted.
 pub(super) fn draw(
     ctx: &mut RenderContext<'_>,
     area: Rect,
@@ -151,7 +153,7 @@ pub(super) fn draw(
     }
 }
 
-/// Its line ends at the router.
+/// Draws the failed dial before the hole punch, as an arrow that ends at the router.
 fn draw_blocked_dial(ctx: &mut RenderContext<'_>, lanes: &Lanes, at: Duration, name: &str) {
     let theme = ctx.theme;
     let row = lanes.row(0);
@@ -169,8 +171,8 @@ fn draw_blocked_dial(ctx: &mut RenderContext<'_>, lanes: &Lanes, at: Duration, n
         .put(&label, theme.bad);
 }
 
-/// Writes the name of a node between two other texts. `place` says how many of the spare columns
-/// come before them.
+/// Draws the name of a node between two other texts. `place` aligns them, by returning how many of
+/// the spare columns come first.
 fn draw_party(
     ctx: &mut RenderContext<'_>,
     area: Rect,
@@ -243,7 +245,7 @@ fn draw_lifelines(ctx: &mut RenderContext<'_>, row: Rect, lanes: &Lanes) {
     }
 }
 
-/// Its line leaves a hole in each router that it passes.
+/// Draws a message as a labeled arrow, which leaves a hole in each router that it passes.
 fn draw_arrow(ctx: &mut RenderContext<'_>, row: Rect, lanes: &Lanes, arrow: &Arrow, style: Style) {
     let [line, to_left, to_right] = ctx.glyphs.set.choose(["─", "◀", "▶"], ["-", "<", ">"]);
     let from = lanes.nodes[arrow.from as usize];

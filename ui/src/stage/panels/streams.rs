@@ -14,9 +14,10 @@ use std::cmp::Reverse;
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
-/// Columns of the text beside a row.
+/// The width in columns of the label beside a stream's row.
 const LABEL: u16 = 22;
-/// The fewest rows of a stream, which its text needs. With more, the last one is a gap.
+/// The minimum height in rows of a stream's lane, which its label needs. With more, the last one is
+/// a gap.
 const LANE_ROWS: u16 = 2;
 /// The columns by which a block is wider than those of the next faster stream.
 const GROWTH: u16 = 2;
@@ -45,13 +46,14 @@ impl Lanes {
         }
     }
 
-    /// The part of an area that belongs to the stream with this rank, the slowest first.
+    /// Returns the part of an area that belongs to the stream with this rank, where the slowest is
+    /// first.
     fn lane(&self, area: Rect, rank: u16) -> Rect {
         let gap = u16::from(self.rows > LANE_ROWS);
         layout::top(layout::top(area, rank * self.rows).1, self.rows - gap).0
     }
 
-    /// What the slowest and the fastest stream are good for.
+    /// Returns the caption that says what a stream is good for, if it's the slowest or the fastest.
     const fn purpose(&self, rank: u16) -> Option<&'static str> {
         match rank {
             0 => Some("hard to replace"),
@@ -60,7 +62,7 @@ impl Lanes {
         }
     }
 
-    /// The cells of the blocks of a stream, whose times are in order.
+    /// Returns the area of each block of a stream along the time axis. `times` must be sorted.
     fn blocks(&self, rank: u16, times: &[Duration]) -> Vec<Rect> {
         let lane = self.lane(self.tracks, rank);
         let faster_streams = self.count - 1 - rank;

@@ -18,29 +18,31 @@ use rumormill_scenario::values::format;
 
 /// The columns between two cards.
 const LINK: u16 = 1;
-/// The rows inside a card, without and with gaps between their groups. A payment and a verdict may
-/// take two rows each.
+/// The number of rows inside a block's card, without gaps between its groups. A payment and a
+/// verdict may take two rows each.
 const TIGHT_ROWS: u16 = 9;
+/// The number of rows inside a block's card, with gaps between its groups.
 const ROOMY_ROWS: u16 = 12;
-/// The rows of an explanation below the tries.
+/// The number of rows for the explanation below the list of mining attempts.
 const ADVICE_ROWS: u16 = 2;
-/// The fewest rows below the cards: a frame, three tries, and that explanation.
+/// The minimum number of rows below the cards: a frame, three mining attempts, and an explanation.
 const LOG_ROWS: u16 = 2 + 3 + ADVICE_ROWS;
-/// The type of the hash in a card that has room for it.
+/// The digit size of the hash in a card that has room for large type.
 const LARGE: DigitSize = DigitSize::Narrow;
-/// Columns of the labels in a card, and of the shorter ones in a narrow card.
+/// The width in columns of the labels in a block's card.
 const LABEL: usize = 12;
+/// The width in columns of the shorter labels in a narrow card.
 const SHORT_LABEL: usize = 7;
-/// The digits of a hash that a card shows.
+/// The fewest digits of a hash that must fit beside the full-length labels of a card.
 const MIN_DIGITS: usize = 8;
 
 #[derive(Debug)]
 struct Table {
     cards: Vec<Rect>,
     log: Rect,
-    /// The rows between the groups of a card.
+    /// The number of empty rows between the groups of lines in a card.
     gap: u16,
-    /// The rows of the hash in large type.
+    /// The number of rows for the hash in large type, or 0 if there is no room for it.
     large: u16,
     label: usize,
     digits: usize,
@@ -173,7 +175,8 @@ fn draw_hash(
     }
 }
 
-/// The first payment and the Merkle root. Both stand out once they are changed.
+/// Draws a block's first payment and its Merkle root. Both are highlighted once they have been
+/// changed.
 fn draw_body(
     ctx: &mut RenderContext<'_>,
     area: Rect,
@@ -245,7 +248,7 @@ fn draw_log(ctx: &mut RenderContext<'_>, table: &Table, copy: &ChainCopy) {
     }
 }
 
-/// Returns the area below the tries.
+/// Draws the latest attempts to mine a block again, and returns the area below them.
 fn draw_search(ctx: &mut RenderContext<'_>, area: Rect, height: u64, search: &Search) -> Rect {
     let title = format!("Mining block {} again", format::exact(height));
     let inside = layout::inset(ctx.frame(area, &title, &mining::progress(search)));
@@ -254,7 +257,8 @@ fn draw_search(ctx: &mut RenderContext<'_>, area: Rect, height: u64, search: &Se
     below
 }
 
-/// What no amount of mining repairs.
+/// Returns a warning that a changed payment's signature is invalid, which no amount of mining
+/// repairs, or `None` if all are valid.
 fn signature_warning(ctx: &RenderContext<'_>, copy: &ChainCopy) -> Option<String> {
     let position = (0..copy.blocks.len()).find(|position| !copy.has_signature(*position))?;
     let block = &copy.blocks[position];
@@ -266,7 +270,7 @@ fn signature_warning(ctx: &RenderContext<'_>, copy: &ChainCopy) -> Option<String
     ))
 }
 
-/// What to try next.
+/// Returns a hint about which key to try next in the tampering demo, if there is one.
 fn advice(ctx: &RenderContext<'_>, copy: &ChainCopy) -> Option<String> {
     if copy.is_mining() || copy.input.is_some() {
         return None;

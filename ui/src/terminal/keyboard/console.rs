@@ -8,9 +8,10 @@ use ratatui::crossterm::event::{
 use std::io;
 use std::time::Duration;
 
-/// Events handled before the next frame, so that a held key or a paste doesn't block drawing.
+/// The most console events that are handled before the next frame, so that a held key or a paste
+/// doesn't block drawing.
 const MAX_EVENTS: usize = 256;
-/// Time to wait for further events.
+/// How long to wait for a further console event after one has arrived.
 const NEXT_EVENT: Duration = Duration::from_millis(1);
 
 pub(super) struct Events;

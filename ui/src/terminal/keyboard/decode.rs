@@ -6,11 +6,12 @@ use std::ops::RangeInclusive;
 
 pub(super) const ESC: u8 = 0x1b;
 
-/// The bits of a key's modifiers, which a sequence has as their sum plus one.
+/// The bit for Shift among a key's modifiers. An escape sequence carries the sum of these bits plus
+/// one.
 const SHIFT: u32 = 1;
 const ALT: u32 = 2;
 const CONTROL: u32 = 4;
-/// iTerm2 can report Option as this.
+/// The modifier bit for Meta, which is how iTerm2 can report the Option key.
 const META: u32 = 8;
 /// In kitty's sequences, the bits of Cmd (or Super), Hyper and Meta. They make a key a shortcut of
 /// the desktop.
@@ -22,10 +23,11 @@ const FUNCTIONAL_KEYS: RangeInclusive<u32> = 0xe000..=0xf8ff;
 
 /// The bits of a mouse button's number that stand for Shift, Alt and Ctrl.
 const MOUSE_MODIFIERS: u32 = 0b1_1100;
-/// Older mouse reports add this to a number, to make it printable.
+/// The offset that older mouse reports add to each number, to make it printable.
 const MOUSE_OFFSET: u32 = 32;
 
-/// `None` for anything that the dashboard has no use for.
+/// Decodes one complete character or escape sequence into a key or mouse input. Returns `None` for
+/// anything that the dashboard has no use for.
 pub(super) fn decode(bytes: &[u8]) -> Option<Gesture> {
     match bytes {
         [ESC, b'[', b'M', button, column, row] => {
@@ -54,7 +56,8 @@ pub(super) fn decode(bytes: &[u8]) -> Option<Gesture> {
     }
 }
 
-/// Reads parameters such as `1;5`. An omitted one is 1, and the details after a colon don't matter.
+/// Parses the parameters of an escape sequence, such as `1;5`. An omitted one is 1, and the details
+/// after a colon are ignored.
 fn numbers(parameters: &[u8]) -> Option<Vec<u32>> {
     let mut numbers = Vec::new();
     for parameter in str::from_utf8(parameters).ok()?.split(';') {

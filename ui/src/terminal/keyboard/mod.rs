@@ -43,8 +43,8 @@ impl Keyboard {
         Ok(inputs)
     }
 
-    /// Gives the terminal a moment to tell its background, so that the first frame has the right
-    /// colors. Returns the keys typed meanwhile.
+    /// Waits briefly for the terminal to report its background color, so that the first frame has
+    /// the right colors. Returns the keys typed meanwhile.
     pub(super) fn await_background(&mut self) -> io::Result<Vec<Gesture>> {
         let asked = Instant::now();
         self.answers.expect(asked);
@@ -58,14 +58,17 @@ impl Keyboard {
         Ok(inputs)
     }
 
-    /// The background, if the terminal has told it since the last call.
+    /// Returns the background color, if the terminal has reported it since the last call.
     pub(super) fn take_background(&mut self) -> Option<Rgb> {
         self.answers.background.take()
     }
 }
 
-/// What the user has meant by a gesture. tmux and screen send Esc and a quick key just like that
-/// key with Alt, which only a field has a use for.
+/// Splits Alt with a key into Esc and that key, unless the app has a use for Alt there, and passes
+/// other input through.
+///
+/// tmux and screen send Esc and a quick key just like that key with Alt, which only a text field
+/// has a use for.
 pub(crate) fn meaning_of(gesture: Gesture, app: &App) -> Vec<Gesture> {
     match gesture {
         Gesture::Alt(key) if cfg!(unix) && !app.takes_alt(key) => {

@@ -20,23 +20,26 @@ use std::time::Duration;
 const PASTE_START: &[u8] = b"\x1b[200~";
 const PASTE_END: &[u8] = b"\x1b[201~";
 const MOUSE_START: &[u8] = b"\x1b[<";
-/// How the terminal's answer about its background begins.
+/// The bytes with which the terminal's answer about its background color begins.
 const BACKGROUND: &[u8] = b"\x1b]11;";
 
-/// Bytes that are further apart weren't sent together. It is also how long the Esc key takes.
+/// The pause after which input bytes are assumed not to have been sent together. It is also how
+/// long the Esc key takes.
 pub(crate) const PAUSE: Duration = Duration::from_millis(100);
-/// Long enough for TCP to send a packet again, twice.
+/// How long an incomplete escape sequence normally waits for its rest: long enough for TCP to send
+/// a packet again, twice.
 const SHORT_STALL: Duration = Duration::from_secs(1);
 const LONG_STALL: Duration = Duration::from_secs(5);
 
-/// The bytes of a sequence that are kept. No key is nearly as long.
+/// The most bytes of an escape sequence that are kept. No key is nearly as long.
 pub(super) const MAX_SEQUENCE: usize = 256;
-/// The same for a paste. What is left of a longer one is still too long for any field.
+/// The most bytes of a bracketed paste that are kept. What is left of a longer one is still too
+/// long for any field.
 pub(super) const MAX_PASTE: usize = 64 << 10;
 
 #[derive(Default)]
 pub(crate) struct Splitter {
-    /// The character, sequence or paste that hasn't ended yet.
+    /// The bytes of the character, escape sequence or paste that hasn't ended yet.
     pending: Vec<u8>,
     flow: Flow,
     events: Vec<Event>,
@@ -47,12 +50,13 @@ enum Flow {
     #[default]
     Steady,
     Stalled,
-    /// The pending bytes have had their effect, and are only kept to recognize their rest.
+    /// The pending bytes timed out and have had their effect. They are only kept to recognize their
+    /// rest.
     Overdue,
 }
 
 impl Splitter {
-    /// Takes the bytes of one read.
+    /// Parses the bytes of one read from the terminal, and queues the events that they complete.
     pub(crate) fn feed(&mut self, bytes: &[u8]) {
         if self.flow != Flow::Steady && !self.is_continued_by(bytes) {
             if self.flow == Flow::Stalled {
@@ -65,7 +69,8 @@ impl Splitter {
         self.push_all(bytes);
     }
 
-    /// Takes the time since the last read.
+    /// Tells the parser how long no input has arrived, so that it can time out an incomplete
+    /// sequence.
     pub(crate) fn note_silence(&mut self, silence: Duration) {
         if silence < PAUSE || self.pending.is_empty() || self.flow == Flow::Overdue {
             return;
@@ -92,7 +97,7 @@ impl Splitter {
         self.pending.starts_with(PASTE_START)
     }
 
-    /// Whether the first bytes after a pause belong to the pending ones.
+    /// Returns whether the first bytes after a pause continue the pending escape sequence.
     fn is_continued_by(&self, bytes: &[u8]) -> bool {
         if self.is_pasting() {
             return bytes != [CONTROL_C];
@@ -199,7 +204,7 @@ impl Splitter {
         }
     }
 
-    /// Makes a key of the first bytes, and starts over with the rest.
+    /// Emits the first `length` bytes as a key, and parses the rest again from the start.
     fn split(&mut self, bytes: &[u8], length: usize) {
         let (first, rest) = bytes.split_at(length);
         self.events.extend(decode(first).map(Event::Gesture));
@@ -207,7 +212,7 @@ impl Splitter {
     }
 }
 
-/// How long the beginning of a sequence waits for its rest.
+/// Returns how long an incomplete escape sequence waits for its rest.
 fn patience(pending: &[u8]) -> Duration {
     match without_alt(pending) {
         // Half of a key such as PgUp, or of the start of a paste.
@@ -218,7 +223,8 @@ fn patience(pending: &[u8]) -> Duration {
     }
 }
 
-/// Unlike [`decode`], it knows of moves and releases of the mouse.
+/// Returns whether a complete escape sequence is a recognized one. Unlike [`decode`], it also
+/// accepts the start of a paste, and moves and releases of the mouse.
 fn is_known(sequence: &[u8]) -> bool {
     let is_mouse =
         sequence.starts_with(MOUSE_START) && matches!(sequence.last(), Some(b'M' | b'm'));

@@ -5,11 +5,11 @@ use super::decode::ESC;
 pub(super) const CONTROL_C: u8 = 0x03;
 const BELL: u8 = 0x07;
 
-/// What a byte is to those before it.
+/// How the next input byte relates to the pending character or escape sequence.
 pub(super) enum Fit {
     Continues,
     Ends,
-    /// It begins something else.
+    /// The byte doesn't belong to the pending sequence, and begins something else.
     Breaks,
 }
 
@@ -57,7 +57,7 @@ pub(super) fn fit(pending: &[u8], byte: u8) -> Fit {
     }
 }
 
-/// Whether the beginning of a sequence could also be Esc and a few keys.
+/// Returns whether the beginning of an escape sequence could also be Esc and a few typed keys.
 pub(super) fn could_be_typed(pending: &[u8]) -> bool {
     match without_alt(pending) {
         [ESC, 0x80..=0xff, ..] => false,
@@ -69,7 +69,7 @@ pub(super) fn could_be_typed(pending: &[u8]) -> bool {
     }
 }
 
-/// Leaves out the first of two escape bytes.
+/// Strips the first of two leading escape bytes, which stands for Alt.
 pub(super) fn without_alt(sequence: &[u8]) -> &[u8] {
     if sequence.starts_with(&[ESC, ESC]) { &sequence[1..] } else { sequence }
 }

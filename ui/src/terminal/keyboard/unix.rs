@@ -8,9 +8,11 @@ use std::io::{self, ErrorKind};
 use std::os::fd::AsRawFd as _;
 use std::time::{Duration, Instant};
 
-/// Bytes read before the next frame, so that a held key or a paste doesn't block drawing.
+/// The most bytes that are read before the next frame, so that a held key or a paste doesn't block
+/// drawing.
 const READ_BYTES: usize = 1_024;
-/// `poll` would round a shorter wait down to none, and the dashboard would spin.
+/// The minimum time to wait for input. `poll` would round a shorter wait down to none, and the
+/// dashboard would spin.
 const SHORTEST_WAIT: Duration = Duration::from_millis(1);
 
 pub(super) struct Events {

@@ -13,14 +13,16 @@ use rumormill_scenario::preset::{Stage, Subject};
 use rumormill_scenario::state::model::{BlockPlace, ChainBlock, total_blocks, total_work};
 use rumormill_scenario::values::format;
 
-/// Follows the length of the winning branch, which could be taken for that of the whole main chain.
+/// The words after the length of the winning branch, which could otherwise be taken for that of the
+/// whole main chain.
 const SINCE_FORK: &str = "since the fork";
 
 struct Branch<'a> {
-    /// The position of its tip in the chain.
+    /// The index of the branch's tip in the list of blocks.
     position: usize,
     tip: &'a ChainBlock,
-    /// Those after the fork, the highest first. It has none if its tip is the last common block.
+    /// The branch's blocks after the fork, the highest first. There are none if its tip is the last
+    /// common block.
     blocks: Vec<&'a ChainBlock>,
 }
 
@@ -43,8 +45,8 @@ impl<'a> Branch<'a> {
         self.blocks.iter().chain([&self.tip]).any(|block| block.tip_of.contains(&node))
     }
 
-    /// Once the network's legend counts the nodes of each branch, that count applies. It leaves out
-    /// those that are about to switch.
+    /// Returns how many nodes are on this branch. Once the network's legend counts the nodes of
+    /// each branch, that count applies, which leaves out those that are about to switch.
     fn followers(&self, ctx: &RenderContext<'_>, number: u8) -> u64 {
         let counts = ctx.ui.summary.assessment.counts();
         match counts.iter().find(|(condition, _)| *condition == Condition::Branch(number)) {
@@ -83,7 +85,8 @@ impl<'a> Branch<'a> {
         }
     }
 
-    /// The most important first, because a low card has no room for all.
+    /// Returns the lines of a branch's caption, the most important first, because a low card has no
+    /// room for all.
     fn lines(&self, ctx: &RenderContext<'_>, stage: &Stage, area: Rect) -> Vec<Phrase> {
         let columns = area.width;
         let (name, style) = self.name(ctx);
@@ -146,14 +149,15 @@ impl<'a> Branch<'a> {
         lines
     }
 
-    /// The payments of a dropped branch that the winner had at the same heights, so that they
-    /// needn't be mined again.
+    /// Returns how many payments of a dropped branch the winning branch had at the same heights, so
+    /// that they needn't be mined again.
     fn payments_in_both(&self, chain: &[ChainBlock]) -> u64 {
         let beside = chain.partition_point(|block| block.height <= self.tip.height);
         in_common(chain, self.position)[..beside].iter().sum()
     }
 
-    /// How far a secret branch is ahead of the public ones.
+    /// Returns how many blocks a withheld branch is ahead of the public ones, as text, or `None`
+    /// for any other branch.
     fn lead(&self, ctx: &RenderContext<'_>) -> Option<String> {
         if self.is_stale() || !self.tip.is_secret {
             return None;
@@ -167,7 +171,8 @@ impl<'a> Branch<'a> {
         Some(focus::length(self.tip.height.checked_sub(public)?))
     }
 
-    /// Those that the note names, if a payment on this branch has them.
+    /// Returns the number of confirmations of a payment on this branch, as text, if the slide's
+    /// note mentions it.
     fn confirmations(&self, ctx: &RenderContext<'_>) -> Option<String> {
         let transfers = self.blocks.iter().flat_map(|block| card::story_payments(ctx, block));
         for transfer in transfers {
@@ -189,7 +194,8 @@ impl<'a> Branch<'a> {
     }
 }
 
-/// Describes the branch in a lane behind its last card, which may be that of a `pending` payment.
+/// Draws the caption of the branch in a lane, to the right of its last card, which may be that of a
+/// `pending` payment.
 pub(super) fn draw(
     ctx: &mut RenderContext<'_>,
     stage: &Stage,

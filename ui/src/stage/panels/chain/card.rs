@@ -16,25 +16,26 @@ use rumormill_scenario::preset::{Stage, StagePanel, Subject};
 use rumormill_scenario::state::model::{BlockPlace, ChainBlock, Node, Snapshot, Transfer};
 use rumormill_scenario::values::format;
 
-/// Blocks with more room are hardly ever full.
+/// The largest block capacity, in payments, for which cards show how full a block is. Blocks with
+/// more room are hardly ever full.
 const SMALL_BLOCK: u64 = 100;
-/// The outline of a card, and a margin at its sides.
+/// The padding around the content of a block's card: its outline, and a margin at its sides.
 const PADDING: Margin = Margin::new(2, 1);
 const HEIGHT_SIZE: DigitSize = DigitSize::Narrow;
-/// The rows of a payment whose payer, receiver and amount each have their own.
+/// The number of rows that a payment takes if its payer, receiver and amount each have their own.
 const PAYMENT_ROWS: u16 = 3;
-/// Follows the name of a node at its tip.
+/// The words after a node's name that mark a block as its tip.
 pub(super) const IS_HERE: &str = " is here";
 
-/// What the cards of a stage show beside the miner and the payments of named nodes.
+/// Which details the cards of blocks show, besides the miner and the payments of named nodes.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Detail {
     Payments,
-    /// How full a block is, and its lowest fee.
+    /// Cards show how full a block is, and its lowest fee.
     Fees,
-    /// Its hash and that of its parent.
+    /// Cards show a block's hash and that of its parent.
     Hashes,
-    /// Its stream and its work.
+    /// Cards show a block's stream and its amount of work.
     Work,
 }
 
@@ -51,7 +52,7 @@ impl Detail {
     }
 }
 
-/// The payments in a block that are a part of the story.
+/// Returns up to two payments in a block that were made by named characters of the story.
 pub(super) fn story_payments<'a>(
     ctx: &RenderContext<'_>,
     block: &'a ChainBlock,
@@ -60,7 +61,7 @@ pub(super) fn story_payments<'a>(
     all.filter(|transfer| named(ctx, &transfer.from).is_some()).take(2).collect()
 }
 
-/// Whether a block is of another stream than the fastest one.
+/// Returns whether a block belongs to a stream other than the one with the shortest block time.
 pub(super) fn is_slow(stage: &Stage, block: &ChainBlock) -> bool {
     stage.streams.get(usize::from(block.stream)) > stage.streams.iter().min()
 }
@@ -74,7 +75,7 @@ pub(super) fn is_hostile(snapshot: &Snapshot, block: &ChainBlock) -> bool {
     miner(snapshot, block).is_some_and(|node| node.adversary.is_some())
 }
 
-/// The color of its branch, unless an adversary has mined it.
+/// Returns the style of a block's card: the color of its branch, unless an adversary has mined it.
 fn style(ctx: &RenderContext<'_>, stage: &Stage, block: &ChainBlock) -> Style {
     match block.place {
         BlockPlace::Stale => ctx.theme.label,
@@ -97,11 +98,12 @@ pub(super) fn payment_count(ctx: &RenderContext<'_>, count: u64, columns: u16) -
 
 pub(super) struct Card<'a> {
     pub block: &'a ChainBlock,
-    /// Its payments that a dropped branch had before.
+    /// How many of the block's payments were in a dropped branch before.
     pub mined_again: u64,
-    /// Whether it shows the named nodes whose tip it is. In a fork, the captions do.
+    /// Whether the card lists the nodes from the slide's note whose tip is this block. In a fork,
+    /// the captions do.
     pub shows_followers: bool,
-    /// Whether any recent block has payments beyond those of the story.
+    /// Whether any recent block has payments other than those of the story's named characters.
     pub has_traffic: bool,
 }
 
@@ -179,7 +181,8 @@ impl Card<'_> {
         ctx.line(layout::row(area, 2)).put(&count, theme.label);
     }
 
-    /// The first one is always that of the miner, or of the stream.
+    /// Returns the lines of text on a block's card. The first always names the miner, or the
+    /// stream.
     fn lines(&self, ctx: &RenderContext<'_>, stage: &Stage, area: Rect) -> Vec<Phrase> {
         let theme = ctx.theme;
         let columns = area.width;
@@ -291,7 +294,7 @@ impl Card<'_> {
         lines
     }
 
-    /// In large digits at the bottom, if there is room.
+    /// Draws the block's height in large digits at the bottom of its card, if there is room.
     fn draw_height(&self, ctx: &mut RenderContext<'_>, area: Rect, style: Style) {
         let text = format::exact(self.block.height);
         let size = HEIGHT_SIZE;
@@ -303,7 +306,7 @@ impl Card<'_> {
         }
     }
 
-    /// A mark for each payment, as far as there is room.
+    /// Draws a mark for each payment in the block, as far as there is room.
     fn draw_payments(&self, ctx: &mut RenderContext<'_>, area: Rect, style: Style) {
         let theme = ctx.theme;
         let count = self.block.transactions as usize;
@@ -324,7 +327,8 @@ impl Card<'_> {
         }
     }
 
-    /// Fills the area from below, by its work beside that of the heaviest recent block.
+    /// Fills the area from below, in proportion to the block's work relative to the heaviest recent
+    /// block.
     fn draw_work(&self, ctx: &mut RenderContext<'_>, area: Rect, style: Style) {
         let most =
             ctx.snapshot.chain.iter().map(|block| block.difficulty).max().unwrap_or(0).max(1);
@@ -345,7 +349,7 @@ fn draw_lines(ctx: &mut RenderContext<'_>, area: Rect, lines: &[Phrase]) {
     }
 }
 
-/// A payment that is in no block yet.
+/// Draws the card of a payment that is in no block yet.
 pub(super) fn draw_pending(ctx: &mut RenderContext<'_>, area: Rect, transfer: &Transfer) {
     let theme = ctx.theme;
     draw_outline(ctx, area, theme.label, true);
@@ -356,7 +360,8 @@ pub(super) fn draw_pending(ctx: &mut RenderContext<'_>, area: Rect, transfer: &T
     draw_lines(ctx, inside, &lines);
 }
 
-/// Who pays whom, and how much. The payer is the first to give way.
+/// Returns the lines that say who pays whom, and how much. The payer is left out first when room is
+/// short.
 fn payment_lines(
     ctx: &RenderContext<'_>,
     transfer: &Transfer,
@@ -386,7 +391,8 @@ fn payment_lines(
     }
 }
 
-/// What a payer has offered, and how long it has waited if the note tells.
+/// Returns the lines that show a payment's payer and fee, and how long it waited if the slide's
+/// note mentions that.
 fn fee_lines(
     ctx: &RenderContext<'_>,
     transfer: &Transfer,
@@ -411,7 +417,8 @@ fn fee_lines(
     lines
 }
 
-/// Whether the picture shows the nodes by their groups, and others than this one mine too.
+/// Returns whether the network is drawn by groups of nodes, and some group other than this one
+/// mines too.
 fn is_one_of_several(snapshot: &Snapshot, group: &str) -> bool {
     snapshot.layout.is_grouped
         && snapshot

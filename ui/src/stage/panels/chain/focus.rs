@@ -8,9 +8,10 @@ use rumormill_scenario::values::format;
 
 #[derive(Default)]
 pub(super) struct Focus {
-    /// The height of the last block before the branches that the note means.
+    /// The height of the last block before the fork that the slide's note is about, if any.
     pub fork: Option<u64>,
-    /// They get a card before all others.
+    /// The heights of the blocks that the slide's note is about, which get a card before all
+    /// others.
     pub heights: Vec<u64>,
 }
 
@@ -31,8 +32,8 @@ impl Focus {
     }
 }
 
-/// That of a reorg whose node and depth the note names, or of the last stale block if it counts
-/// those.
+/// Returns the height of the fork that the slide's note is about: that of a reorg whose node and
+/// depth it mentions, or that of the last stale block if it counts stale blocks.
 fn fork(ctx: &RenderContext<'_>) -> Option<u64> {
     let blocks = &ctx.snapshot.chain;
     if let Some(reorg) = ctx.snapshot.reorgs.iter().find(|reorg| names_reorg(ctx, reorg)) {
@@ -61,7 +62,8 @@ fn has_named_payer(ctx: &RenderContext<'_>, block: &ChainBlock) -> bool {
     card::story_payments(ctx, block).iter().any(|transfer| owner(ctx, &transfer.from).is_some())
 }
 
-/// The latest payment that waits for a block, if the note names its payer and its receiver.
+/// Returns the latest payment that waits for a block, if the slide's note mentions its payer and
+/// its receiver.
 pub(super) fn pending<'a>(ctx: &RenderContext<'a>) -> Option<&'a Transfer> {
     let waiting = ctx.snapshot.payments.iter().filter(|payment| payment.status.is_waiting());
     let named = waiting.filter(|it| {
@@ -76,13 +78,14 @@ pub(super) fn pending<'a>(ctx: &RenderContext<'a>) -> Option<&'a Transfer> {
     unmined.max_by_key(|payment| payment.at).map(|payment| &payment.transfer)
 }
 
-/// The node of an account, if the note names it.
+/// Returns the node that owns an account, as a subject to highlight, if the slide's note mentions
+/// it.
 pub(super) fn owner(ctx: &RenderContext<'_>, account: &AccountId) -> Option<Subject> {
     let node = nodes(ctx).into_iter().find(|node| node.id == account.to_string())?;
     Some(Subject::Node(node.index))
 }
 
-/// The nodes that the note names.
+/// Returns the nodes that the slide's note mentions.
 pub(super) fn nodes<'a>(ctx: &RenderContext<'a>) -> Vec<&'a Node> {
     let mut nodes = Vec::new();
     for subject in ctx.spotlight.subjects() {
@@ -97,7 +100,7 @@ pub(super) fn names_value(ctx: &RenderContext<'_>, text: &str) -> bool {
     ctx.spotlight.names(&Subject::Value(text.to_owned()))
 }
 
-/// A number of blocks, written as in a note.
+/// Formats a number of blocks as a slide's note writes it, such as "3 blocks".
 pub(super) fn length(blocks: u64) -> String {
     format::plural(blocks, "block", "blocks")
 }

@@ -4,33 +4,35 @@ use super::card::Detail;
 use super::window::gaps;
 use ratatui::layout::Rect;
 
-/// The fewest rows of a card: its outline, and one text.
+/// The minimum height of a block's card in rows: its outline, and one line of text.
 pub(super) const MIN_ROWS: u16 = 3;
-/// A larger card would be mostly empty.
+/// The maximum height of a block's card in rows. A larger card would be mostly empty.
 const MAX_ROWS: u16 = 12;
 const MAX_COLUMNS: u16 = 26;
-/// Widths of the panel below which cards are narrower still, which is a phone; below which gaps are
-/// abbreviated; and from which the lines between cards are longer.
+/// The panel width in columns below which the screen counts as a phone, and cards are narrowest.
 const PHONE: u16 = 75;
+/// The panel width in columns below which the placeholders for omitted blocks are abbreviated.
 const NARROW: u16 = 90;
+/// The panel width in columns from which the lines between cards are longer.
 const WIDE: u16 = 120;
 
-/// The horizontal measures, which decide how many cards fit.
+/// The horizontal layout of the chain panel, in columns, which decides how many cards fit.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Spacing {
     pub card: u16,
-    /// The line before a card.
+    /// The width in columns of the connecting line before a block's card.
     pub joint: u16,
-    /// What stands for blocks that are left out.
+    /// The width in columns of the placeholder for blocks that are left out.
     pub gap: u16,
-    /// The text behind a branch, with a margin. Zero if branches have none.
+    /// The width in columns of the caption after a branch, with a margin, or zero if branches have
+    /// none.
     pub caption: u16,
     width: u16,
 }
 
 impl Spacing {
-    /// `has_payments` tells whether named nodes may pay each other. The cards are wide before they
-    /// do, so that they don't jump.
+    /// Computes the column widths for a chain panel of this width. `has_payments` tells whether
+    /// named nodes may pay each other. The cards are wide before they do, so that they don't jump.
     pub(super) const fn new(detail: Detail, has_payments: bool, width: u16) -> Self {
         // Each has room for its longest usual text.
         let card = match detail {
@@ -56,7 +58,7 @@ impl Spacing {
         }
     }
 
-    /// The columns for the cards and their joints.
+    /// Returns the number of columns that are left for the cards and their connecting lines.
     fn room(self, gaps: usize) -> usize {
         usize::from(self.width.saturating_sub(self.caption))
             .saturating_sub(gaps * usize::from(self.gap))
@@ -81,18 +83,19 @@ impl Spacing {
     }
 }
 
-/// A column for each height that is shown, and a row of cards for each lane.
+/// The grid of block cards, with a column for each height that is shown, and a row for each
+/// branch's lane.
 pub(super) struct Grid<'a> {
     pub area: Rect,
     pub spacing: Spacing,
-    /// The rows of a card.
+    /// The height of each card, in rows.
     rows: u16,
     heights: &'a [u64],
     lanes: &'a [usize],
 }
 
 impl<'a> Grid<'a> {
-    /// The cards grow to fill the area.
+    /// Lays out a grid of cards for these heights and lanes. The cards grow to fill the area.
     pub(super) fn new(
         area: Rect,
         spacing: Spacing,
@@ -106,13 +109,15 @@ impl<'a> Grid<'a> {
         Self { area, spacing: spacing.stretched(gaps(heights)), rows, heights, lanes }
     }
 
-    /// The first row of the cards in a lane; `None` if it has no room.
+    /// Returns the screen row at which the cards of a lane begin, or `None` if the lane isn't
+    /// shown.
     pub(super) fn top(&self, lane: usize) -> Option<u16> {
         let row = self.lanes.iter().position(|own| *own == lane)?;
         Some(self.area.y + row as u16 * self.rows)
     }
 
-    /// `None` if the height or the lane has no room. The card may reach beyond the area.
+    /// Returns the area of the card at a block height and lane, or `None` if either isn't shown.
+    /// The card may reach beyond the panel.
     pub(super) fn card(&self, height: u64, lane: usize) -> Option<Rect> {
         let Spacing { card, joint, gap, .. } = self.spacing;
         let column = self.heights.iter().position(|own| *own == height)?;

@@ -23,15 +23,17 @@ use std::iter::successors;
 use std::ops::RangeInclusive;
 use window::{Role, Room, Window};
 
-/// The rows of a card with two texts, with three, and with four.
+/// The height in rows of a block's card with two lines of text.
 const SMALL_CARD: u16 = 4;
+/// The height in rows of a block's card with three lines of text.
 const CARD: u16 = 5;
+/// The height in rows of a block's card with four lines of text.
 const LARGE_CARD: u16 = 6;
-/// The columns that a frame on all sides takes, with a margin.
+/// The number of columns that a full frame takes, including a margin.
 const FRAME_COLUMNS: u16 = 3;
 
-/// The rows that the panel needs inside its frame, and those that it can use: for two branches,
-/// unless the story is about the content of blocks.
+/// Returns the fewest and the most rows that the chain panel can use inside its frame. That is room
+/// for two branches, unless the story is about the content of blocks.
 pub(super) fn rows(stage: &Stage) -> RangeInclusive<u16> {
     let follows_payment = stage
         .panels
@@ -95,8 +97,8 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage) {
     }
 }
 
-/// Shows a pending payment of the note where the next public block would go, and returns that
-/// place.
+/// Draws a card for the pending payment that the slide's note mentions, where the next public block
+/// would go, and returns its area.
 fn draw_pending(ctx: &mut RenderContext<'_>, window: &Window, grid: &Grid<'_>) -> Option<Rect> {
     let transfer = focus::pending(ctx)?;
     let blocks = &ctx.snapshot.chain;
@@ -116,7 +118,7 @@ fn draw_pending(ctx: &mut RenderContext<'_>, window: &Window, grid: &Grid<'_>) -
     Some(area)
 }
 
-/// An empty card, where the first block will be.
+/// Draws an empty card where the first block will be.
 fn draw_first_place(ctx: &mut RenderContext<'_>, grid: &Grid<'_>) {
     let Some(card) = grid.card(1, 0) else { return };
     let card = card.intersection(grid.area);
@@ -141,7 +143,8 @@ fn roles(ctx: &RenderContext<'_>, stage: &Stage, mined_again: &[u64]) -> Vec<Rol
     roles
 }
 
-/// For each block beyond the last dropped branch, how many of that branch's payments it has.
+/// Returns, for each block above the tip of the last dropped branch, how many of that branch's
+/// payments it has mined again.
 fn mined_again(blocks: &[ChainBlock]) -> Vec<u64> {
     let Some(tip) =
         (0..blocks.len()).rfind(|position| window::dropped_length(blocks, *position) > 1)
@@ -154,8 +157,8 @@ fn mined_again(blocks: &[ChainBlock]) -> Vec<u64> {
     counts
 }
 
-/// For each block that isn't stale, how many payments it has in common with the dropped branch that
-/// ends at `tip`.
+/// Returns, for each block that isn't stale, how many payments it has in common with the dropped
+/// branch that ends at `tip`.
 fn in_common(blocks: &[ChainBlock], tip: usize) -> Vec<u64> {
     let mut dropped = Vec::new();
     for position in
@@ -179,8 +182,8 @@ fn in_common(blocks: &[ChainBlock], tip: usize) -> Vec<u64> {
     counts
 }
 
-/// The line from each card to its parent, and the number of the blocks between them that have no
-/// card.
+/// Draws the line from each block's card to its parent's, and the number of blocks between them
+/// that have no card.
 fn draw_joints(ctx: &mut RenderContext<'_>, window: &Window, grid: &Grid<'_>) {
     let blocks = &ctx.snapshot.chain;
     let Spacing { joint, gap, .. } = grid.spacing;
@@ -220,7 +223,7 @@ fn draw_joints(ctx: &mut RenderContext<'_>, window: &Window, grid: &Grid<'_>) {
     joints.draw(ctx, grid.area);
 }
 
-/// The positions of a block and of those before it.
+/// Returns the index of a block, and then those of its ancestors, the nearest first.
 fn ancestors(blocks: &[ChainBlock], position: usize) -> impl Iterator<Item = usize> {
     successors(Some(position), |position| {
         blocks[*position].parent.filter(|parent| parent < position)

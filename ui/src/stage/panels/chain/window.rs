@@ -9,44 +9,46 @@ use rumormill_node::small_set::SmallSet;
 use rumormill_scenario::state::model::{BlockPlace, ChainBlock};
 use std::cmp::Reverse;
 
-/// Heights for which a dropped branch stays in sight.
+/// For how many blocks a dropped branch stays in view.
 const REMEMBERED: u64 = 30;
 
-/// What a window needs to know of a block, beyond its place in the chain.
+/// The properties of a block, beyond its place in the chain, that affect whether and where it is
+/// shown.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Role {
-    /// In a fork, it gets a card before the others.
+    /// Whether the block gets a card before others when a fork doesn't fit.
     pub is_important: bool,
     pub is_hostile: bool,
 }
 
-/// What a panel has room for.
+/// How many lanes and cards the chain panel has room for.
 pub(super) struct Room<'a> {
     pub lanes: usize,
-    /// Whether so many cards fit into a row, with so many gaps between them.
+    /// A callback that says whether a given number of cards fits into a row, with a given number of
+    /// gaps between them.
     pub fits: &'a dyn Fn(usize, usize) -> bool,
 }
 
 pub(super) struct Window {
-    /// The lane of each block.
+    /// The lane (horizontal track) of each block, by its index.
     pub lanes: Vec<usize>,
-    /// The lanes that get a row, from the top.
+    /// The lanes that are shown as rows of cards, from top to bottom.
     pub rows: Vec<usize>,
-    /// The height of the last block before the branches that the picture is about.
+    /// The height of the last block before the fork that the picture is about, if any.
     pub fork: Option<u64>,
-    /// From left to right.
+    /// The block heights that get a column of cards, from left to right.
     pub heights: Vec<u64>,
-    /// The positions of the blocks that get a card.
+    /// The indices of the blocks that get a card.
     pub shown: Vec<usize>,
-    /// Single stale blocks at these heights that get none, because they would be in the way of a
-    /// fork.
+    /// The number of lone stale blocks at the visible heights that get no card, because they would
+    /// be in the way of a fork.
     pub left_out: usize,
-    /// Lanes that get no row.
+    /// The number of branches that aren't shown for lack of rows.
     pub other_branches: usize,
 }
 
 impl Window {
-    /// `roles` has an entry for each block.
+    /// Chooses which blocks get a card, and their lanes. `roles` has an entry for each block.
     pub(super) fn new(
         blocks: &[ChainBlock],
         roles: &[Role],
@@ -76,8 +78,8 @@ impl Window {
         self.fork.is_some_and(|fork| block.height == fork + 1)
     }
 
-    /// A later branch in the lane of a rival would read as its continuation, so it gets another
-    /// one.
+    /// Moves later branches out of the lanes of the fork's branches, where they would read as a
+    /// continuation.
     fn separate_later_forks(&mut self, blocks: &[ChainBlock]) {
         let mut is_rival = vec![false; blocks.len()];
         let mut rival_lanes = Vec::new();
@@ -95,8 +97,8 @@ impl Window {
         }
     }
 
-    /// The positions of the blocks on the branches of the fork. A single stale block is one of them
-    /// only if it is the rival.
+    /// Returns the indices of the blocks on the branches of the fork. A lone stale block counts
+    /// only if it is the competing branch.
     fn forked(&self, blocks: &[ChainBlock]) -> Vec<usize> {
         let Some(fork) = self.fork else { return Vec::new() };
         let mut forked = Vec::new();
@@ -117,7 +119,7 @@ impl Window {
         forked
     }
 
-    /// The heights that should get a card, the most urgent first.
+    /// Returns the block heights that should get a card, the most important first.
     fn wanted(
         &self,
         blocks: &[ChainBlock],
@@ -185,7 +187,8 @@ impl Window {
         }
     }
 
-    /// The main chain comes first, and then the branches of the fork.
+    /// Chooses up to `count` lanes to show: the main chain first, and then the branches of the
+    /// fork.
     fn choose_rows(&mut self, blocks: &[ChainBlock], count: usize) {
         let used: SmallSet<_> = self.shown.iter().map(|position| self.lanes[*position]).collect();
         let rivals: Vec<_> =
@@ -209,7 +212,7 @@ impl Window {
         self.rows = rows;
     }
 
-    /// Whether the picture shows where the branch in a lane begins.
+    /// Returns whether the picture shows the block from which the branch in a lane forks off.
     fn is_attached(&self, blocks: &[ChainBlock], lane: usize) -> bool {
         let first = self.shown.iter().find(|position| self.lanes[**position] == lane);
         first
@@ -217,7 +220,7 @@ impl Window {
             .is_some_and(|parent| self.shown.contains(&parent))
     }
 
-    /// The first cards of the branches.
+    /// Returns the index of the first block of each visible branch of the fork.
     fn roots(&self, blocks: &[ChainBlock]) -> Vec<usize> {
         self.shown
             .iter()
@@ -246,12 +249,12 @@ impl Window {
     }
 }
 
-/// The places between these heights at which some are left out.
+/// Returns the number of gaps in a sorted list of block heights.
 pub(super) fn gaps(heights: &[u64]) -> usize {
     heights.windows(2).filter(|pair| pair[1] - pair[0] > 1).count()
 }
 
-/// Whether a block is stale, and the only one of its branch.
+/// Returns whether a block is stale, and the only one of its branch.
 fn is_single(blocks: &[ChainBlock], lanes: &[usize], position: usize) -> bool {
     if blocks[position].place != BlockPlace::Stale {
         return false;
@@ -262,15 +265,15 @@ fn is_single(blocks: &[ChainBlock], lanes: &[usize], position: usize) -> bool {
     })
 }
 
-/// The stale blocks in a row that end with this one.
+/// Returns the number of consecutive stale blocks that end with the block at index `tip`.
 pub(super) fn dropped_length(blocks: &[ChainBlock], tip: usize) -> u64 {
     ancestors(blocks, tip)
         .take_while(|position| blocks[*position].place == BlockPlace::Stale)
         .count() as u64
 }
 
-/// Where the branches that nodes follow part, or else where the last branch began that they have
-/// dropped.
+/// Returns the height of the fork to show: where the branches that nodes follow diverge, or else
+/// where the last dropped branch began.
 fn fork(blocks: &[ChainBlock], room: &Room<'_>) -> Option<u64> {
     let top = blocks.last()?;
     let open =

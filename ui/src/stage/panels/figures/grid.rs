@@ -6,27 +6,28 @@ use crate::stage::panels::bars;
 use crate::stage::panels::digits::DigitSize;
 use ratatui::layout::Rect;
 
-/// The least width of a figure that stands beside others, and the columns between them.
+/// The minimum width in columns of a metric that stands beside others.
 const COLUMN: u16 = 24;
+/// The number of columns between two metrics that stand beside each other.
 const GUTTER: u16 = 2;
 
-/// How much a figure matters on its slide.
+/// How much a metric matters on its slide, which decides the size of its digits.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Rank {
-    /// It's the point of the note.
+    /// The metric is the main point of the slide, and gets the largest digits.
     Lead,
-    /// Its digits are smaller than those of a lead.
+    /// The metric is only context, and gets smaller digits than the main one.
     Background,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Cell {
-    /// With the label.
+    /// The area of one metric in the panel, including its label.
     pub area: Rect,
     pub size: DigitSize,
 }
 
-/// A figure with digits of one size.
+/// A metric's content, with the digit size that is being tried for it.
 #[derive(Clone, Copy)]
 struct Scaled<'a> {
     content: &'a Content,
@@ -34,7 +35,7 @@ struct Scaled<'a> {
 }
 
 impl Scaled<'_> {
-    /// With the label.
+    /// Returns the number of rows that the metric needs, including its label.
     fn rows(self) -> u16 {
         1 + match self.content {
             Content::Unknown | Content::Number(..) => self.size.rows(),
@@ -60,7 +61,8 @@ impl Scaled<'_> {
     }
 }
 
-/// The largest digits come first, up to `largest`, and a column before a row.
+/// Assigns an area and a digit size to each metric. It prefers the largest digits, up to `largest`,
+/// and a column to a row.
 pub(super) fn cells(figures: &[(Rank, &Content)], area: Rect, largest: DigitSize) -> Vec<Cell> {
     for lead in DigitSize::LARGEST_FIRST.into_iter().filter(|size| *size <= largest) {
         for background in DigitSize::LARGEST_FIRST
@@ -102,8 +104,8 @@ fn column(figures: &[Scaled<'_>], area: Rect, gap: u16) -> Option<Vec<Cell>> {
     figures.iter().all(|figure| figure.fits(area.width)).then(|| stack(figures, area, spare))
 }
 
-/// The figures below each other. Bars take what they can use of the spare rows, and the rest goes
-/// around the figures.
+/// Stacks the metrics below each other. Bars take what they can use of the spare rows, and the rest
+/// goes around the metrics.
 fn stack(figures: &[Scaled<'_>], area: Rect, mut spare: u16) -> Vec<Cell> {
     let mut heights = Vec::new();
     for figure in figures {

@@ -1,4 +1,4 @@
-//! A few figures of the run, as large as the panel allows: numbers, shares and bars.
+//! A few figures (metrics) of the run, as large as the panel allows: numbers, shares and bars.
 
 mod grid;
 
@@ -17,31 +17,32 @@ use rumormill_scenario::preset::{Stage, StageFigure, Subject};
 use rumormill_scenario::state::model::{BlockPlace, Node};
 use rumormill_scenario::values::format;
 
-/// A share of everything, in parts per million.
+/// A share of 100%, in parts per million.
 const WHOLE: u64 = 1_000_000;
 
 enum Content {
     Unknown,
-    /// A text that begins with a number.
+    /// A value whose text begins with a number, which can be drawn in large digits.
     Number(String, Style),
-    /// The adversaries' part, as text and in parts per million.
+    /// The adversaries' share of something, as text and in parts per million.
     Share(String, u64),
     Bars(Vec<Bar>),
 }
 
-/// What a figure is about at the moment, if it's a single number and known.
+/// Returns the subject by which a slide's note can highlight a metric's current value, if that is a
+/// single, known number.
 pub(super) fn subject_of(stage: &Stage, figure: StageFigure) -> Option<Subject> {
     Some(Subject::of_figure(figure, *stage.numbers.get(&figure)?))
 }
 
-/// Whether the last note has named a figure. Unlike the spotlight, that lasts until the next note,
-/// so the panels keep still.
+/// Returns whether the latest note mentions a metric. Unlike the highlighting, that lasts until the
+/// next note, so the panels keep still.
 pub(super) fn is_named(stage: &Stage, figure: StageFigure) -> bool {
     stage.mentions.iter().any(|mention| mention.figure == Some(figure))
 }
 
-/// The figures that the last note has named, and that no panel of the preset shows. Heights are
-/// left to the panels with blocks.
+/// Returns the metrics that the latest note mentions, and that no panel of the preset shows.
+/// Heights are left to the panels with blocks.
 pub(super) fn unlisted(stage: &Stage) -> Vec<StageFigure> {
     let mut figures = Vec::new();
     for mention in &stage.mentions {
@@ -54,8 +55,8 @@ pub(super) fn unlisted(stage: &Stage) -> Vec<StageFigure> {
     figures
 }
 
-/// The point of a note is what it names of the preset's own figures. Otherwise it's whatever figure
-/// it names.
+/// Ranks each metric as the slide's main point or as background. The main ones are the preset's own
+/// metrics that the note mentions, or else any that it mentions.
 fn ranks(stage: &Stage, figures: &[StageFigure], contents: &[Content]) -> Vec<Rank> {
     let mut leads = Vec::new();
     for (figure, content) in figures.iter().zip(contents) {
@@ -76,7 +77,7 @@ fn ranks(stage: &Stage, figures: &[StageFigure], contents: &[Content]) -> Vec<Ra
         .collect()
 }
 
-/// Whether the note names the amount or the state of a payment.
+/// Returns whether the slide's note mentions the amount or the state of a payment.
 fn has_named_value(stage: &Stage, payment: &Content) -> bool {
     let Content::Number(text, _) = payment else { return false };
     let Some((amount, state)) = text.split_once(' ') else { return false };
@@ -142,8 +143,8 @@ fn draw_figure(
     }
 }
 
-/// A bar that is divided between the adversaries and the honest nodes, with their names at its
-/// ends.
+/// Draws a bar that is divided between the adversaries and the honest nodes, with their names at
+/// its ends.
 fn draw_share(ctx: &mut RenderContext<'_>, area: Rect, figure: StageFigure, part: u64) {
     let theme = ctx.theme;
     let left = format!("{} ", adversaries(ctx));
@@ -161,7 +162,8 @@ fn draw_share(ctx: &mut RenderContext<'_>, area: Rect, figure: StageFigure, part
         .put(&right, theme.accent);
 }
 
-/// The name of the only adversary, or that of their group.
+/// Returns the label for the adversaries: the name of their group if they all share one, and
+/// otherwise "attackers".
 fn adversaries<'a>(ctx: &RenderContext<'a>) -> &'a str {
     let mut all = ctx.snapshot.nodes.iter().filter(|node| node.adversary.is_some());
     let Some(first) = all.next() else { return "attackers" };
@@ -210,7 +212,7 @@ fn last_payment(ctx: &RenderContext<'_>, node: &Node) -> Option<Content> {
     Some(Content::Number(text, payments::status_style(ctx, &payment.status)))
 }
 
-/// The label, the value and the color of each bar of a figure that has several values.
+/// Returns the label, the value and the color of each bar of a metric that has several values.
 fn rows(
     ctx: &RenderContext<'_>,
     stage: &Stage,
