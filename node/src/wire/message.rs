@@ -149,25 +149,31 @@ struct Properties {
 /// Generates [`Message`] and [`MessageKind`] from the table of messages. Fields are encoded in the
 /// order of their declaration.
 ///
-/// The first line of a message's comment is its [purpose](MessageKind::purpose), which users see:
-/// one plain sentence without links.
+/// A message's whole doc comment is its [purpose](MessageKind::purpose), which users see, so it
+/// must be one plain sentence without links.
 macro_rules! messages {
     ($(
-        #[doc = $purpose:literal]
-        $(#[$doc:meta])*
-        $name:ident $({ $($(#[$field_doc:meta])* $field:ident: $type:ty,)* })? = $code:literal { $($property:tt)* }
+        $(#[doc = $purpose:literal])+
+        $name:ident $({ $($(#[$field_doc:meta])* $field:ident: $type:ty,)* })?
+        = $code:literal { $($property:tt)* }
     )*) => {
         /// A message between peers.
         #[derive(Clone, Debug, PartialEq)]
         pub enum Message {
-            $(#[doc = $purpose] $(#[$doc])* $name $({ $($(#[$field_doc])* $field: $type,)* })?,)*
+            $(
+                $(#[doc = $purpose])+
+                $name $({ $($(#[$field_doc])* $field: $type,)* })?,
+            )*
         }
 
         /// The kind of a message. Its value is the code on the wire.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
         #[repr(u8)]
         pub enum MessageKind {
-            $(#[doc = $purpose] $(#[$doc])* $name = $code,)*
+            $(
+                $(#[doc = $purpose])+
+                $name = $code,
+            )*
         }
 
         impl MessageKind {
@@ -184,8 +190,9 @@ macro_rules! messages {
 
             /// Returns one sentence that says what a message of this kind is for.
             pub const fn purpose(self) -> &'static str {
+                // Each line of a doc comment begins with a space, which separates it from the last.
                 match self {
-                    $(Self::$name => $purpose.trim_ascii(),)*
+                    $(Self::$name => concat!($($purpose),+).trim_ascii(),)*
                 }
             }
 
@@ -223,9 +230,14 @@ macro_rules! messages {
                 }
             }
 
-            pub(super) fn read_payload(kind: MessageKind, decoder: &mut Decoder<'_>) -> Result<Self, DecodeError> {
+            pub(super) fn read_payload(
+                kind: MessageKind,
+                decoder: &mut Decoder<'_>,
+            ) -> Result<Self, DecodeError> {
                 Ok(match kind {
-                    $(MessageKind::$name => Self::$name $({ $($field: Encoding::read(decoder)?,)* })?,)*
+                    $(MessageKind::$name => Self::$name $({
+                        $($field: Encoding::read(decoder)?,)*
+                    })?,)*
                 })
             }
         }
@@ -591,11 +603,11 @@ messages! {
     } = 0x5d { name: "local-address", max_payload: 50, priority: Normal, unrequested: Always, request: false }
 
     /// Answers a ping, and reports the height of the sender's tip.
-    /// It is as long as a [`Pong`](Message::Pong), and counted as one.
     TipPong {
         /// The nonce of the ping that this answers.
         nonce: u64,
-        /// Height of the sender's tip.
+        /// The height of the sender's tip, which takes the place of the time in a
+        /// [`Pong`](Message::Pong). The message is therefore as long as one, and counted as one.
         height: u64,
     } = 0x5e { name: "tip-pong", max_payload: 16, priority: Critical, unrequested: Never, request: false }
 
