@@ -80,7 +80,9 @@ pub async fn start(
                         }
                     }
                     event = swarm.select_next_some() => match event {
-                        SwarmEvent::Behaviour(Event::Message { message, .. }) => deliveries.record(index, &message.data),
+                        SwarmEvent::Behaviour(Event::Message { message, .. }) => {
+                            deliveries.record(index, &message.data);
+                        }
                         SwarmEvent::Behaviour(Event::Subscribed { .. }) => {
                             missing -= 1;
                             if missing == 0 {

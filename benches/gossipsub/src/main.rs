@@ -21,14 +21,17 @@ use std::sync::Arc;
 static ALLOCATOR: tikv_jemallocator::Jemalloc = tikv_jemallocator::Jemalloc;
 
 const HELP: &str = "\
-Compares published messages of Rumormill and libp2p's gossipsub on the same graph, over TCP with Noise and in one process. The
-main comparison delays the links, and takes 12 minutes. The second has no delay, and adds a bare flood.
+Compares published messages of Rumormill and libp2p's gossipsub on the same graph, over TCP with \
+Noise and in one process. The
+main comparison delays the links, and takes 12 minutes. The second has no delay, and adds a bare \
+flood.
 
   --nodes N      number of nodes, at least 2 [50]
   --dials N      connections that each node dials [4]
   --rounds N     rounds without delay, but only one of gossipsub with its default settings [3]
   --threads N    threads of the runtime [2]
-  --only NAME    runs one system: rumormill, rumormill-public, flood, gossipsub or gossipsub-defaults
+  --only NAME    runs one system: rumormill, rumormill-public, flood, gossipsub or \
+gossipsub-defaults
   --no-delay     skips the main comparison";
 
 pub const SMALL_BYTES: usize = 1_024;

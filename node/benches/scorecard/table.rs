@@ -5,7 +5,8 @@ use crate::tally::Delay;
 use std::time::Duration;
 
 const HEADER: &str = "\
-| Condition | Floor | Median | Multiple | 95th percentile | Reached all | Bytes per byte | Penalties |
+| Condition | Floor | Median | Multiple | 95th percentile | Reached all | Bytes per byte | \
+Penalties |
 |---|---|---|---|---|---|---|---|
 ";
 

@@ -241,7 +241,10 @@ impl EventLog {
 
     /// Waits until the tip is or was at this height.
     pub async fn reaches_height(&self, height: u64) {
-        let reached = |event: &Event| matches!(event, Event::TipChanged { height: now, .. } if *now >= height);
+        let reached = |event: &Event| match event {
+            Event::TipChanged { height: tip, .. } => *tip >= height,
+            _ => false,
+        };
         self.wait_for(&format!("height {height}"), reached).await;
     }
 

@@ -261,7 +261,13 @@ messages! {
     Handshake {
         /// The sender's identity and the state of its chain.
         hello: Hello,
-    } = 0x01 { name: "handshake", max_payload: KIB, priority: Critical, unrequested: Never, request: false }
+    } = 0x01 {
+        name: "handshake",
+        max_payload: KIB,
+        priority: Critical,
+        unrequested: Never,
+        request: false,
+    }
 
     /// Accepts a handshake: the node that was dialed says who it is, and how far its own chain has
     /// got.
@@ -273,10 +279,22 @@ messages! {
         /// IP address of the dialing node as the sender sees it, in the form of a [`PeerAddress`].
         /// Nodes learn their own address from it.
         seen: [u8; 16],
-    } = 0x02 { name: "handshake-ack", max_payload: KIB, priority: Critical, unrequested: Never, request: false }
+    } = 0x02 {
+        name: "handshake-ack",
+        max_payload: KIB,
+        priority: Critical,
+        unrequested: Never,
+        request: false,
+    }
 
     /// Keeps the connection alive.
-    Heartbeat = 0x03 { name: "heartbeat", max_payload: 0, priority: Critical, unrequested: Always, request: false }
+    Heartbeat = 0x03 {
+        name: "heartbeat",
+        max_payload: 0,
+        priority: Critical,
+        unrequested: Always,
+        request: false,
+    }
 
     /// Asks for a pong, to measure the round trip and to see whether the peer is still there.
     Ping {
@@ -284,7 +302,13 @@ messages! {
         nonce: u64,
         /// The sender's clock: Unix time in milliseconds.
         time: u64,
-    } = 0x04 { name: "ping", max_payload: 16, priority: Critical, unrequested: Always, request: false }
+    } = 0x04 {
+        name: "ping",
+        max_payload: 16,
+        priority: Critical,
+        unrequested: Always,
+        request: false,
+    }
 
     /// Answers a ping.
     Pong {
@@ -292,10 +316,22 @@ messages! {
         nonce: u64,
         /// The sender's clock: Unix time in milliseconds.
         time: u64,
-    } = 0x05 { name: "pong", max_payload: 16, priority: Critical, unrequested: Never, request: false }
+    } = 0x05 {
+        name: "pong",
+        max_payload: 16,
+        priority: Critical,
+        unrequested: Never,
+        request: false,
+    }
 
     /// Asks for the addresses of other nodes.
-    GetPeers = 0x10 { name: "get-peers", max_payload: 0, priority: Normal, unrequested: Always, request: false }
+    GetPeers = 0x10 {
+        name: "get-peers",
+        max_payload: 0,
+        priority: Normal,
+        unrequested: Always,
+        request: false,
+    }
 
     /// Tells the receiver where other nodes listen, so that it can dial them.
     Peers {
@@ -304,7 +340,13 @@ messages! {
         answer: bool,
         /// The addresses of other nodes, at most [`MAX_PEERS`](super::limits::MAX_PEERS).
         addresses: Vec<PeerAddress>,
-    } = 0x11 { name: "peers", max_payload: 64 * KIB, priority: Normal, unrequested: UnlessAnswer, request: false }
+    } = 0x11 {
+        name: "peers",
+        max_payload: 64 * KIB,
+        priority: Normal,
+        unrequested: UnlessAnswer,
+        request: false,
+    }
 
     /// Asks for the nodes whose ids are closest to a target, by XOR distance, as one step of a
     /// Kademlia lookup.
@@ -315,7 +357,13 @@ messages! {
         target: NodeId,
         /// The sender's own signed address record, if it knows its address.
         own: Option<NodeRecord>,
-    } = 0x12 { name: "find-node", max_payload: KIB, priority: Normal, unrequested: Always, request: false }
+    } = 0x12 {
+        name: "find-node",
+        max_payload: KIB,
+        priority: Normal,
+        unrequested: Always,
+        request: false,
+    }
 
     /// Answers a lookup with the closest nodes that the sender knows.
     Nodes {
@@ -326,7 +374,13 @@ messages! {
         /// The closest nodes that the sender knows, at most
         /// [`MAX_RECORDS`](super::limits::MAX_RECORDS).
         records: Vec<NodeRecord>,
-    } = 0x13 { name: "nodes", max_payload: 4 * KIB, priority: Normal, unrequested: Never, request: false }
+    } = 0x13 {
+        name: "nodes",
+        max_payload: 4 * KIB,
+        priority: Normal,
+        unrequested: Never,
+        request: false,
+    }
 
     /// Asks for the addresses of other nodes, except for those that the sender already knows.
     GetPeersExcept {
@@ -334,7 +388,13 @@ messages! {
         limit: u32,
         /// The addresses that the sender already knows, which the answer leaves out.
         known: Vec<PeerAddress>,
-    } = 0x14 { name: "get-peers-except", max_payload: 64 * KIB, priority: Normal, unrequested: Always, request: false }
+    } = 0x14 {
+        name: "get-peers-except",
+        max_payload: 64 * KIB,
+        priority: Normal,
+        unrequested: Always,
+        request: false,
+    }
 
     /// Asks for the headers after the last block that both nodes have, which is how a download
     /// begins.
@@ -342,7 +402,13 @@ messages! {
         /// A block locator: ids of the sender's chain from its tip backward, increasingly far
         /// apart, and at most [`MAX_LOCATOR`](super::limits::MAX_LOCATOR).
         locator: Vec<BlockId>,
-    } = 0x20 { name: "get-headers", max_payload: 4 * KIB, priority: Normal, unrequested: Always, request: true }
+    } = 0x20 {
+        name: "get-headers",
+        max_payload: 4 * KIB,
+        priority: Normal,
+        unrequested: Always,
+        request: true,
+    }
 
     /// Delivers the headers of consecutive blocks, so that the receiver can check a chain before it
     /// downloads the blocks.
@@ -353,19 +419,37 @@ messages! {
         /// Consecutive block headers, each the child of the one before, and at most
         /// [`MAX_HEADERS`](super::limits::MAX_HEADERS).
         headers: Vec<Header>,
-    } = 0x21 { name: "headers", max_payload: 328 * KIB, priority: Normal, unrequested: UnlessAnswer, request: false }
+    } = 0x21 {
+        name: "headers",
+        max_payload: 328 * KIB,
+        priority: Normal,
+        unrequested: UnlessAnswer,
+        request: false,
+    }
 
     /// Asks for a whole block whose header the sender has checked.
     GetBlock {
         /// The id of the requested block.
         id: BlockId,
-    } = 0x22 { name: "get-block", max_payload: 32, priority: Normal, unrequested: Never, request: true }
+    } = 0x22 {
+        name: "get-block",
+        max_payload: 32,
+        priority: Normal,
+        unrequested: Never,
+        request: true,
+    }
 
     /// Delivers a block that the receiver asked for: its header and all its payments.
     Block {
         /// The requested block.
         block: Arc<Block>,
-    } = 0x23 { name: "block", max_payload: MAX_PAYLOAD, priority: Normal, unrequested: Never, request: false }
+    } = 0x23 {
+        name: "block",
+        max_payload: MAX_PAYLOAD,
+        priority: Normal,
+        unrequested: Never,
+        request: false,
+    }
 
     /// Asks for a range of blocks on the main chain by their height, each of which comes in a
     /// message of its own.
@@ -375,14 +459,26 @@ messages! {
         /// The number of requested blocks. A node sends at most
         /// [`MAX_BLOCKS`](super::limits::MAX_BLOCKS).
         count: u32,
-    } = 0x24 { name: "get-blocks", max_payload: 12, priority: Normal, unrequested: Never, request: true }
+    } = 0x24 {
+        name: "get-blocks",
+        max_payload: 12,
+        priority: Normal,
+        unrequested: Never,
+        request: true,
+    }
 
     /// Says that the sender doesn't have the blocks or payments that it was asked for.
     NotFound {
         /// The ids of the blocks or transactions that the sender lacks, at most
         /// [`MAX_IDS`](super::limits::MAX_IDS).
         ids: Vec<Hash256>,
-    } = 0x26 { name: "not-found", max_payload: 33 * KIB, priority: Normal, unrequested: Never, request: false }
+    } = 0x26 {
+        name: "not-found",
+        max_payload: 33 * KIB,
+        priority: Normal,
+        unrequested: Never,
+        request: false,
+    }
 
     /// Asks for the headers after the last block that both nodes have, up to a given block.
     GetHeadersUntil {
@@ -392,7 +488,13 @@ messages! {
         limit: u32,
         /// A block locator of the sender's chain, as in [`GetHeaders`](Message::GetHeaders).
         locator: Vec<BlockId>,
-    } = 0x27 { name: "get-headers-until", max_payload: 4 * KIB, priority: Normal, unrequested: Always, request: true }
+    } = 0x27 {
+        name: "get-headers-until",
+        max_payload: 4 * KIB,
+        priority: Normal,
+        unrequested: Always,
+        request: true,
+    }
 
     /// Asks for a part of the accounts as they were after a block, in order to start from that
     /// snapshot.
@@ -401,7 +503,13 @@ messages! {
         block: BlockId,
         /// The key prefix of the requested subtree of accounts.
         prefix: Prefix,
-    } = 0x28 { name: "get-state-part", max_payload: 65, priority: Normal, unrequested: Never, request: true }
+    } = 0x28 {
+        name: "get-state-part",
+        max_payload: 65,
+        priority: Normal,
+        unrequested: Never,
+        request: true,
+    }
 
     /// Delivers a part of a snapshot: either its accounts, or the hashes of its smaller parts.
     StatePart {
@@ -415,37 +523,73 @@ messages! {
         /// The accounts in this part of the snapshot, at most
         /// [`MAX_ACCOUNTS`](super::limits::MAX_ACCOUNTS).
         accounts: Vec<StateEntry>,
-    } = 0x29 { name: "state-part", max_payload: 80 * KIB, priority: Normal, unrequested: Never, request: false }
+    } = 0x29 {
+        name: "state-part",
+        max_payload: 80 * KIB,
+        priority: Normal,
+        unrequested: Never,
+        request: false,
+    }
 
     /// Passes on signed payments, which the receiver checks, keeps in its mempool, and relays.
     Transactions {
         /// The relayed transactions, at most [`MAX_IDS`](super::limits::MAX_IDS).
         transactions: Vec<Transaction>,
-    } = 0x30 { name: "transaction", max_payload: 160 * KIB, priority: Low, unrequested: Never, request: false }
+    } = 0x30 {
+        name: "transaction",
+        max_payload: 160 * KIB,
+        priority: Low,
+        unrequested: Never,
+        request: false,
+    }
 
     /// Sends a new block without being asked, which is the fastest way to spread a small one.
     NewBlock {
         /// The new block.
         block: Arc<Block>,
-    } = 0x31 { name: "new-block", max_payload: MAX_UNREQUESTED_BLOCK, priority: High, unrequested: Always, request: false }
+    } = 0x31 {
+        name: "new-block",
+        max_payload: MAX_UNREQUESTED_BLOCK,
+        priority: High,
+        unrequested: Always,
+        request: false,
+    }
 
     /// Asks the receiver to announce its waiting payments with the highest fees.
     GetMempool {
         /// The most transaction ids that the answer may contain.
         limit: u32,
-    } = 0x32 { name: "get-mempool", max_payload: 4, priority: Normal, unrequested: Always, request: true }
+    } = 0x32 {
+        name: "get-mempool",
+        max_payload: 4,
+        priority: Normal,
+        unrequested: Always,
+        request: true,
+    }
 
     /// Lists the ids of payments, so that the receiver can ask for those that it lacks.
     Announce {
         /// The ids of the announced transactions, at most [`MAX_IDS`](super::limits::MAX_IDS).
         ids: Vec<TxId>,
-    } = 0x34 { name: "announce", max_payload: 33 * KIB, priority: Low, unrequested: Always, request: false }
+    } = 0x34 {
+        name: "announce",
+        max_payload: 33 * KIB,
+        priority: Low,
+        unrequested: Always,
+        request: false,
+    }
 
     /// Asks for payments that the receiver has announced.
     GetData {
         /// The ids of the requested transactions, at most [`MAX_IDS`](super::limits::MAX_IDS).
         ids: Vec<TxId>,
-    } = 0x35 { name: "get-data", max_payload: 33 * KIB, priority: Low, unrequested: Always, request: true }
+    } = 0x35 {
+        name: "get-data",
+        max_payload: 33 * KIB,
+        priority: Low,
+        unrequested: Always,
+        request: true,
+    }
 
     /// Sends a block with only a short id for each payment, because the receiver has most of them
     /// in its mempool.
@@ -459,7 +603,13 @@ messages! {
         key: u64,
         /// The short ids of the block's transactions, in order.
         ids: Vec<u32>,
-    } = 0x36 { name: "compact-block", max_payload: 424 * KIB, priority: High, unrequested: UnlessAnswer, request: false }
+    } = 0x36 {
+        name: "compact-block",
+        max_payload: 424 * KIB,
+        priority: High,
+        unrequested: UnlessAnswer,
+        request: false,
+    }
 
     /// Asks for the payments of a compact block that are not in the sender's mempool.
     GetBlockTransactions {
@@ -467,7 +617,13 @@ messages! {
         id: BlockId,
         /// The positions of the requested transactions in the block, in ascending order.
         indexes: Vec<u32>,
-    } = 0x37 { name: "get-block-transactions", max_payload: 424 * KIB, priority: High, unrequested: Always, request: true }
+    } = 0x37 {
+        name: "get-block-transactions",
+        max_payload: 424 * KIB,
+        priority: High,
+        unrequested: Always,
+        request: true,
+    }
 
     /// Delivers the payments that the receiver needs to complete a compact block.
     BlockTransactions {
@@ -475,25 +631,49 @@ messages! {
         id: BlockId,
         /// The requested transactions.
         transactions: Vec<Transaction>,
-    } = 0x38 { name: "block-transactions", max_payload: 160 * KIB, priority: High, unrequested: Never, request: false }
+    } = 0x38 {
+        name: "block-transactions",
+        max_payload: 160 * KIB,
+        priority: High,
+        unrequested: Never,
+        request: false,
+    }
 
     /// Asks for a new block with only short ids in place of its payments, although a small block is
     /// sent whole.
     GetCompactBlock {
         /// The block's id.
         id: BlockId,
-    } = 0x39 { name: "get-compact-block", max_payload: 32, priority: High, unrequested: Never, request: true }
+    } = 0x39 {
+        name: "get-compact-block",
+        max_payload: 32,
+        priority: High,
+        unrequested: Never,
+        request: true,
+    }
 
     /// Asks the receiver to announce new payments instead of sending them, because the sender gets
     /// them sooner elsewhere.
-    AnnounceOnly = 0x3a { name: "announce-only", max_payload: 0, priority: Normal, unrequested: Never, request: false }
+    AnnounceOnly = 0x3a {
+        name: "announce-only",
+        max_payload: 0,
+        priority: Normal,
+        unrequested: Never,
+        request: false,
+    }
 
     /// Announces a block that the sender mined with a proof of space, which peers request if they
     /// accept the proof.
     ProofSubmission {
         /// The block's header, which contains the proof.
         header: Header,
-    } = 0x40 { name: "proof-submission", max_payload: KIB, priority: High, unrequested: Always, request: false }
+    } = 0x40 {
+        name: "proof-submission",
+        max_payload: KIB,
+        priority: High,
+        unrequested: Always,
+        request: false,
+    }
 
     /// Tells the miner of a block that it has joined the sender's main chain.
     BlockAccepted {
@@ -501,7 +681,13 @@ messages! {
         id: BlockId,
         /// The height of the accepted block.
         height: u64,
-    } = 0x41 { name: "block-accepted", max_payload: 40, priority: High, unrequested: Always, request: false }
+    } = 0x41 {
+        name: "block-accepted",
+        max_payload: 40,
+        priority: High,
+        unrequested: Always,
+        request: false,
+    }
 
     /// Carries a message of a custom protocol that is passed on to all nodes.
     Publish {
@@ -515,7 +701,13 @@ messages! {
         kind: String,
         /// The message's payload, at most [`MAX_DATA`](super::limits::MAX_DATA) bytes.
         data: Bytes,
-    } = 0x50 { name: "publish", max_payload: 65 * KIB, priority: Low, unrequested: Never, request: false }
+    } = 0x50 {
+        name: "publish",
+        max_payload: 65 * KIB,
+        priority: Low,
+        unrequested: Never,
+        request: false,
+    }
 
     /// Carries a message of a custom protocol to this peer only.
     Custom {
@@ -529,36 +721,72 @@ messages! {
         kind: String,
         /// The message's payload, at most [`MAX_DATA`](super::limits::MAX_DATA) bytes.
         data: Bytes,
-    } = 0x51 { name: "custom", max_payload: 65 * KIB, priority: Low, unrequested: Never, request: false }
+    } = 0x51 {
+        name: "custom",
+        max_payload: 65 * KIB,
+        priority: Low,
+        unrequested: Never,
+        request: false,
+    }
 
     /// Confirms that a message was delivered to its custom protocol.
     Receipt {
         /// The receipt number that the delivered message asked for.
         number: u64,
-    } = 0x52 { name: "receipt", max_payload: 8, priority: Normal, unrequested: Never, request: false }
+    } = 0x52 {
+        name: "receipt",
+        max_payload: 8,
+        priority: Normal,
+        unrequested: Never,
+        request: false,
+    }
 
     /// Lists the ids of published messages, so that the receiver can ask for those that it has
     /// missed.
     AnnouncePublished {
         /// The ids of the announced messages, at most [`MAX_IDS`](super::limits::MAX_IDS).
         ids: Vec<Hash256>,
-    } = 0x53 { name: "announce-published", max_payload: 33 * KIB, priority: Low, unrequested: Never, request: false }
+    } = 0x53 {
+        name: "announce-published",
+        max_payload: 33 * KIB,
+        priority: Low,
+        unrequested: Never,
+        request: false,
+    }
 
     /// Asks for published messages that were announced or, without any ids, for later ones to be
     /// pushed.
     GetPublished {
         /// The ids of the requested messages, at most [`MAX_IDS`](super::limits::MAX_IDS).
         ids: Vec<Hash256>,
-    } = 0x54 { name: "get-published", max_payload: 33 * KIB, priority: Normal, unrequested: Never, request: false }
+    } = 0x54 {
+        name: "get-published",
+        max_payload: 33 * KIB,
+        priority: Normal,
+        unrequested: Never,
+        request: false,
+    }
 
     /// Asks the receiver to announce published messages instead of sending them.
-    Prune = 0x55 { name: "prune", max_payload: 0, priority: Normal, unrequested: Never, request: false }
+    Prune = 0x55 {
+        name: "prune",
+        max_payload: 0,
+        priority: Normal,
+        unrequested: Never,
+        request: false,
+    }
 
     /// Asks the receiver to dial the sender back, to find out whether others can reach it.
     CheckAddress {
         /// The port at which the receiver should dial the sender back.
         port: u16,
-    } = 0x58 { name: "check-address", max_payload: 2, priority: Normal, unrequested: Always, request: false }
+    } = 0x58 {
+        name: "check-address",
+        max_payload: 2,
+        priority: Normal,
+        unrequested: Always,
+        request: false,
+    }
 
     /// Says whether dialing the receiver back has worked, and at which address the sender sees it.
     AddressChecked {
@@ -569,27 +797,51 @@ messages! {
         port: u16,
         /// Whether the sender has reached the receiver.
         reachable: bool,
-    } = 0x59 { name: "address-checked", max_payload: 19, priority: Normal, unrequested: Always, request: false }
+    } = 0x59 {
+        name: "address-checked",
+        max_payload: 19,
+        priority: Normal,
+        unrequested: Always,
+        request: false,
+    }
 
     /// Asks the receiver to introduce the sender to another peer behind a router.
     GetIntroduction {
         /// The nodes that the sender does not want to be introduced to, at most
         /// [`MAX_IDS`](super::limits::MAX_IDS).
         except: Vec<NodeId>,
-    } = 0x5a { name: "get-introduction", max_payload: 33 * KIB, priority: Normal, unrequested: Always, request: false }
+    } = 0x5a {
+        name: "get-introduction",
+        max_payload: 33 * KIB,
+        priority: Normal,
+        unrequested: Always,
+        request: false,
+    }
 
     /// Begins hole punching: it tells two nodes behind routers where and when to dial each other.
     Introduce {
         /// The node to dial for hole punching, with where and when.
         introduction: Introduction,
-    } = 0x5b { name: "introduce", max_payload: 54, priority: Critical, unrequested: Always, request: false }
+    } = 0x5b {
+        name: "introduce",
+        max_payload: 54,
+        priority: Critical,
+        unrequested: Always,
+        request: false,
+    }
 
     /// Asks for the receiver's address in its local network, because another node is behind the
     /// same router.
     GetLocalAddress {
         /// The node behind the same router that the local address is wanted for.
         node: NodeId,
-    } = 0x5c { name: "get-local-address", max_payload: 32, priority: Normal, unrequested: Always, request: false }
+    } = 0x5c {
+        name: "get-local-address",
+        max_payload: 32,
+        priority: Normal,
+        unrequested: Always,
+        request: false,
+    }
 
     /// Says where a node listens in its local network, through a common peer that passes it on.
     LocalAddress {
@@ -600,7 +852,13 @@ messages! {
         ip: [u8; 16],
         /// The port at which the node listens in its local network, or 0 if it does not.
         port: u16,
-    } = 0x5d { name: "local-address", max_payload: 50, priority: Normal, unrequested: Always, request: false }
+    } = 0x5d {
+        name: "local-address",
+        max_payload: 50,
+        priority: Normal,
+        unrequested: Always,
+        request: false,
+    }
 
     /// Answers a ping, and reports the height of the sender's tip.
     TipPong {
@@ -609,13 +867,25 @@ messages! {
         /// The height of the sender's tip, which takes the place of the time in a
         /// [`Pong`](Message::Pong). The message is therefore as long as one, and counted as one.
         height: u64,
-    } = 0x5e { name: "tip-pong", max_payload: 16, priority: Critical, unrequested: Never, request: false }
+    } = 0x5e {
+        name: "tip-pong",
+        max_payload: 16,
+        priority: Critical,
+        unrequested: Never,
+        request: false,
+    }
 
     /// Says why the sender is closing a connection that has no error.
     Goodbye {
         /// Why the sender is closing the connection.
         reason: GoodbyeReason,
-    } = 0x7e { name: "goodbye", max_payload: KIB, priority: High, unrequested: Never, request: false }
+    } = 0x7e {
+        name: "goodbye",
+        max_payload: KIB,
+        priority: High,
+        unrequested: Never,
+        request: false,
+    }
 
     /// Says which error makes the sender close the connection.
     Error {
@@ -623,7 +893,13 @@ messages! {
         code: ErrorCode,
         /// A human-readable description of the error.
         text: String,
-    } = 0x7f { name: "error", max_payload: KIB, priority: Critical, unrequested: Never, request: false }
+    } = 0x7f {
+        name: "error",
+        max_payload: KIB,
+        priority: Critical,
+        unrequested: Never,
+        request: false,
+    }
 }
 
 impl Message {

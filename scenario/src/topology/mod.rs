@@ -138,7 +138,12 @@ pub struct DegreeShare {
 }
 
 fn edge_list(_: &mut SchemaGenerator) -> Schema {
-    let pair = json_schema!({ "type": "array", "minItems": 2, "maxItems": 2, "items": Unit::Node.schema() });
+    let pair = json_schema!({
+        "type": "array",
+        "minItems": 2,
+        "maxItems": 2,
+        "items": Unit::Node.schema(),
+    });
     json_schema!({ "type": "array", "items": pair })
 }
 

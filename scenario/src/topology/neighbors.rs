@@ -154,9 +154,14 @@ mod tests {
 
     proptest! {
         #[test]
-        fn link_is_found_as_in_a_look_at_each(edges in vec((0_u32..12, 0_u32..12), 0..8), a in vec(0_u32..14, 0..5), b in vec(0_u32..14, 0..9)) {
+        fn link_is_found_as_in_a_look_at_each(
+            edges in vec((0_u32..12, 0_u32..12), 0..8),
+            a in vec(0_u32..14, 0..5),
+            b in vec(0_u32..14, 0..9),
+        ) {
             let [a, b] = [a, b].map(Selection::of_nodes);
-            let expected = edges.iter().any(|pair| pair.0 != pair.1 && connects(&a, &b, false, *pair));
+            let expected =
+                edges.iter().any(|pair| pair.0 != pair.1 && connects(&a, &b, false, *pair));
             prop_assert_eq!(Neighbors::new(&edges, 12).has_link(&a, &b), expected);
         }
     }

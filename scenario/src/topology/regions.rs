@@ -92,7 +92,10 @@ impl<'t> KnownLatencies<'t> {
 
 /// Returns the one-way latency between two regions, or within one, or `None` if it is not known.
 pub(super) fn latency(table: &[RegionLatency], a: &str, b: &str) -> Option<Duration> {
-    let is_pair = |entry: &&RegionLatency| matches!(&entry.between[..], [x, y] if (x == a && y == b) || (x == b && y == a));
+    let is_pair = |entry: &&RegionLatency| match &entry.between[..] {
+        [x, y] => (x == a && y == b) || (x == b && y == a),
+        _ => false,
+    };
     if let Some(entry) = table.iter().find(is_pair) {
         return Some(entry.latency);
     }

@@ -60,7 +60,12 @@ proptest! {
     }
 
     #[test]
-    fn degrees_are_within_their_bounds(count in 12_u32..150, half in 1_u32..5, rewire in 0_u32..=1_000_000, seed: u64) {
+    fn degrees_are_within_their_bounds(
+        count in 12_u32..150,
+        half in 1_u32..5,
+        rewire in 0_u32..=1_000_000,
+        seed: u64,
+    ) {
         let of = |topology: Topology| degrees(&topology.edges(count, seed), count);
         let degree = 2 * half;
         let circle = of(Topology::Mesh { degree: Some(degree) });
@@ -74,7 +79,8 @@ proptest! {
         prop_assert!(small.iter().sum::<u32>() >= count * degree);
         let free = of(Topology::ScaleFree { degree });
         prop_assert!(free.iter().all(|d| *d >= degree), "{free:?}");
-        prop_assert_eq!(free.iter().sum::<u32>() / 2, degree * (degree + 1) / 2 + (count - degree - 1) * degree);
+        let links = degree * (degree + 1) / 2 + (count - degree - 1) * degree;
+        prop_assert_eq!(free.iter().sum::<u32>() / 2, links);
         let tree = of(Topology::Tree { arity: degree });
         prop_assert!(tree.iter().all(|d| *d <= degree + 1));
         let grid = of(Topology::Grid { width: None });
@@ -83,7 +89,11 @@ proptest! {
 
     #[test]
     fn another_seed_gives_other_links(seed in 0_u64..u64::MAX) {
-        for topology in [Topology::Random { degree: 4 }, Topology::SmallWorld { degree: 4, rewire: 500_000 }, Topology::ScaleFree { degree: 2 }] {
+        for topology in [
+            Topology::Random { degree: 4 },
+            Topology::SmallWorld { degree: 4, rewire: 500_000 },
+            Topology::ScaleFree { degree: 2 },
+        ] {
             prop_assert_ne!(topology.edges(60, seed), topology.edges(60, seed + 1));
         }
     }

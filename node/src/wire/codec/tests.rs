@@ -214,38 +214,73 @@ fn ids() -> impl Strategy<Value = [u8; 32]> {
 
 prop_compose! {
     fn hellos()(
-        versions in any::<(u16, u16)>(), chain in any::<u32>(), (genesis, node, tip) in (ids(), ids(), ids()),
-        agent in ".{0,64}", port in any::<u16>(), (height, time, nonce, bits) in any::<(u64, u64, u64, u64)>(), work in any::<u128>(),
+        versions in any::<(u16, u16)>(),
+        chain in any::<u32>(),
+        (genesis, node, tip) in (ids(), ids(), ids()),
+        agent in ".{0,64}",
+        port in any::<u16>(),
+        (height, time, nonce, bits) in any::<(u64, u64, u64, u64)>(),
+        work in any::<u128>(),
     ) -> Hello {
         Hello {
-            version_lowest: versions.0, version_highest: versions.1, chain: ChainId(chain), genesis: BlockId(genesis),
-            node: NodeId(node), agent, port, height, work, tip: BlockId(tip), capabilities: Capabilities(bits), time, nonce,
+            version_lowest: versions.0,
+            version_highest: versions.1,
+            chain: ChainId(chain),
+            genesis: BlockId(genesis),
+            node: NodeId(node),
+            agent,
+            port,
+            height,
+            work,
+            tip: BlockId(tip),
+            capabilities: Capabilities(bits),
+            time,
+            nonce,
         }
     }
 }
 
 prop_compose! {
     fn headers()(
-        version in any::<u16>(), (height, time, difficulty, nonce) in any::<(u64, u64, u64, u64)>(), stream in any::<u8>(),
+        version in any::<u16>(),
+        (height, time, difficulty, nonce) in any::<(u64, u64, u64, u64)>(),
+        stream in any::<u8>(),
         (parent, tx_root, state_root, miner) in (ids(), ids(), ids(), ids()),
     ) -> Header {
         Header {
-            version, height, parent: BlockId(parent), tx_root: Hash256(tx_root), state_root: Hash256(state_root), time, stream,
-            difficulty, miner: AccountId(miner), seal: Seal::Work { nonce },
+            version,
+            height,
+            parent: BlockId(parent),
+            tx_root: Hash256(tx_root),
+            state_root: Hash256(state_root),
+            time,
+            stream,
+            difficulty,
+            miner: AccountId(miner),
+            seal: Seal::Work { nonce },
         }
     }
 }
 
 prop_compose! {
     fn transactions()(
-        chain in any::<u32>(), (from, to) in (ids(), ids()), (amount, fee, nonce) in any::<(u64, u64, u64)>(),
+        chain in any::<u32>(),
+        (from, to) in (ids(), ids()),
+        (amount, fee, nonce) in any::<(u64, u64, u64)>(),
         (left, right) in (ids(), ids()),
     ) -> Opaque<Transaction> {
         let mut signature = [0; 64];
         signature[..32].copy_from_slice(&left);
         signature[32..].copy_from_slice(&right);
         Opaque(Transaction {
-            transfer: Transfer { chain: ChainId(chain), from: AccountId(from), to: AccountId(to), amount, fee, nonce },
+            transfer: Transfer {
+                chain: ChainId(chain),
+                from: AccountId(from),
+                to: AccountId(to),
+                amount,
+                fee,
+                nonce,
+            },
             signature: Signature(signature),
         })
     }
@@ -278,7 +313,10 @@ fn addresses() -> impl Strategy<Value = PeerAddress> {
 
 prop_compose! {
     fn records()(
-        (node, left, right) in (ids(), ids(), ids()), ip in any::<[u8; 16]>(), port in any::<u16>(), sequence in any::<u64>(),
+        (node, left, right) in (ids(), ids(), ids()),
+        ip in any::<[u8; 16]>(),
+        port in any::<u16>(),
+        sequence in any::<u64>(),
     ) -> NodeRecord {
         let mut signature = [0; 64];
         signature[..32].copy_from_slice(&left);
@@ -355,13 +393,18 @@ proptest! {
     fn decoded_message_equals_encoded_message(message in messages()) {
         let frame = encode(&message);
         prop_assert_eq!(frame.len(), encoded_len(&message));
-        prop_assert_eq!(u32::from_le_bytes(frame[..4].try_into().unwrap()) as usize, frame.len() - 4);
+        let length = u32::from_le_bytes(frame[..4].try_into().unwrap());
+        prop_assert_eq!(length as usize, frame.len() - 4);
         prop_assert_eq!(frame[4], message.kind() as u8);
         prop_assert_eq!(decode(frame[4], &frame[5..]), Ok(Some(message)));
     }
 
     #[test]
-    fn payload_with_missing_or_additional_bytes_is_rejected(message in messages(), extra in vec(any::<u8>(), 1..9), keep in any::<prop::sample::Index>()) {
+    fn payload_with_missing_or_additional_bytes_is_rejected(
+        message in messages(),
+        extra in vec(any::<u8>(), 1..9),
+        keep in any::<prop::sample::Index>(),
+    ) {
         let frame = encode(&message);
         let payload = &frame[5..];
         let mut longer = payload.to_vec();
@@ -373,7 +416,10 @@ proptest! {
     }
 
     #[test]
-    fn random_payload_that_decodes_is_the_only_encoding(code in prop::sample::select(MessageKind::ALL), payload in vec(any::<u8>(), 0..600)) {
+    fn random_payload_that_decodes_is_the_only_encoding(
+        code in prop::sample::select(MessageKind::ALL),
+        payload in vec(any::<u8>(), 0..600),
+    ) {
         if let Ok(Some(message)) = decode(code as u8, &payload) {
             prop_assert!(memory(&message) <= MEMORY_FACTOR * payload.len());
             prop_assert_eq!(&encode(&message)[5..], &payload[..]);
@@ -381,7 +427,11 @@ proptest! {
     }
 
     #[test]
-    fn changed_payload_that_decodes_is_the_only_encoding(message in messages(), at in any::<prop::sample::Index>(), value in any::<u8>()) {
+    fn changed_payload_that_decodes_is_the_only_encoding(
+        message in messages(),
+        at in any::<prop::sample::Index>(),
+        value in any::<u8>(),
+    ) {
         let mut payload = encode(&message)[5..].to_vec();
         if !payload.is_empty() {
             let at = at.index(payload.len());

@@ -146,7 +146,8 @@ structs! {
     Account { balance, nonce };
     Header { version, height, parent, tx_root, state_root, time, stream, difficulty, miner, seal }
         => |header| Value::Header(Box::new(header));
-    Introduction { node, ip, port, keeps_port, initiator, delay } => |introduction| Value::Address(introduction.socket());
+    Introduction { node, ip, port, keeps_port, initiator, delay }
+        => |introduction| Value::Address(introduction.socket());
     NodeRecord { node, ip, port, sequence, signature };
     PeerAddress { ip, port, node, age } => |address| Value::Address(address.socket());
     Prefix { digits, key };
@@ -366,5 +367,8 @@ macro_rules! field_by_field {
 }
 
 field_by_field! {
-    Hello { version_lowest, version_highest, chain, genesis, node, agent, port, height, work, tip, capabilities, time, nonce }
+    Hello {
+        version_lowest, version_highest, chain, genesis, node, agent, port, height, work, tip,
+        capabilities, time, nonce
+    }
 }

@@ -186,10 +186,15 @@ fn partial_returns_the_size_of_the_incomplete_frame() {
     assert_eq!(reader.partial(), Some(14));
 }
 
+/// Generates the code of a large message, of a small one, or one that is unknown.
+fn frame_codes() -> impl Strategy<Value = u8> {
+    prop_oneof![Just(MessageKind::Block as u8), Just(MessageKind::Ping as u8), Just(0xee)]
+}
+
 proptest! {
     #[test]
     fn frames_do_not_depend_on_how_the_stream_is_split(
-        plan in vec((prop_oneof![Just(MessageKind::Block as u8), Just(MessageKind::Ping as u8), Just(0xee)], 0usize..3_000), 1..12),
+        plan in vec((frame_codes(), 0usize..3_000), 1..12),
         sizes in vec(1usize..2_000, 1..60),
     ) {
         let mut stream = Vec::new();
@@ -214,7 +219,10 @@ proptest! {
     }
 
     #[test]
-    fn memory_is_bounded_for_random_bytes(pieces in vec(vec(any::<u8>(), 0..50), 0..50), known in any::<bool>()) {
+    fn memory_is_bounded_for_random_bytes(
+        pieces in vec(vec(any::<u8>(), 0..50), 0..50),
+        known in any::<bool>(),
+    ) {
         let mut reader = if known { established() } else { FrameReader::default() };
         let received: usize = pieces.iter().map(Vec::len).sum();
         read(&mut reader, pieces.iter().map(Vec::as_slice));

@@ -18,8 +18,9 @@ impl Network {
     /// Formats the network as GraphML, for NetworkX, Gephi, igraph and yEd.
     pub fn to_graphml(&self) -> String {
         let (is_directed, directions) = self.directions();
-        let mut text =
-            "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<graphml xmlns=\"http://graphml.graphdrawing.org/xmlns\">\n".to_owned();
+        let mut text = "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n\
+             <graphml xmlns=\"http://graphml.graphdrawing.org/xmlns\">\n"
+            .to_owned();
         for (name, element) in OF_NODES
             .map(|name| (name, "node"))
             .into_iter()

@@ -64,7 +64,10 @@ fn gesture_of_key(event: KeyEvent) -> Option<Gesture> {
 
     // Windows reports AltGr as Ctrl and Alt, with the character that it has produced. A shortcut
     // has a plain letter or digit.
-    let is_symbol = matches!(key.code, KeyCode::Char(character) if !character.is_ascii_alphanumeric() && character != ' ');
+    let is_symbol = match key.code {
+        KeyCode::Char(character) => !character.is_ascii_alphanumeric() && character != ' ',
+        _ => false,
+    };
     Some(if key.control && is_symbol {
         Input::Key(Key { control: false, ..key }).into()
     } else {

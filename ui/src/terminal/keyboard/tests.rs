@@ -163,7 +163,9 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(2_000))]
 
     #[test]
-    fn two_ctrl_cs_arrive_after_any_noise(bursts in prop::collection::vec((noise(), 0..2_000_u64), 1..6)) {
+    fn two_ctrl_cs_arrive_after_any_noise(
+        bursts in prop::collection::vec((noise(), 0..2_000_u64), 1..6),
+    ) {
         let mut splitter = Splitter::default();
         for (bytes, silence) in bursts {
             splitter.feed(&bytes);

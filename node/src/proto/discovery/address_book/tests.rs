@@ -636,7 +636,8 @@ enum Step {
 fn step() -> impl Strategy<Value = Step> {
     let address = 0_u32..4_000;
     prop_oneof![
-        12 => (0_u32..6, address.clone(), 0_u32..200_000).prop_map(|(origin, address, age)| Step::Learn { origin, address, age }),
+        12 => (0_u32..6, address.clone(), 0_u32..200_000)
+            .prop_map(|(origin, address, age)| Step::Learn { origin, address, age }),
         4 => address.clone().prop_map(Step::Inbound),
         1 => address.clone().prop_map(Step::Bootstrap),
         6 => address.clone().prop_map(Step::Reach),
@@ -669,14 +670,20 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(64))]
 
     #[test]
-    fn any_sequence_keeps_all_bounds(steps in proptest::collection::vec(step(), 1..600), dense: bool) {
+    fn any_sequence_keeps_all_bounds(
+        steps in proptest::collection::vec(step(), 1..600),
+        dense: bool,
+    ) {
         let mut book = book(&[apart(1)], AddressScope::Any);
         let mut now = NOW;
         // Either in few subnets, or in many networks, some of them private.
         let place = |n: u32| match n % 4 {
             _ if dense => public(n % 1_000),
             0 => local(n as u16 + 1),
-            1 => SocketAddr::from((std::net::Ipv6Addr::new(0x2a00, n as u16 % 7, n as u16, 0, 0, 0, 0, 1), 1)),
+            1 => {
+                let ip = std::net::Ipv6Addr::new(0x2a00, n as u16 % 7, n as u16, 0, 0, 0, 0, 1);
+                SocketAddr::from((ip, 1))
+            }
             _ => apart(n % 150),
         };
         for step in steps {

@@ -60,7 +60,12 @@ impl Kademlia {
 
     fn end_lookup(&mut self, cx: &Context, id: u64) {
         let Some(lookup) = self.lookups.remove(&id) else { return };
-        tracing::debug!(target = %lookup.target, asked = lookup.asked, answered = lookup.answered, "lookup ended");
+        tracing::debug!(
+            target = %lookup.target,
+            asked = lookup.asked,
+            answered = lookup.answered,
+            "lookup ended"
+        );
         match lookup.purpose {
             Purpose::Find => {
                 let (found, rounds) = match lookup.found {

@@ -395,19 +395,29 @@ mod tests {
 
     proptest! {
         #[test]
-        fn random_target_is_in_its_bucket(own in any::<[u8; 32]>(), index in any::<u8>(), random in any::<[u8; 32]>()) {
+        fn random_target_is_in_its_bucket(
+            own in any::<[u8; 32]>(),
+            index in any::<u8>(),
+            random in any::<[u8; 32]>(),
+        ) {
             let table = Table::new(NodeId(own));
             let target = table.target_in(index, random);
             prop_assert_eq!(bucket_of(&distance(&NodeId(own), &target)), Some(index));
         }
 
         #[test]
-        fn closest_nodes_are_returned(ids in prop::collection::vec(any::<[u8; 32]>(), 1..60), target in any::<[u8; 32]>(), most in 1..30usize) {
+        fn closest_nodes_are_returned(
+            ids in prop::collection::vec(any::<[u8; 32]>(), 1..60),
+            target in any::<[u8; 32]>(),
+            most in 1..30usize,
+        ) {
             let mut table = Table::new(NodeId([0; 32]));
-            let mut held: Vec<_> = ids.into_iter().filter(|id| add(&mut table, at(*id, [10, 0, 0, 1]))).collect();
+            let mut held: Vec<_> =
+                ids.into_iter().filter(|id| add(&mut table, at(*id, [10, 0, 0, 1]))).collect();
             held.sort_by_key(|id| distance(&NodeId(target), &NodeId(*id)));
             held.truncate(most);
-            let closest: Vec<_> = table.closest(&NodeId(target), most).into_iter().map(|record| record.node.0).collect();
+            let records = table.closest(&NodeId(target), most);
+            let closest: Vec<_> = records.into_iter().map(|record| record.node.0).collect();
             prop_assert_eq!(closest, held);
         }
     }

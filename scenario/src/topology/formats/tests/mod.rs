@@ -564,11 +564,22 @@ proptest! {
     #[test]
     fn written_networks_are_read_again(
         names in proptest::collection::btree_set("[^\\pC\\pZ]{1,8}", 4),
-        links in proptest::collection::btree_map((0u32..3, 0u32..3), (conditions(), conditions()), 0..6),
+        links in proptest::collection::btree_map(
+            (0u32..3, 0u32..3),
+            (conditions(), conditions()),
+            0..6,
+        ),
         power in proptest::option::of(0.0..1e12),
         rates in proptest::option::of((32_000u64..1_000_000_000, 32_000u64..1_000_000_000)),
     ) {
-        let node = |name| Node { name, hash_power: power, upload: rates.map(|rates| rates.0), download: rates.map(|rates| rates.1), region: None, place: None };
+        let node = |name| Node {
+            name,
+            hash_power: power,
+            upload: rates.map(|rates| rates.0),
+            download: rates.map(|rates| rates.1),
+            region: None,
+            place: None,
+        };
         let links = links.into_iter().filter(|((a, b), _)| a < b);
         let network = Network {
             nodes: names.into_iter().map(node).collect(),
@@ -580,7 +591,10 @@ proptest! {
     }
 
     #[test]
-    fn any_text_is_a_network_or_an_error(text in "(source,target,latency\n|<graphml>|<graph>|<node id='a'/>|graph \\[|node \\[|id 1|\\]|a,b,1|\"|\n|,|\\PC){0,12}") {
+    fn any_text_is_a_network_or_an_error(
+        text in "(source,target,latency\n|<graphml>|<graph>|<node id='a'/>|\
+                 graph \\[|node \\[|id 1|\\]|a,b,1|\"|\n|,|\\PC){0,12}",
+    ) {
         let _ = Network::parse("file", &text);
     }
 }
