@@ -215,9 +215,9 @@ pub(crate) fn all(seed: u64) -> Vec<Condition> {
     let wide = Graph::wide_area(30, 4, seed);
     let mesh = Graph::mesh(16, 20);
 
-    let mut rows = unlimited_lines(&wide, seed);
-    rows.extend(messages_on_slow_lines(&wide, &mesh, seed));
-    rows.extend(payments_on_slow_lines(&mesh, seed));
+    let mut rows = unlimited_bandwidth(&wide, seed);
+    rows.extend(messages_on_slow_links(&wide, &mesh, seed));
+    rows.extend(payments_on_slow_links(&mesh, seed));
     rows.push(messages_beside_a_download());
     rows.extend(large_blocks(&wide, &mesh));
     rows.extend(downloads());
@@ -227,7 +227,7 @@ pub(crate) fn all(seed: u64) -> Vec<Condition> {
     rows
 }
 
-fn unlimited_lines(wide: &Graph, seed: u64) -> Vec<Condition> {
+fn unlimited_bandwidth(wide: &Graph, seed: u64) -> Vec<Condition> {
     let hubs = Graph::hubs(30, 3, seed);
     vec![
         Condition::blocks("empty blocks", wide, seconds(5)).lasting(minutes(15)),
@@ -252,7 +252,7 @@ fn unlimited_lines(wide: &Graph, seed: u64) -> Vec<Condition> {
     ]
 }
 
-fn messages_on_slow_lines(wide: &Graph, mesh: &Graph, seed: u64) -> Vec<Condition> {
+fn messages_on_slow_links(wide: &Graph, mesh: &Graph, seed: u64) -> Vec<Condition> {
     let four_slow_nodes = Condition {
         slow_nodes: Some(SlowNodes { first: 16, uplink: 400 * KBIT }),
         ..Condition::messages(
@@ -284,7 +284,7 @@ fn messages_on_slow_lines(wide: &Graph, mesh: &Graph, seed: u64) -> Vec<Conditio
     ]
 }
 
-fn payments_on_slow_lines(mesh: &Graph, seed: u64) -> Vec<Condition> {
+fn payments_on_slow_links(mesh: &Graph, seed: u64) -> Vec<Condition> {
     let one_payer = Condition::payments("one payer, 256 kbit/s", mesh, per_second(25))
         .sent_by(0..1)
         .mined_by(1..2, seconds(5));

@@ -219,7 +219,7 @@ fn join_over_slow_links(chain: &Chain, peers: usize) -> Duration {
 
 /// Returns the virtual time that a new node takes to sync a chain from peers that share its
 /// download bandwidth. Meanwhile, the peers receive payments and mine them.
-fn join_over_shared_line(
+fn join_over_shared_downlink(
     chain: &Chain,
     peers: usize,
     bytes_per_second: u64,
@@ -279,7 +279,7 @@ fn join_over_shared_line(
 
 /// Prints a table of sync times over a limited downlink, each relative to the time that the headers
 /// and blocks alone need at that bandwidth.
-fn print_shared_lines(scaled: impl Fn(usize) -> usize) {
+fn print_shared_downlinks(scaled: impl Fn(usize) -> usize) {
     println!("| Line | Chain | Its time | 1 peer | With payments | 11 peers | With payments |");
     println!("|---|---|---|---|---|---|---|");
     let lines = [
@@ -295,7 +295,7 @@ fn print_shared_lines(scaled: impl Fn(usize) -> usize) {
         let ideal = Duration::from_secs_f64(bytes as f64 / bytes_per_second as f64);
 
         let ratios = [(1, 0), (1, 13), (11, 0), (11, 13)].map(|(peers, payments)| {
-            let time = join_over_shared_line(&chain, peers, bytes_per_second, payments);
+            let time = join_over_shared_downlink(&chain, peers, bytes_per_second, payments);
             format!("{:.2}", time.as_secs_f64() / ideal.as_secs_f64())
         });
         println!(
@@ -326,7 +326,7 @@ fn main() {
         return runtime.block_on(newcomers::print_table(scaled));
     }
 
-    print_shared_lines(scaled);
+    print_shared_downlinks(scaled);
     if std::env::args().any(|argument| argument == "lines") {
         return;
     }

@@ -17,13 +17,13 @@ const PROCESSOR_RUNS: usize = 5;
 
 /// The link latency and upload bandwidth that all nodes of a benchmark network have.
 #[derive(Clone, Copy)]
-struct Line {
+struct LinkProfile {
     latency: Duration,
     /// Bytes per second that a node sends to all its peers together.
     uplink: u64,
 }
 
-impl Line {
+impl LinkProfile {
     fn config(self) -> Config {
         let bandwidth = Bandwidth { total: Some(self.uplink), ..Bandwidth::default() };
         Config { discovery: Discovery::FIXED, bandwidth, ..Config::default() }
@@ -36,18 +36,18 @@ impl Line {
 
 /// Returns the virtual time until all new nodes have synced the chain. Each is connected to the
 /// source and to all the others.
-fn simulate(chain: &Chain, padding: usize, newcomers: usize, line: Line) -> Duration {
+fn simulate(chain: &Chain, padding: usize, newcomers: usize, profile: LinkProfile) -> Duration {
     let height = chain.batch.blocks.len() as u64;
     let mut simulation = Simulation::new(Arc::clone(&chain.spec), 1);
-    simulation.set_links(line.conditions());
+    simulation.set_links(profile.conditions());
     simulation.set_block_padding(padding);
     simulation.run_for(Duration::from_secs(height + 1));
 
     let start = simulation.now();
-    simulation.add(line.config(), keys(0), store(chain)).unwrap();
+    simulation.add(profile.config(), keys(0), store(chain)).unwrap();
     for index in 1..=newcomers {
         let bootstrap = (0..index).map(Simulation::address).collect();
-        let config = Config { bootstrap, max_outbound: newcomers, ..line.config() };
+        let config = Config { bootstrap, max_outbound: newcomers, ..profile.config() };
         simulation.add(config, keys(index), Box::new(MemoryStore::new())).unwrap();
     }
 
@@ -61,14 +61,14 @@ fn simulate(chain: &Chain, padding: usize, newcomers: usize, line: Line) -> Dura
 
 /// Returns the real time that one new node takes to sync the chain over loopback sockets. Both
 /// nodes delay what they send.
-async fn join_on_sockets(chain: &Chain, line: Line) -> Duration {
+async fn join_on_sockets(chain: &Chain, profile: LinkProfile) -> Duration {
     let source =
-        Node::builder(Arc::clone(&chain.spec)).config(line.config()).listen(([127, 0, 0, 1], 0));
+        Node::builder(Arc::clone(&chain.spec)).config(profile.config()).listen(([127, 0, 0, 1], 0));
     let source = source.store(store(chain)).spawn().await.unwrap();
     let newcomer =
-        Node::builder(Arc::clone(&chain.spec)).config(line.config()).spawn().await.unwrap();
-    source.set_link(newcomer.id(), line.conditions());
-    newcomer.set_link(source.id(), line.conditions());
+        Node::builder(Arc::clone(&chain.spec)).config(profile.config()).spawn().await.unwrap();
+    source.set_link(newcomer.id(), profile.conditions());
+    newcomer.set_link(source.id(), profile.conditions());
 
     let start = Instant::now();
     newcomer.connect(source.address().unwrap()).await.unwrap();
@@ -105,14 +105,14 @@ pub(crate) async fn print_table(scaled: impl Fn(usize) -> usize) {
         "| Processor time for each empty block | {each:.0?} | Validation alone: {validation:.0?} |"
     );
 
-    let nearby = Line { latency: Duration::ZERO, uplink: 20 * MEGABIT };
+    let nearby = LinkProfile { latency: Duration::ZERO, uplink: 20 * MEGABIT };
     let without_delay = seconds(simulate(&day, 0, 1, nearby));
     for millis in [50, 150, 600] {
         let time = seconds(simulate(
             &day,
             0,
             1,
-            Line { latency: Duration::from_millis(millis), ..nearby },
+            LinkProfile { latency: Duration::from_millis(millis), ..nearby },
         ));
         println!(
             "| {blocks} empty blocks, {millis} ms away | {time} | No delay: {without_delay} |"
@@ -120,13 +120,14 @@ pub(crate) async fn print_table(scaled: impl Fn(usize) -> usize) {
     }
 
     let padded = chain(scaled(1_000), 0);
-    let shared = Line { latency: Duration::from_millis(20), uplink: 4 * MEGABIT };
+    let shared = LinkProfile { latency: Duration::from_millis(20), uplink: 4 * MEGABIT };
     let [one, twelve] =
         [1, 12].map(|newcomers| seconds(simulate(&padded, 10_000, newcomers, shared)));
     println!("| Twelve newcomers, blocks of 10 kB | {twelve} | One newcomer: {one} |");
 
-    let time =
-        seconds(join_on_sockets(&day, Line { latency: Duration::from_millis(50), ..nearby }).await);
+    let time = seconds(
+        join_on_sockets(&day, LinkProfile { latency: Duration::from_millis(50), ..nearby }).await,
+    );
     let without_delay = seconds(join_on_sockets(&day, nearby).await);
     println!(
         "| {blocks} empty blocks, 50 ms away, on sockets | {time} | No delay: {without_delay} |"

@@ -67,7 +67,7 @@ impl Layout {
                 (0..count).map(|node| (f64::from(node % width), f64::from(node / width))).collect()
             }
             Topology::Tree { arity } => tree(count, (*arity).max(1)),
-            _ => by_links(&hops(count as usize, &edges())),
+            _ => stress_majorization(&hops(count as usize, &edges())),
         };
         Self { places: scaled(&points), is_grouped: is_grouped && !points.is_empty() }
     }
@@ -167,7 +167,7 @@ fn hops(count: usize, edges: &[(u32, u32)]) -> Vec<Vec<f64>> {
 
 /// Lays out a graph by stress majorization, so that the distances between nodes approach their hop
 /// counts. Near nodes carry more weight.
-fn by_links(hops: &[Vec<f64>]) -> Vec<Point> {
+fn stress_majorization(hops: &[Vec<f64>]) -> Vec<Point> {
     let mut points: Vec<Point> =
         (0..hops.len()).map(|node| on_circle((0.0, 0.0), 2.0, node, hops.len())).collect();
     for node in std::iter::repeat_n(0..hops.len(), ROUNDS).flatten() {

@@ -168,7 +168,7 @@ impl Topology {
             Self::Mesh { degree: Some(degree) } => circle(count, *degree),
             Self::Tree { arity } => tree(count, *arity),
             Self::Grid { width } => grid(count, *width),
-            Self::Random { degree } => random::circles(
+            Self::Random { degree } => random::random_cycles(
                 &(0..count).collect::<Vec<_>>(),
                 *degree,
                 &mut random::generator(seed),

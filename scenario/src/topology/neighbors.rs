@@ -89,7 +89,7 @@ impl Neighbors {
     /// Adds the links that one `[[topology.link]]` entry describes, and returns how many are new.
     pub(super) fn add(&mut self, links: &AdditionalLinks, seed: u64) -> usize {
         let count = self.count();
-        let targets = Numbered::new(&links.to, count);
+        let targets = SelectionIndex::new(&links.to, count);
         let mut rng = random::generator(seed);
         let mut added = 0;
         for from in links.from.iter(count) {
@@ -121,14 +121,14 @@ impl Neighbors {
 }
 
 /// An index that finds the nodes of a selection by their position in it, without listing them all.
-struct Numbered {
+struct SelectionIndex {
     /// The start of each contiguous range of the selection: its position in the selection, and its
     /// first node.
     starts: Vec<(usize, u32)>,
     len: usize,
 }
 
-impl Numbered {
+impl SelectionIndex {
     fn new(selection: &Selection, count: u32) -> Self {
         let mut numbered = Self { starts: Vec::new(), len: 0 };
         for range in selection.ranges(count) {
@@ -168,7 +168,7 @@ mod tests {
 
     #[test]
     fn nodes_are_found_by_their_position() {
-        let numbered = Numbered::new(&"n1..n2, n5, n8..n11, n20".parse().unwrap(), 10);
+        let numbered = SelectionIndex::new(&"n1..n2, n5, n8..n11, n20".parse().unwrap(), 10);
         let nodes: Vec<_> = (0..numbered.len).map(|position| numbered.node_at(position)).collect();
         assert_eq!(nodes, [1, 2, 5, 8, 9]);
     }

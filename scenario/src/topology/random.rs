@@ -14,7 +14,7 @@ pub(super) fn generator(seed: u64) -> ChaCha8Rng {
 
 /// Returns the links of `degree / 2` random cycles through these nodes, plus random pairs if the
 /// degree is odd. The first cycle connects all nodes, and each node gets 2 to `degree` links.
-pub(super) fn circles(nodes: &[u32], degree: u32, rng: &mut ChaCha8Rng) -> Vec<(u32, u32)> {
+pub(super) fn random_cycles(nodes: &[u32], degree: u32, rng: &mut ChaCha8Rng) -> Vec<(u32, u32)> {
     let degree = degree.max(2) as usize;
     if nodes.len() <= degree {
         // A full mesh.

@@ -1,6 +1,6 @@
 //! Regions of the world and the latencies between them.
 
-use super::random::{circles, generator};
+use super::random::{generator, random_cycles};
 use crate::limits::MAX_LINK_LATENCY;
 use crate::values::Selection;
 use crate::values::units::duration;
@@ -118,7 +118,7 @@ pub(super) fn regions(
         regions.iter().map(|region| region.nodes.iter(count).collect()).collect();
     let mut edges = Vec::new();
     for nodes in &members {
-        edges.extend(circles(nodes, degree, &mut rng));
+        edges.extend(random_cycles(nodes, degree, &mut rng));
     }
     for (at, here) in members.iter().enumerate() {
         for there in &members[at + 1..] {

@@ -1,7 +1,7 @@
 //! The stage's parts of a frame, from the title down to the keys.
 
 use super::StageState;
-use super::panels::{self, head, leftovers};
+use super::panels::{self, head, missing_mentions};
 use crate::canvas::layout;
 use crate::keys::Action::*;
 use crate::keys::InputMode;
@@ -116,7 +116,7 @@ impl<'a> ShownStage<'a> {
         draws_notes: bool,
     ) -> bool {
         if !ctx.ui.location.shows(Overlay::Help) && !ctx.spotlight.missing().is_empty() {
-            leftovers::draw(ctx, line);
+            missing_mentions::draw(ctx, line);
             return true;
         }
 

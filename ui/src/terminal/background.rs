@@ -55,7 +55,7 @@ enum State {
 /// A filter that picks the terminal's answers to the background color query out of the input
 /// events.
 #[derive(Default)]
-pub(super) struct Answers {
+pub(super) struct AnswerFilter {
     state: State,
     last_event: Option<Instant>,
     /// The background color that the terminal has reported, until it is taken.
@@ -64,7 +64,7 @@ pub(super) struct Answers {
     asked: Option<Instant>,
 }
 
-impl Answers {
+impl AnswerFilter {
     pub(super) fn expect(&mut self, asked: Instant) {
         self.asked = Some(asked);
     }
@@ -169,7 +169,7 @@ mod tests {
     /// Feeds a text in which `<` and `>` stand for `ESC ]` and `ESC \` in one piece, `~` for Esc,
     /// and `|` for a pause that is too long. Returns the keys that are left, and the background.
     fn filtered(text: &str) -> (String, Option<Rgb>) {
-        let mut answers = Answers::default();
+        let mut answers = AnswerFilter::default();
         let mut now = Instant::now();
         answers.expect(now);
         let mut keys = String::new();

@@ -28,7 +28,7 @@ use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::time::Duration;
 
-struct Answer {
+struct CachedAnswer {
     addresses: Vec<SocketAddr>,
     /// How many candidate addresses the address book had when this cached answer was drawn.
     drawn_from: usize,
@@ -42,13 +42,13 @@ struct Answer {
 /// caches its answers in the same way.) There is one for each kind of network, so that two
 /// addresses of this node cannot be linked by the same answer.
 #[derive(Default)]
-pub(super) struct Answers(SmallMap<NetworkKind, Answer>);
+pub(super) struct AnswerCache(SmallMap<NetworkKind, CachedAnswer>);
 
 /// The kind of network that a peer is in: its address range, and whether it is IPv4 on the
 /// Internet.
 type NetworkKind = (Range, bool);
 
-impl Answers {
+impl AnswerCache {
     pub(super) fn longest(&self) -> usize {
         self.0.values().map(|answer| answer.addresses.len()).max().unwrap_or(0)
     }
@@ -57,14 +57,15 @@ impl Answers {
     /// expired or the address book has doubled since.
     fn get(&mut self, cx: &mut Context, book: &AddressBook, kind: NetworkKind) -> &[SocketAddr] {
         let known = candidates(cx, book, kind.0).count();
-        let is_current =
-            |answer: &Answer| cx.now < answer.until && known < answer.drawn_from.saturating_mul(2);
+        let is_current = |answer: &CachedAnswer| {
+            cx.now < answer.until && known < answer.drawn_from.saturating_mul(2)
+        };
         if !self.0.get(&kind).is_some_and(is_current) {
             let time = cx.config.timing.answer;
             let until = cx.now + time + cx.jitter(time / 10);
             self.0.insert(
                 kind,
-                Answer { addresses: draw(cx, book, kind.0), drawn_from: known, until },
+                CachedAnswer { addresses: draw(cx, book, kind.0), drawn_from: known, until },
             );
         }
         self.0.get(&kind).map_or(&[], |answer| &answer.addresses)

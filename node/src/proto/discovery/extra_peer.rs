@@ -12,7 +12,7 @@
 //! never change hands in this way. A network without faults keeps its links.
 
 use super::Discovery;
-use super::address_book::{AddressBook, Wanted};
+use super::address_book::{AddressBook, AddressFilter};
 use crate::chain::Ledger;
 use crate::proto::context::Context;
 use crate::proto::limits::{
@@ -46,11 +46,11 @@ pub(super) struct ExtraPeer {
 struct Trial {
     address: SocketAddr,
     since: Time,
-    sign: Sign,
+    sign: PartitionSign,
 }
 
 #[derive(Clone, Copy)]
-enum Sign {
+enum PartitionSign {
     /// The peer has a chain tip that this node doesn't know. Holds the total work of the node's own
     /// chain at that time.
     UnknownTip(u128),
@@ -61,10 +61,10 @@ impl Trial {
     fn is_passed_by(self, peer: &Peer, ledger: &Ledger) -> bool {
         let proven = peer.sync.best_known.and_then(|best| ledger.work(&best));
         match self.sign {
-            Sign::UnknownTip(work) => {
+            PartitionSign::UnknownTip(work) => {
                 peer.sync.credibility == Credibility::Proved && proven > Some(work)
             }
-            Sign::Return => true,
+            PartitionSign::Return => true,
         }
     }
 }
@@ -81,7 +81,7 @@ impl ExtraPeer {
         cx: &Context,
         peers: &Peers,
         book: &mut AddressBook,
-        wanted: Wanted<'_>,
+        wanted: AddressFilter<'_>,
     ) -> Option<SocketAddr> {
         let has_turn = self.has_turn;
         self.has_turn = !has_turn;
@@ -147,9 +147,9 @@ impl Discovery {
         let sign = if self.book.was_unreachable(&address, extra.swapped)
             && extra.incumbent(peers).is_some()
         {
-            Sign::Return
+            PartitionSign::Return
         } else if has_other_chain(cx, ledger, hello) {
-            Sign::UnknownTip(ledger.tip().work)
+            PartitionSign::UnknownTip(ledger.tip().work)
         } else {
             return;
         };

@@ -53,7 +53,7 @@ use crate::wire::limits::MAX_PEERS;
 use address_book::{AddressBook, Source};
 use dialer::Dialer;
 use duplicate_key::DuplicateKey;
-use exchange::Answers;
+use exchange::AnswerCache;
 use external_address::ExternalAddress;
 use extra_peer::ExtraPeer;
 use hosts::Host;
@@ -69,7 +69,7 @@ pub(crate) struct Discovery {
     pub(crate) exposure: Exposure,
     dialer: Dialer,
     extra: ExtraPeer,
-    answers: Answers,
+    answers: AnswerCache,
     hosts: Vec<Host>,
     seeds: Vec<Seed>,
     pub(crate) kademlia: Kademlia,
@@ -85,7 +85,7 @@ impl Discovery {
             exposure: Exposure::default(),
             dialer: Dialer::default(),
             extra: ExtraPeer::default(),
-            answers: Answers::default(),
+            answers: AnswerCache::default(),
             hosts: if config.discovery.bootstrap {
                 hosts::hosts(&config.hosts, now)
             } else {

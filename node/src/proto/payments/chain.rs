@@ -32,12 +32,12 @@ impl Payments {
         for transaction in transactions(connected).filter(|_| is_recent) {
             let Transfer { from, to, nonce, .. } = transaction.transfer;
             if from == account || to == account {
-                self.follow_new(cx, transaction, PaymentStatus::Pending);
+                self.track_new(cx, transaction, PaymentStatus::Pending);
             }
             if let Some((_, loser)) =
                 mempool.with_nonce(&from, nonce).filter(|(_, waiting)| *waiting != transaction)
             {
-                self.follow_new(cx, loser, PaymentStatus::Pending);
+                self.track_new(cx, loser, PaymentStatus::Pending);
             }
         }
         if let Some(reorg) = reorg
@@ -197,7 +197,7 @@ impl Payments {
         let returned: Vec<_> = transactions(dropped).copied().collect();
         mempool.tip_changed(&returned, ledger.state(), cx.now.as_millis());
         if !returned.is_empty() {
-            self.follow_dropped(cx, mempool, connected, dropped);
+            self.track_dropped(cx, mempool, connected, dropped);
         }
         let mut back: Vec<_> =
             returned.iter().map(Transaction::id).filter(|id| mempool.contains(id)).collect();
@@ -208,7 +208,7 @@ impl Payments {
 
     /// Starts tracking the payments of blocks that a reorg dropped. If there are too many, those
     /// that the mempool does not hold come first.
-    fn follow_dropped(
+    fn track_dropped(
         &mut self,
         cx: &Context,
         mempool: &Mempool,
@@ -233,7 +233,7 @@ impl Payments {
         });
         payments
             .into_iter()
-            .for_each(|(transaction, status)| self.follow_new(cx, transaction, status));
+            .for_each(|(transaction, status)| self.track_new(cx, transaction, status));
     }
 
     /// Returns the transactions in these blocks that use the nonces of tracked payments.

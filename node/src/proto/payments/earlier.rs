@@ -20,13 +20,13 @@ pub(crate) struct EarlierPayments {
     pub(crate) loading: Option<u64>,
     /// How many payments, of all accounts, the search has gone through so far.
     searched: usize,
-    room: Room,
+    quota: ReportQuota,
 }
 
 /// How many more earlier payments may be reported. Small, automatic ones are counted apart, or a
 /// few minutes of them would hide all others.
 #[derive(Default)]
-struct Room {
+struct ReportQuota {
     small: usize,
     others: usize,
 }
@@ -39,7 +39,7 @@ impl EarlierPayments {
             .filter(|id| ledger.header(id).is_some_and(|header| header.tx_root != no_transactions));
 
         self.unread.extend(with_payments.take(SEARCHED_BLOCKS));
-        self.room = Room { small: EARLIER_PAYMENTS, others: EARLIER_PAYMENTS };
+        self.quota = ReportQuota { small: EARLIER_PAYMENTS, others: EARLIER_PAYMENTS };
         self.load_next(cx);
     }
 
@@ -55,7 +55,7 @@ impl EarlierPayments {
 
             // A reorg may have dropped it since the start.
             if ledger.at_height(block.header.height) == Some(*id) {
-                report_own(cx, block, &mut self.room);
+                report_own(cx, block, &mut self.quota);
             }
         }
         self.load_next(cx);
@@ -63,7 +63,7 @@ impl EarlierPayments {
 
     fn load_next(&mut self, cx: &mut Context) {
         if self.unread.is_empty()
-            || self.room.others == 0
+            || self.quota.others == 0
             || self.searched >= SEARCHED_PAYMENTS
             || cx.stopping
         {
@@ -80,18 +80,18 @@ impl EarlierPayments {
 /// Reports the node's payments in blocks that it downloaded after a long absence. It doesn't track
 /// single payments in such blocks.
 pub(super) fn report_downloaded(cx: &mut Context, blocks: &[Arc<Block>]) {
-    let mut room = Room { small: 0, others: EARLIER_PAYMENTS };
+    let mut quota = ReportQuota { small: 0, others: EARLIER_PAYMENTS };
     for block in blocks.iter().rev() {
-        report_own(cx, block, &mut room);
+        report_own(cx, block, &mut quota);
     }
 }
 
-fn report_own(cx: &mut Context, block: &Block, room: &mut Room) {
+fn report_own(cx: &mut Context, block: &Block, quota: &mut ReportQuota) {
     let account = cx.id.account();
     for transaction in block.transactions.iter().rev() {
         let transfer = transaction.transfer;
         let left =
-            if transfer.amount <= SMALL_PAYMENT { &mut room.small } else { &mut room.others };
+            if transfer.amount <= SMALL_PAYMENT { &mut quota.small } else { &mut quota.others };
         if *left == 0 || (transfer.from != account && transfer.to != account) {
             continue;
         }

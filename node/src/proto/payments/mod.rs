@@ -70,7 +70,7 @@ fn keys(from: AccountId, nonces: RangeInclusive<u64>) -> RangeInclusive<Key> {
 }
 
 #[derive(Clone, Copy)]
-struct Entry {
+struct TrackedPayment {
     payment: Payment,
     /// When the payment was last announced, or entered the mempool.
     announced: Time,
@@ -93,7 +93,7 @@ fn is_own(cx: &Context, payment: &Payment) -> bool {
 
 #[derive(Default)]
 pub(super) struct Payments {
-    entries: BTreeMap<Key, Entry>,
+    entries: BTreeMap<Key, TrackedPayment>,
     /// How many of the tracked payments were submitted by this node's users.
     kept: usize,
     /// Changes to the tracked payments that have not been written to the store yet.
@@ -118,14 +118,14 @@ pub(super) struct Payments {
 impl Payments {
     /// Loads the payments and the mempool that an earlier run stored.
     pub(super) fn restore(&mut self, stored: StoredPayments, now: Time) {
-        stored.payments.into_iter().for_each(|(id, payment)| self.follow(id, payment, now));
+        stored.payments.into_iter().for_each(|(id, payment)| self.track(id, payment, now));
         self.restored = stored.mempool;
     }
 
     /// Puts the stored payments back into the mempool at startup, and reports those that still need
     /// attention.
     pub(super) fn start(&mut self, cx: &mut Context, ledger: &Ledger, mempool: &mut Mempool) {
-        for ((.., id), Entry { payment, .. }) in &self.entries {
+        for ((.., id), TrackedPayment { payment, .. }) in &self.entries {
             let age = cx.now.since(Time::from_millis(payment.since));
             if payment.status.is_open()
                 || matches!(payment.status, PaymentStatus::Reversed { .. })
@@ -217,8 +217,8 @@ impl Payments {
     /// Returns the lowest fee that replaces a transfer and all known transactions with its nonce,
     /// since peers may hold any of them.
     pub(super) fn replacement_fee(&self, mempool: &Mempool, transfer: &Transfer) -> u64 {
-        let followed = self.with_nonce(transfer).map(|(_, payment)| &payment.transaction);
-        let rivals = followed
+        let tracked = self.with_nonce(transfer).map(|(_, payment)| &payment.transaction);
+        let rivals = tracked
             .chain(mempool.with_nonce(&transfer.from, transfer.nonce).map(|(_, rival)| rival));
         Mempool::replacement_fee(
             rivals.map(|rival| rival.transfer.fee).fold(transfer.fee, u64::max),
@@ -263,18 +263,20 @@ impl Payments {
         let has_room = origin == Origin::User
             || self.with_nonce(&transaction.transfer).count() < FOLLOWED_RIVALS;
         if has_room && let Some(replaced) = &replaced {
-            self.follow_new(cx, replaced, PaymentStatus::Pending);
+            self.track_new(cx, replaced, PaymentStatus::Pending);
         }
         let is_kept = origin == Origin::User;
         let mut payment =
             Payment { is_kept, ..new_payment(cx, &transaction, PaymentStatus::Pending) };
-        if let Some(Entry { payment: known, .. }) = self.entries.get(&key(id, &transaction)) {
+        if let Some(TrackedPayment { payment: known, .. }) =
+            self.entries.get(&key(id, &transaction))
+        {
             (payment.is_kept, payment.dropped_at) = (is_kept || known.is_kept, known.dropped_at);
             payment.status = review::waiting(&payment);
         }
         let is_wanted = is_own(cx, &payment) || cx.config.reports_transfers;
         if is_stored(&payment) || is_wanted && has_room && self.unkept() < FOLLOWED_PAYMENTS {
-            self.follow(id, payment, cx.now);
+            self.track(id, payment, cx.now);
             self.record(cx, id, &payment);
         }
         self.displace_rivals(cx, id, &transaction, is_kept && replaced.is_some());
@@ -359,22 +361,22 @@ impl Payments {
 
     /// Starts tracking a payment without reporting it, unless it is already tracked or the limit is
     /// reached.
-    fn follow_new(&mut self, cx: &Context, transaction: &Transaction, status: PaymentStatus) {
+    fn track_new(&mut self, cx: &Context, transaction: &Transaction, status: PaymentStatus) {
         let id = transaction.id();
         if self.unkept() < RETURNED_PAYMENTS && !self.entries.contains_key(&key(id, transaction)) {
-            self.follow(id, new_payment(cx, transaction, status), cx.now);
+            self.track(id, new_payment(cx, transaction, status), cx.now);
         }
     }
 
-    fn follow(&mut self, id: TxId, payment: Payment, now: Time) {
-        let entry = Entry { payment, announced: now, interval: REANNOUNCEMENT.0 };
+    fn track(&mut self, id: TxId, payment: Payment, now: Time) {
+        let entry = TrackedPayment { payment, announced: now, interval: REANNOUNCEMENT.0 };
         let old = self.entries.insert(key(id, &payment.transaction), entry);
         self.kept = self.kept + usize::from(payment.is_kept)
             - usize::from(old.is_some_and(|old| old.payment.is_kept));
     }
 
     fn forget(&mut self, key: &Key) {
-        let Some(Entry { payment, .. }) = self.entries.remove(key) else { return };
+        let Some(TrackedPayment { payment, .. }) = self.entries.remove(key) else { return };
         self.kept -= usize::from(payment.is_kept);
         if is_stored(&payment) {
             self.changes.payments.insert(key.2, None);

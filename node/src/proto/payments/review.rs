@@ -34,7 +34,7 @@
 //! Blocks that a review did not see get a review of their own when they are downloaded or read from
 //! the store.
 
-use super::{Entry, Key, Payments, is_own, is_stored, key};
+use super::{Key, Payments, TrackedPayment, is_own, is_stored, key};
 use crate::chain::limits::POOL_EXPIRY_MS;
 use crate::chain::{
     AccountId, BlockId, Ledger, Mempool, Payment, PaymentStatus, PoolError, Rival, Transaction,
@@ -128,7 +128,7 @@ impl Payments {
                 };
                 self.set_status(cx, id, &mut payment, status);
                 match self.retention(ledger, &payment, nonce < payer.nonce) {
-                    Retention::Follow => self.set_timer(cx, &payment),
+                    Retention::Track => self.set_timer(cx, &payment),
                     Retention::Record => failed.push((is_own(cx, &payment), payment.since, key)),
                     Retention::Forget => self.forget(&key),
                 }
@@ -148,7 +148,7 @@ impl Payments {
         has_returned: bool,
     ) -> Vec<(Key, Payment)> {
         let (mut payments, mut payer, mut in_mempool) = (Vec::new(), None, 0..0);
-        for (key @ (from, nonce, _), Entry { payment, .. }) in &self.entries {
+        for (key @ (from, nonce, _), TrackedPayment { payment, .. }) in &self.entries {
             if payer.replace(from) != Some(from) {
                 in_mempool =
                     ledger.state().get(from).unwrap_or_default().nonce..mempool.next_nonce(from);
@@ -297,7 +297,7 @@ impl Payments {
             PaymentStatus::Confirmed { height, .. }
                 if ledger.tip().height - height < KEPT_CONFIRMATIONS =>
             {
-                Retention::Follow
+                Retention::Track
             }
             // The records of its rivals name it, and their status depends on who made it.
             PaymentStatus::Confirmed { .. }
@@ -306,7 +306,7 @@ impl Payments {
                 Retention::Record
             }
             PaymentStatus::Confirmed { .. } => Retention::Forget,
-            status if status.is_waiting() || payment.is_kept && !is_spent => Retention::Follow,
+            status if status.is_waiting() || payment.is_kept && !is_spent => Retention::Track,
             _ => Retention::Record,
         }
     }
@@ -328,7 +328,7 @@ impl Payments {
             // `record` stores it again if it is kept.
             self.changes.payments.insert(id, None);
         }
-        self.follow(id, *payment, cx.now);
+        self.track(id, *payment, cx.now);
         self.record(cx, id, payment);
     }
 }
@@ -347,7 +347,7 @@ fn dropped_height(ledger: &Ledger, payment: &Payment) -> Option<u64> {
 }
 
 enum Retention {
-    Follow,
+    Track,
     /// Keep the settled payment only as a record, while it is among the last [`FAILED_PAYMENTS`].
     Record,
     Forget,

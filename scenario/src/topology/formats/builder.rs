@@ -2,9 +2,11 @@
 
 use super::columns::{Column, Field, is_common_node_name, is_drawing};
 use super::near_matrix::is_total;
-use super::remarks::{Remarks, Unit};
-use super::values::{Numbers, Quantity, Signed, Unclear, is_infinite, is_missing, without_numpy};
-use super::{Conditions, Link, Mistake, Network, Node, limits};
+use super::remarks::{Remarks, UnitSource};
+use super::values::{
+    AmbiguousNumber, NumberParser, Quantity, Signed, is_infinite, is_missing, without_numpy,
+};
+use super::{Conditions, Link, Network, Node, ParseError, limits};
 use crate::limits::{
     MAX_BANDWIDTH, MAX_LINK_LATENCY, MAX_SIMULATED_NODES, MIN_BANDWIDTH, MIN_SEND_BANDWIDTH,
 };
@@ -53,10 +55,10 @@ impl<'t> Values<'t> {
         self.slots[field as usize].is_some()
     }
 
-    fn text(&mut self, field: Field) -> Result<Option<(String, usize)>, Mistake> {
+    fn text(&mut self, field: Field) -> Result<Option<(String, usize)>, ParseError> {
         let Some((_, text, at)) = self.slots[field as usize].take() else { return Ok(None) };
         if text.chars().count() > limits::NAME {
-            return Err(Mistake::new(
+            return Err(ParseError::new(
                 at,
                 format!("a name has more than {} characters", limits::NAME),
             ));
@@ -68,7 +70,7 @@ impl<'t> Values<'t> {
             text.into_owned()
         };
         if text.contains(char::is_control) {
-            return Err(Mistake::new(at, "a name contains a control character"));
+            return Err(ParseError::new(at, "a name contains a control character"));
         }
         Ok(Some((text, at)))
     }
@@ -87,7 +89,7 @@ impl<'t> Values<'t> {
 
 /// A node that is being read from a network file, with the byte offset of its first mention.
 #[derive(Debug)]
-struct Draft {
+struct NodeDraft {
     id: String,
     at: usize,
     /// The node's index among those that the file lists, or `None` if only links mention it.
@@ -97,7 +99,7 @@ struct Draft {
 
 /// A link as one entry of a network file gives it, for one direction or both.
 #[derive(Debug)]
-struct Direction {
+struct LinkEntry {
     from: u32,
     to: u32,
     is_both: bool,
@@ -107,7 +109,7 @@ struct Direction {
 /// The highest of the latencies or jitters that have no unit, and the byte offset of the first of
 /// them.
 #[derive(Clone, Copy, Debug)]
-struct Highest {
+struct UnitlessTimes {
     value: f64,
     first_at: usize,
     /// The threshold below which the unitless times are taken as seconds: the lowest
@@ -117,17 +119,17 @@ struct Highest {
 
 #[derive(Debug, Default)]
 pub(super) struct Builder {
-    pub numbers: Numbers,
+    pub numbers: NumberParser,
     pub remarks: Remarks,
-    nodes: Vec<Draft>,
+    nodes: Vec<NodeDraft>,
     /// The index of each node, by its id in the file.
     ids: HashMap<String, u32>,
     /// The number of nodes that the file lists explicitly, rather than only mentioning them in
     /// links.
     described: usize,
-    directions: Vec<Direction>,
+    directions: Vec<LinkEntry>,
     /// The highest latency and the highest jitter that were given without a unit.
-    without_unit: [Option<Highest>; 2],
+    without_unit: [Option<UnitlessTimes>; 2],
     /// Whether unitless latencies and jitters are in seconds, as an earlier pass over the file has
     /// shown.
     are_seconds: [bool; 2],
@@ -178,14 +180,14 @@ impl Builder {
     }
 
     /// Adds the node that the file describes at byte offset `at`.
-    pub(super) fn node(&mut self, mut values: Values<'_>, at: usize) -> Result<(), Mistake> {
+    pub(super) fn node(&mut self, mut values: Values<'_>, at: usize) -> Result<(), ParseError> {
         let (id, name) = (values.text(Field::Id)?, values.text(Field::Name)?.map(|(name, _)| name));
         let Some((id, place)) = id.or_else(|| Some((name.clone()?, at))) else {
-            return Err(Mistake::new(at, "a node has neither an id nor a name"));
+            return Err(ParseError::new(at, "a node has neither an id nor a name"));
         };
         let index = self.index(&id, at)?;
         if self.nodes[index as usize].described.is_some() {
-            return Err(Mistake::new(
+            return Err(ParseError::new(
                 place,
                 format!("the node {id:?} is listed twice: remove one of them"),
             ));
@@ -216,19 +218,19 @@ impl Builder {
         mut values: Values<'_>,
         is_directed: bool,
         at: usize,
-    ) -> Result<(), Mistake> {
+    ) -> Result<(), ParseError> {
         if let Some((_, source, _)) = &values.slots[Field::Source as usize]
             && !values.has(Field::Target)
             && is_total(source)
         {
-            return Err(Mistake::new(
+            return Err(ParseError::new(
                 at,
                 format!("the row {source:?} is a total, not a link: remove it"),
             ));
         }
         let mut end = |field, name| match values.text(field)? {
             Some((id, at)) => self.index(&id, at),
-            None => Err(Mistake::new(at, format!("the {name} of a link is missing"))),
+            None => Err(ParseError::new(at, format!("the {name} of a link is missing"))),
         };
         let (from, to) = (end(Field::Source, "source")?, end(Field::Target, "target")?);
         let directed = match values.text(Field::Directed)? {
@@ -247,10 +249,10 @@ impl Builder {
         };
         // Shadow has the conditions within a place as a link of the place to itself.
         if from != to {
-            self.directions.push(Direction { from, to, is_both: !directed, conditions });
+            self.directions.push(LinkEntry { from, to, is_both: !directed, conditions });
         }
         if self.directions.len() > 2 * limits::LINKS {
-            return Err(Mistake::new(
+            return Err(ParseError::new(
                 at,
                 format!("the network has more than {} links", limits::LINKS),
             ));
@@ -259,20 +261,20 @@ impl Builder {
     }
 
     /// Returns the index of the node with this id, and creates the node if it is new.
-    fn index(&mut self, id: &str, at: usize) -> Result<u32, Mistake> {
+    fn index(&mut self, id: &str, at: usize) -> Result<u32, ParseError> {
         if let Some(index) = self.ids.get(id) {
             return Ok(*index);
         }
         let index = self.nodes.len() as u32;
         if index == MAX_SIMULATED_NODES {
-            return Err(Mistake::new(
+            return Err(ParseError::new(
                 at,
                 format!("the network has more than {MAX_SIMULATED_NODES} nodes"),
             ));
         }
         self.ids.insert(id.to_owned(), index);
         let node = Node { name: id.to_owned(), ..Node::default() };
-        self.nodes.push(Draft { id: id.to_owned(), at, described: None, node });
+        self.nodes.push(NodeDraft { id: id.to_owned(), at, described: None, node });
         Ok(index)
     }
 
@@ -282,12 +284,12 @@ impl Builder {
         &mut self,
         values: &mut Values<'_>,
         field: Field,
-    ) -> Result<Option<(Decimal, usize, Unit)>, Mistake> {
+    ) -> Result<Option<(Decimal, usize, UnitSource)>, ParseError> {
         let Some((column, text, at)) = values.slots[field as usize].take() else { return Ok(None) };
         let Some(quantity) = field.quantity() else { return Ok(None) };
         let (number, own_unit) = split_unit(without_numpy(&text));
         let wrong = |problem: &str| {
-            Mistake::new(at, format!("{text:?} is {problem}: write {}", example(quantity)))
+            ParseError::new(at, format!("{text:?} is {problem}: write {}", example(quantity)))
         };
         if number.is_empty() {
             return Err(wrong("not a number"));
@@ -304,22 +306,22 @@ impl Builder {
                         .value_factor(own_unit)
                         .ok_or_else(|| wrong("no value with a known unit"))?,
                 ),
-                Unit::Value,
+                UnitSource::Value,
             ),
-            (Some(factor), _) => (Some(factor), Unit::Name(factor)),
+            (Some(factor), _) => (Some(factor), UnitSource::Name(factor)),
             (None, Some((_, unit, at))) => {
                 let unknown = || {
-                    Mistake::new(
+                    ParseError::new(
                         *at,
                         format!("{unit:?} is no known unit: write {}", example(quantity)),
                     )
                 };
-                (Some(quantity.value_factor(unit).ok_or_else(unknown)?), Unit::OtherColumn)
+                (Some(quantity.value_factor(unit).ok_or_else(unknown)?), UnitSource::OtherColumn)
             }
             (None, None) if quantity == Quantity::Time && self.are_seconds[slot] => {
-                (Some(second), Unit::Name(second))
+                (Some(second), UnitSource::Name(second))
             }
-            (None, None) => (None, Unit::Assumed),
+            (None, None) => (None, UnitSource::Assumed),
         };
         let Signed { is_negative, magnitude: number } =
             self.numbers.parse(number, at).ok_or_else(|| wrong("not a number"))?;
@@ -328,7 +330,7 @@ impl Builder {
         }
         if factor.is_none() && quantity == Quantity::Time {
             let seconds_below = column.seconds_below.unwrap_or_default();
-            let highest = self.without_unit[slot].get_or_insert(Highest {
+            let highest = self.without_unit[slot].get_or_insert(UnitlessTimes {
                 value: 0.0,
                 first_at: at,
                 seconds_below,
@@ -348,7 +350,11 @@ impl Builder {
         )))
     }
 
-    fn time(&mut self, values: &mut Values<'_>, field: Field) -> Result<Option<Duration>, Mistake> {
+    fn time(
+        &mut self,
+        values: &mut Values<'_>,
+        field: Field,
+    ) -> Result<Option<Duration>, ParseError> {
         let Some((nanos, at, _)) = self.number(values, field)? else { return Ok(None) };
         let time = nanos.round().map(Duration::from_nanos).filter(|time| *time <= MAX_LINK_LATENCY);
         if time.is_none() {
@@ -358,18 +364,18 @@ impl Builder {
                 "{seconds} s is too long: above {limit} s nodes cannot connect. Without a unit, \
                  times are in milliseconds"
             );
-            return Err(Mistake::new(at, cause));
+            return Err(ParseError::new(at, cause));
         }
         Ok(time)
     }
 
-    fn loss(&mut self, values: &mut Values<'_>) -> Result<Option<u32>, Mistake> {
+    fn loss(&mut self, values: &mut Values<'_>) -> Result<Option<u32>, ParseError> {
         let Some((parts, at, _)) = self.number(values, Field::Loss)? else { return Ok(None) };
         parts
             .round()
             .filter(|parts| *parts <= MILLION)
             .map(Some)
-            .ok_or_else(|| Mistake::new(at, "more than 100% is lost"))
+            .ok_or_else(|| ParseError::new(at, "more than 100% is lost"))
     }
 
     fn bandwidth(
@@ -377,11 +383,11 @@ impl Builder {
         values: &mut Values<'_>,
         field: Field,
         least: u64,
-    ) -> Result<Option<u64>, Mistake> {
+    ) -> Result<Option<u64>, ParseError> {
         let Some((rate, at, unit)) = self.number(values, field)? else { return Ok(None) };
         // Backbones are faster than the limit, but without a unit such a number is rather one in
         // bit/s.
-        if unit != Unit::Assumed && rate.to_f64() > MAX_BANDWIDTH as f64 {
+        if unit != UnitSource::Assumed && rate.to_f64() > MAX_BANDWIDTH as f64 {
             self.too_fast += 1;
             return Ok(Some(MAX_BANDWIDTH));
         }
@@ -393,21 +399,21 @@ impl Builder {
                  Without a unit, it is in Mbit/s",
                 rate.times(Decimal::new(8, -6)).to_f64()
             );
-            return Err(Mistake::new(at, cause));
+            return Err(ParseError::new(at, cause));
         }
         Ok(bytes)
     }
 
     /// Checks that the nodes and links fit together, and returns the network with the remarks on
     /// how it was read.
-    pub(super) fn finish(mut self) -> Result<(Network, Remarks), Mistake> {
-        if let Some(Unclear { at, text, is_probably_decimal }) =
+    pub(super) fn finish(mut self) -> Result<(Network, Remarks), ParseError> {
+        if let Some(AmbiguousNumber { at, text, is_probably_decimal }) =
             std::mem::take(&mut self.numbers).unclear()
         {
             let plain = text.replace([',', '.'], "");
             let decimal = text.replace(',', ".");
             if !is_probably_decimal {
-                return Err(Mistake::new(
+                return Err(ParseError::new(
                     at,
                     format!("{text:?} can mean {plain} or {decimal}0: write one of these"),
                 ));
@@ -416,14 +422,14 @@ impl Builder {
             self.remarks.warnings.push((what, "write large numbers without a thousands separator"));
         }
         for (name, highest) in ["latency", "jitter"].into_iter().zip(self.without_unit) {
-            if let Some(Highest { first_at: at, .. }) =
+            if let Some(UnitlessTimes { first_at: at, .. }) =
                 highest.filter(|highest| highest.value > 0.0 && highest.value < 1.0)
             {
                 let cause = format!(
                     "no {name} has a unit, and all are below 1: rename `{name}` to `{name}_s` if \
                      they are in seconds, or to `{name}_ms`"
                 );
-                return Err(Mistake::new(at, cause));
+                return Err(ParseError::new(at, cause));
             }
             if highest.is_some_and(|highest| {
                 highest.seconds_below > 0.0 && highest.value <= MAX_LINK_LATENCY.as_secs_f64()
@@ -433,7 +439,7 @@ impl Builder {
             }
         }
         if self.nodes.is_empty() {
-            return Err(Mistake::new(0, "the network has no nodes"));
+            return Err(ParseError::new(0, "the network has no nodes"));
         }
         self.check_ends()?;
         self.use_ids_for_equal_names();
@@ -447,7 +453,7 @@ impl Builder {
             self.remarks.warnings.push((what, "the run uses 100 Gbit/s, which is the limit"));
         }
         if links.len() > limits::LINKS {
-            return Err(Mistake::new(
+            return Err(ParseError::new(
                 0,
                 format!(
                     "the network has {} links, and {} are possible",
@@ -469,9 +475,11 @@ impl Builder {
     }
 
     /// Checks that every link leads to a listed node, if the file lists its nodes.
-    fn check_ends(&self) -> Result<(), Mistake> {
-        let is_missing = |draft: &&Draft| self.described > 0 && draft.described.is_none();
-        let Some(Draft { id, at, .. }) = self.nodes.iter().find(is_missing) else { return Ok(()) };
+    fn check_ends(&self) -> Result<(), ParseError> {
+        let is_missing = |draft: &&NodeDraft| self.described > 0 && draft.described.is_none();
+        let Some(NodeDraft { id, at, .. }) = self.nodes.iter().find(is_missing) else {
+            return Ok(());
+        };
         let described = || self.nodes.iter().filter(|draft| draft.described.is_some());
         let advice = match (
             described().find(|draft| draft.node.name == *id),
@@ -483,7 +491,7 @@ impl Builder {
             (None, Some(meant)) => format!("did you mean {meant:?}?"),
             (None, None) => "add it to the nodes, or remove the link".to_owned(),
         };
-        Err(Mistake::new(
+        Err(ParseError::new(
             *at,
             format!("a link leads to the node {id:?}, which does not exist: {advice}"),
         ))
@@ -493,7 +501,7 @@ impl Builder {
     /// `node-7`. Otherwise they keep the order of the file.
     fn sort_nodes(&mut self) {
         let prefix = self.nodes[0].node.name.trim_end_matches(|c: char| c.is_ascii_digit());
-        let number = |draft: &Draft| draft.node.name.strip_prefix(prefix)?.parse::<u64>().ok();
+        let number = |draft: &NodeDraft| draft.node.name.strip_prefix(prefix)?.parse::<u64>().ok();
         let numbers: Option<Vec<_>> = self.nodes.iter().map(number).collect();
         let mut order: Vec<usize> = (0..self.nodes.len()).collect();
         order.shared_sort_by_key(|index| {
@@ -525,7 +533,7 @@ impl Builder {
     /// Of parallel links the best one counts. Their bandwidths do not add up, because a connection
     /// takes only one of them.
     fn links(&mut self) -> Vec<Link> {
-        let ends = |direction: &Direction| {
+        let ends = |direction: &LinkEntry| {
             (direction.from.min(direction.to), direction.from.max(direction.to))
         };
         let cost = |link: &Conditions| {

@@ -6,7 +6,7 @@
 use super::builder::{Builder, Values};
 use super::columns::{Column, Field, has_both_ends, names_nodes};
 use super::values::{begins_with_number, is_infinite, is_missing, without_numpy};
-use super::{Mistake, edge_list, limits, write};
+use super::{ParseError, edge_list, limits, write};
 use csv::{Reader, ReaderBuilder, StringRecord};
 
 /// How many lines are searched for the first header, since a title or notes may come before it.
@@ -16,7 +16,7 @@ const HEADER_SEARCH_LINES: usize = 50;
 const DELIMITERS: [u8; 4] = [b',', b';', b'\t', b'|'];
 
 /// Reads the nodes and links of a CSV file into `builder`.
-pub(super) fn read(text: &str, mut builder: Builder) -> Result<Builder, Mistake> {
+pub(super) fn read(text: &str, mut builder: Builder) -> Result<Builder, ParseError> {
     let (start, delimiter) = find_first_header(text)?;
     builder.numbers.delimiter = Some(delimiter);
 
@@ -57,7 +57,7 @@ pub(super) fn read(text: &str, mut builder: Builder) -> Result<Builder, Mistake>
     }
 
     let Some(header) = links_header else {
-        return Err(Mistake::new(
+        return Err(ParseError::new(
             start,
             "the file has nodes but no links: append a table with the columns source and target",
         ));
@@ -184,7 +184,7 @@ impl Table {
         record: &'a StringRecord,
         text: &str,
         mut offset: usize,
-    ) -> Result<Values<'a>, Mistake> {
+    ) -> Result<Values<'a>, ParseError> {
         let mut values = Values::default();
 
         for (position, cell) in record.iter().enumerate() {
@@ -196,7 +196,7 @@ impl Table {
                          with a point, or in quotation marks",
                         self.columns.len()
                     );
-                    return Err(Mistake::new(offset, cause));
+                    return Err(ParseError::new(offset, cause));
                 }
                 _ => {}
             }
@@ -230,11 +230,11 @@ impl<'a> Rows<'a> {
 
     /// Reads the next row into `record` and returns its byte offset, or `None` at the end of the
     /// file.
-    fn read(&mut self, record: &mut StringRecord) -> Result<Option<usize>, Mistake> {
+    fn read(&mut self, record: &mut StringRecord) -> Result<Option<usize>, ParseError> {
         match self.reader.read_record(record) {
             Ok(true) => {}
             Ok(false) => return Ok(None),
-            Err(error) => return Err(Mistake::new(self.position, error.to_string())),
+            Err(error) => return Err(ParseError::new(self.position, error.to_string())),
         }
 
         let offset = skip_blank_lines_and_comments(self.text, self.position);
@@ -246,7 +246,7 @@ impl<'a> Rows<'a> {
             && !self.text.trim_end().ends_with('"');
         if is_unterminated || record.iter().any(|cell| cell.len() > limits::VALUE) {
             let cause = "a cell in this line does not end: is a quotation mark missing?";
-            return Err(Mistake::new(offset, cause));
+            return Err(ParseError::new(offset, cause));
         }
 
         Ok(Some(offset))
@@ -254,7 +254,7 @@ impl<'a> Rows<'a> {
 }
 
 /// Finds the first header row, and returns its byte offset and the delimiter between its cells.
-fn find_first_header(text: &str) -> Result<(usize, u8), Mistake> {
+fn find_first_header(text: &str) -> Result<(usize, u8), ParseError> {
     let mut offset = 0;
     for line in text.split_inclusive('\n').take(HEADER_SEARCH_LINES) {
         for delimiter in DELIMITERS {
@@ -272,7 +272,7 @@ fn find_first_header(text: &str) -> Result<(usize, u8), Mistake> {
          source,target,latency_ms, or check its spelling. A matrix must be square, with the same \
          labels on its rows and columns"
     };
-    Err(Mistake::new(0, cause))
+    Err(ParseError::new(0, cause))
 }
 
 /// Returns whether a line, split at `delimiter`, is the header of a table of nodes or links.
@@ -336,5 +336,5 @@ fn unescape(cell: &str) -> &str {
     if let Some(number) = cell.strip_prefix("=\"").and_then(|rest| rest.strip_suffix('"')) {
         return number;
     }
-    if write::is_marked(cell) { &cell[1..] } else { cell }
+    if write::is_escaped_formula(cell) { &cell[1..] } else { cell }
 }

@@ -4,7 +4,7 @@
 use super::builder::{Builder, Values};
 use super::columns::{Column, Field, has_both_ends, is_common_node_name};
 use super::values::{begins_with_number, is_missing};
-use super::{Mistake, limits};
+use super::{ParseError, limits};
 
 /// A line of an edge list: its byte offset, its cells, and the attributes in braces after them, as
 /// in `a b {'latency': 10}`.
@@ -145,7 +145,7 @@ pub(super) fn is_edge_list(text: &str) -> bool {
     header(&first).is_some() || has_only_numbers && (has_numbered_nodes || is_connected())
 }
 
-pub(super) fn read(text: &str, mut builder: Builder) -> Result<Builder, Mistake> {
+pub(super) fn read(text: &str, mut builder: Builder) -> Result<Builder, ParseError> {
     let mut lines = lines(text).peekable();
     let named = lines.next_if(|line| header(line).is_some() && !has_link_at(text, line.at));
     let mut columns =

@@ -2,7 +2,7 @@
 
 use super::builder::{Builder, Values};
 use super::columns::Column;
-use super::{Mistake, limits};
+use super::{ParseError, limits};
 use quick_xml::escape::unescape;
 use std::borrow::Cow;
 use std::collections::HashMap;
@@ -23,7 +23,7 @@ struct Tokens<'t> {
 
 impl<'t> Tokens<'t> {
     /// Returns the next token and its byte offset, or `None` at the end of the text.
-    fn next(&mut self) -> Result<Option<(Token<'t>, usize)>, Mistake> {
+    fn next(&mut self) -> Result<Option<(Token<'t>, usize)>, ParseError> {
         loop {
             let rest = &self.text[self.at..];
             let trimmed = rest.trim_start();
@@ -41,7 +41,7 @@ impl<'t> Tokens<'t> {
             Some('"') => {
                 let end = rest[1..].find('"').filter(|length| *length <= limits::VALUE);
                 let end = end.ok_or_else(|| {
-                    Mistake::new(at, "this text does not end: is a quotation mark missing?")
+                    ParseError::new(at, "this text does not end: is a quotation mark missing?")
                 })?;
                 // Programs escape characters as in HTML. Some do not, and write a plain ampersand.
                 let inner = &rest[1..=end];
@@ -59,45 +59,47 @@ impl<'t> Tokens<'t> {
     }
 
     /// Returns the next key of a GML list and its byte offset, or `None` at the end of the list.
-    fn key(&mut self, depth: usize) -> Result<Option<(&'t str, usize)>, Mistake> {
+    fn key(&mut self, depth: usize) -> Result<Option<(&'t str, usize)>, ParseError> {
         match self.next()? {
             Some((Token::Word(key), at)) => Ok(Some((key, at))),
             Some((Token::Close, _)) if depth > 0 => Ok(None),
             None if depth == 0 => Ok(None),
-            None => Err(Mistake::new(
+            None => Err(ParseError::new(
                 self.at,
                 "the file ends within a list: a ] is missing, or the file is not complete",
             )),
             Some((_, at)) => {
-                Err(Mistake::new(at, "here should be a name such as node, id or latency"))
+                Err(ParseError::new(at, "here should be a name such as node, id or latency"))
             }
         }
     }
 
     /// Returns the next GML value and its byte offset, or `None` if a nested list begins here.
-    fn value(&mut self) -> Result<Option<(Cow<'t, str>, usize)>, Mistake> {
+    fn value(&mut self) -> Result<Option<(Cow<'t, str>, usize)>, ParseError> {
         match self.next()? {
             Some((Token::Word(text), at)) => Ok(Some((Cow::Borrowed(text), at))),
             Some((Token::Quoted(text), at)) => Ok(Some((text, at))),
             Some((Token::Open, _)) => Ok(None),
-            Some((Token::Close, at)) => Err(Mistake::new(at, "a value is missing before this ]")),
-            None => Err(Mistake::new(self.at, "the file ends before a value")),
+            Some((Token::Close, at)) => {
+                Err(ParseError::new(at, "a value is missing before this ]"))
+            }
+            None => Err(ParseError::new(self.at, "the file ends before a value")),
         }
     }
 
     /// Skips the rest of a list, and the lists in it.
-    fn skip_list(&mut self) -> Result<(), Mistake> {
+    fn skip_list(&mut self) -> Result<(), ParseError> {
         let mut depth = 1;
         while depth > 0 {
             match self.next()? {
                 Some((Token::Open, at)) if depth == limits::DEPTH => {
-                    return Err(Mistake::new(at, "too many lists within each other"));
+                    return Err(ParseError::new(at, "too many lists within each other"));
                 }
                 Some((Token::Open, _)) => depth += 1,
                 Some((Token::Close, _)) => depth -= 1,
                 Some(_) => {}
                 None => {
-                    return Err(Mistake::new(
+                    return Err(ParseError::new(
                         self.at,
                         "the file ends within a list: a ] is missing, or the file is not complete",
                     ));
@@ -123,13 +125,13 @@ struct Keys<'t> {
     known: HashMap<&'t str, Option<Column>>,
 }
 
-pub(super) fn read(text: &str, mut builder: Builder) -> Result<Builder, Mistake> {
+pub(super) fn read(text: &str, mut builder: Builder) -> Result<Builder, ParseError> {
     let mut tokens = Tokens { text, at: 0 };
     let mut network = None;
     while let Some((key, at)) = tokens.key(0)? {
         match tokens.value()? {
             None if key.eq_ignore_ascii_case("graph") && network.is_some() => {
-                return Err(Mistake::new(
+                return Err(ParseError::new(
                     at,
                     "the file has a second graph: save each in its own file",
                 ));
@@ -141,10 +143,10 @@ pub(super) fn read(text: &str, mut builder: Builder) -> Result<Builder, Mistake>
             Some(_) => {}
         }
     }
-    network.ok_or_else(|| Mistake::new(0, "the file has no graph [ ... ]"))
+    network.ok_or_else(|| ParseError::new(0, "the file has no graph [ ... ]"))
 }
 
-fn read_graph(tokens: &mut Tokens<'_>, mut builder: Builder) -> Result<Builder, Mistake> {
+fn read_graph(tokens: &mut Tokens<'_>, mut builder: Builder) -> Result<Builder, ParseError> {
     let mut is_directed = false;
     let mut of_nodes = Keys { of: Column::of_nodes, known: HashMap::new() };
     let mut of_links = Keys { of: Column::of_links, known: HashMap::new() };
@@ -171,7 +173,7 @@ fn read_values<'t>(
     tokens: &mut Tokens<'t>,
     builder: &mut Builder,
     keys: &mut Keys<'t>,
-) -> Result<Values<'t>, Mistake> {
+) -> Result<Values<'t>, ParseError> {
     let mut values = Values::default();
     while let Some((key, _)) = tokens.key(2)? {
         let Some((text, at)) = tokens.value()? else {

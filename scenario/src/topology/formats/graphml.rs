@@ -2,7 +2,7 @@
 
 use super::builder::{Builder, Values};
 use super::columns::{Column, Field};
-use super::{Mistake, limits};
+use super::{ParseError, limits};
 use quick_xml::escape::{resolve_predefined_entity, unescape};
 use quick_xml::events::{BytesStart, Event};
 use quick_xml::{Error, Reader};
@@ -40,7 +40,7 @@ struct GraphReader {
     text: Option<([Option<Column>; 2], String, usize)>,
 }
 
-pub(super) fn read(text: &str, builder: Builder) -> Result<Builder, Mistake> {
+pub(super) fn read(text: &str, builder: Builder) -> Result<Builder, ParseError> {
     let mut reader = Reader::from_str(text);
     let mut state = GraphReader { builder, ..GraphReader::default() };
     let mut depth = 0;
@@ -48,12 +48,12 @@ pub(super) fn read(text: &str, builder: Builder) -> Result<Builder, Mistake> {
         let at = reader.buffer_position() as usize;
         let event = reader
             .read_event()
-            .map_err(|error| Mistake::new(reader.error_position() as usize, syntax(&error)))?;
+            .map_err(|error| ParseError::new(reader.error_position() as usize, syntax(&error)))?;
         match event {
             Event::Start(tag) => {
                 depth += 1;
                 if depth > limits::DEPTH {
-                    return Err(Mistake::new(at, "too many elements within each other"));
+                    return Err(ParseError::new(at, "too many elements within each other"));
                 }
                 state.start(&tag, depth, at)?;
             }
@@ -73,24 +73,24 @@ pub(super) fn read(text: &str, builder: Builder) -> Result<Builder, Mistake> {
                 let text =
                     character.or_else(|| resolve_predefined_entity(&name).map(str::to_owned));
                 state.add(
-                    &text.ok_or_else(|| Mistake::new(at, format!("unknown entity &{name};")))?,
+                    &text.ok_or_else(|| ParseError::new(at, format!("unknown entity &{name};")))?,
                     at,
                 )?;
             }
             Event::DocType(declaration) if declaration.contains("<!ENTITY") => {
-                return Err(Mistake::new(
+                return Err(ParseError::new(
                     at,
                     "the file defines entities, which are not allowed: save it without them",
                 ));
             }
             Event::Eof if depth > 0 => {
-                return Err(Mistake::new(
+                return Err(ParseError::new(
                     at,
                     "the file is not complete: the last element does not end",
                 ));
             }
             Event::Eof if !state.has_graph => {
-                return Err(Mistake::new(0, "the file has no <graph>"));
+                return Err(ParseError::new(0, "the file has no <graph>"));
             }
             Event::Eof => return Ok(state.builder),
             _ => {}
@@ -106,17 +106,17 @@ fn syntax(error: &Error) -> String {
 struct Attributes(Vec<(String, String)>);
 
 impl Attributes {
-    fn of(tag: &BytesStart<'_>, at: usize) -> Result<Self, Mistake> {
+    fn of(tag: &BytesStart<'_>, at: usize) -> Result<Self, ParseError> {
         if tag.attributes_raw().len() > limits::VALUE {
-            return Err(Mistake::new(at, "this tag is too long: is a quotation mark missing?"));
+            return Err(ParseError::new(at, "this tag is too long: is a quotation mark missing?"));
         }
         // Many attributes take long to compare with each other, and the first of a name counts.
         let mut attributes = tag.attributes();
         let attributes = attributes.with_checks(false).map(|attribute| {
             let attribute =
-                attribute.map_err(|error| Mistake::new(at, format!("invalid XML: {error}")))?;
+                attribute.map_err(|error| ParseError::new(at, format!("invalid XML: {error}")))?;
             let value = unescape(&attribute.value)
-                .map_err(|error| Mistake::new(at, format!("invalid XML: {error}")))?;
+                .map_err(|error| ParseError::new(at, format!("invalid XML: {error}")))?;
             Ok((attribute.key.as_ref().to_owned(), value.into_owned()))
         });
         Ok(Self(attributes.collect::<Result<_, _>>()?))
@@ -128,7 +128,7 @@ impl Attributes {
 }
 
 impl GraphReader {
-    fn start(&mut self, tag: &BytesStart<'_>, depth: usize, at: usize) -> Result<(), Mistake> {
+    fn start(&mut self, tag: &BytesStart<'_>, depth: usize, at: usize) -> Result<(), ParseError> {
         let name = tag.local_name();
         let name = name.as_ref();
         if depth == 1 && name != "graphml" {
@@ -137,7 +137,7 @@ impl GraphReader {
             } else {
                 "wanted is <graphml>"
             };
-            return Err(Mistake::new(at, format!("the file begins with <{name}>: {advice}")));
+            return Err(ParseError::new(at, format!("the file begins with <{name}>: {advice}")));
         }
         if !matches!(name, "key" | "default" | "graph" | "node" | "edge" | "hyperedge" | "data") {
             return Ok(());
@@ -147,13 +147,13 @@ impl GraphReader {
             "key" => self.key(&attributes),
             "default" => self.text = Some((self.key, String::new(), at)),
             "graph" if self.open.is_some() => {
-                return Err(Mistake::new(
+                return Err(ParseError::new(
                     at,
                     "a node contains a graph: save the network without groups",
                 ));
             }
             "graph" if self.has_graph => {
-                return Err(Mistake::new(
+                return Err(ParseError::new(
                     at,
                     "the file has a second graph: save each in its own file",
                 ));
@@ -169,10 +169,10 @@ impl GraphReader {
                 self.text = self.open.is_some().then(|| (columns, String::new(), at));
             }
             "hyperedge" => {
-                return Err(Mistake::new(at, "links of more than two nodes are not possible"));
+                return Err(ParseError::new(at, "links of more than two nodes are not possible"));
             }
             _ if self.open.is_some() => {
-                return Err(Mistake::new(at, "a node or edge is within another one"));
+                return Err(ParseError::new(at, "a node or edge is within another one"));
             }
             _ => self.open = Some(self.element(name == "edge", &attributes, at)),
         }
@@ -225,19 +225,19 @@ impl GraphReader {
 
     /// Appends text to the attribute value that is being read, unless that attribute is
     /// unrecognized.
-    fn add(&mut self, more: &str, at: usize) -> Result<(), Mistake> {
+    fn add(&mut self, more: &str, at: usize) -> Result<(), ParseError> {
         if let Some((columns, text, _)) = &mut self.text
             && *columns != [None, None]
         {
             if text.len() + more.len() > limits::VALUE {
-                return Err(Mistake::new(at, "this value is too long"));
+                return Err(ParseError::new(at, "this value is too long"));
             }
             text.push_str(more);
         }
         Ok(())
     }
 
-    fn end(&mut self, name: &str) -> Result<(), Mistake> {
+    fn end(&mut self, name: &str) -> Result<(), ParseError> {
         match name {
             "default" => {
                 let Some((columns, text, at)) = self.text.take() else { return Ok(()) };

@@ -4,7 +4,7 @@
 //! A short edge list can be square too. A table is a matrix if its rows and columns have the same
 //! labels, or else if its numbers make no sense as an edge list: see [`Matrix::is_unambiguous`].
 
-use super::Mistake;
+use super::ParseError;
 use super::builder::{Builder, Values};
 use super::columns::{Column, Field, has_both_ends, is_common_node_name};
 use super::near_matrix::{ends_with_sum, is_total};
@@ -142,7 +142,7 @@ impl Matrix {
 
     /// Fails if the last row and column are totals. Such a matrix is still square, so they would
     /// become a node.
-    fn check_totals(&self) -> Result<(), Mistake> {
+    fn check_totals(&self) -> Result<(), ParseError> {
         let last = self.rows.len() - 1;
         let has_sums = (0..=last).all(|to| {
             ends_with_sum(&(0..=last).map(|from| self.cell(from, to)).collect::<Vec<_>>())
@@ -154,10 +154,10 @@ impl Matrix {
         let cause = format!(
             "the last row and column of the matrix ({label:?}) are totals, not a node: remove them"
         );
-        Err(Mistake::new(self.rows[last].at, cause))
+        Err(ParseError::new(self.rows[last].at, cause))
     }
 
-    pub(super) fn read(&self, mut builder: Builder) -> Result<Builder, Mistake> {
+    pub(super) fn read(&self, mut builder: Builder) -> Result<Builder, ParseError> {
         self.check_totals()?;
         builder.numbers.delimiter = self.delimiter;
         let corner = Column::of_links(&self.corner)

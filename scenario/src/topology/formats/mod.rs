@@ -116,12 +116,12 @@ pub struct NetworkFileError {
 
 /// An error in a network file: its cause, and its byte offset in the text.
 #[derive(Debug, PartialEq, Eq)]
-struct Mistake {
+struct ParseError {
     at: usize,
     cause: String,
 }
 
-impl Mistake {
+impl ParseError {
     fn new(at: usize, cause: impl Into<String>) -> Self {
         Self { at, cause: cause.into() }
     }
@@ -171,11 +171,11 @@ impl Network {
 
     fn parse_with_remarks(name: &str, text: &str) -> Result<(Self, Remarks), NetworkFileError> {
         let read = |builder| match text.trim_start() {
-            "" => Err(Mistake::new(0, "the file is empty")),
+            "" => Err(ParseError::new(0, "the file is empty")),
             start if start.starts_with('<') => graphml::read(text, builder),
             start if gml::is_gml(start) => gml::read(text, builder),
             _ if let Some(matrix) = matrix::Matrix::recognize(text) => matrix.read(builder),
-            _ if let Some(mistake) = near_matrix::find_mistake(text) => Err(mistake),
+            _ if let Some(error) = near_matrix::find_error(text) => Err(error),
             _ if !csv::has_header(text) && edge_list::is_edge_list(text) => {
                 edge_list::read(text, builder)
             }
@@ -183,7 +183,7 @@ impl Network {
         };
         let parts =
             read(Builder::default()).and_then(|parts| parts.with_seconds().map_or(Ok(parts), read));
-        parts.and_then(Builder::finish).map_err(|Mistake { at, cause }| {
+        parts.and_then(Builder::finish).map_err(|ParseError { at, cause }| {
             let before = &text[..text.floor_char_boundary(at)];
             let line_start = before.rfind('\n').map_or(0, |end| end + 1);
             let (line, column) =

@@ -3,7 +3,7 @@
 //!
 //! Such a table would otherwise be read as an edge list, or get an error about a missing header.
 
-use super::Mistake;
+use super::ParseError;
 use super::columns::{Column, has_both_ends};
 use super::matrix::{Matrix, Row, delimiter, is_no_link, is_value, lines, number, split};
 use rumormill_node::small_set::SmallSet;
@@ -20,7 +20,7 @@ const ROUNDING: f64 = 0.001;
 
 /// Returns the error that keeps a text from being a valid matrix, or `None` if it isn't meant as
 /// one.
-pub(super) fn find_mistake(text: &str) -> Option<Mistake> {
+pub(super) fn find_error(text: &str) -> Option<ParseError> {
     let (title_at, title) = lines(text).next()?;
     for (skipped, (at, line)) in lines(text).take(EXTRA + 1).enumerate() {
         let top = split(line, delimiter(line))?;
@@ -28,21 +28,21 @@ pub(super) fn find_mistake(text: &str) -> Option<Mistake> {
             return None;
         }
 
-        let mistake =
-            rows_from(text, at).and_then(|rows| in_labels(&rows).or_else(|| in_shape(&rows)));
-        if skipped == 0 && mistake.is_some() {
-            return mistake;
+        let error = rows_from(text, at)
+            .and_then(|rows| error_in_labels(&rows).or_else(|| error_in_shape(&rows)));
+        if skipped == 0 && error.is_some() {
+            return error;
         }
         if skipped > 0
             && is_title(title)
-            && (mistake.is_some() || Matrix::recognize(&text[at..]).is_some())
+            && (error.is_some() || Matrix::recognize(&text[at..]).is_some())
         {
             let title = title.trim().trim_matches([',', ';']);
             let cause = format!(
                 "{} is a title above the matrix: remove this line, or start it with #",
                 quoted(title)
             );
-            return Some(Mistake::new(title_at, cause));
+            return Some(ParseError::new(title_at, cause));
         }
     }
     None
@@ -89,7 +89,7 @@ fn is_title(line: &str) -> bool {
 
 /// Returns the error in a table of numbers whose rows and columns mostly have the same labels, if
 /// there is one.
-fn in_labels(rows: &[Row]) -> Option<Mistake> {
+fn error_in_labels(rows: &[Row]) -> Option<ParseError> {
     let (header, body) = rows.split_first()?;
     if number(header.cells.get(0)?).is_some()
         || body.iter().filter(|row| has_numbers(row)).count() * 2 <= body.len()
@@ -121,13 +121,13 @@ fn in_labels(rows: &[Row]) -> Option<Mistake> {
                 quoted(&row.cells[0]),
                 quoted(column)
             );
-            Some(Mistake::new(row.at, cause))
+            Some(ParseError::new(row.at, cause))
         }
         (_, Some(column)) if lone_row.is_none() || is_total(column) => {
             Some(unmatched(header.at, column, "column", "row"))
         }
         (Some(row), _) => Some(unmatched(row.at, &row.cells[0], "row", "column")),
-        _ => in_labeled_rows(body, columns.len()),
+        _ => error_in_labeled_rows(body, columns.len()),
     }
 }
 
@@ -145,21 +145,21 @@ fn has_numbers(row: &Row) -> bool {
 
 /// Builds the error for a matrix row without a matching column, or the reverse. `own` and `other`
 /// are "row" and "column", in either order.
-fn unmatched(at: usize, label: &str, own: &str, other: &str) -> Mistake {
+fn unmatched(at: usize, label: &str, own: &str, other: &str) -> ParseError {
     let fix = if is_total(label) {
         "is a total, not a node: remove it".to_owned()
     } else {
         format!("has no {other} with the same label: add one, or remove the {own}")
     };
-    Mistake::new(at, format!("the {own} {} of the matrix {fix}", quoted(label)))
+    ParseError::new(at, format!("the {own} {} of the matrix {fix}", quoted(label)))
 }
 
-fn in_labeled_rows(body: &[Row], columns: usize) -> Option<Mistake> {
+fn error_in_labeled_rows(body: &[Row], columns: usize) -> Option<ParseError> {
     let mut seen = SmallSet::new();
     for row in body {
         let label = quoted(&row.cells[0]);
         if !seen.insert(&row.cells[0]) {
-            return Some(Mistake::new(
+            return Some(ParseError::new(
                 row.at,
                 format!("the matrix has two rows {label}: give each node its own label"),
             ));
@@ -170,7 +170,7 @@ fn in_labeled_rows(body: &[Row], columns: usize) -> Option<Mistake> {
                 "the row {label} needs one value for each of the {columns} columns, but has \
                  {values}: write 0 where there is no link, and no commas in numbers"
             );
-            return Some(Mistake::new(row.at, cause));
+            return Some(ParseError::new(row.at, cause));
         }
     }
     None
@@ -178,7 +178,7 @@ fn in_labeled_rows(body: &[Row], columns: usize) -> Option<Mistake> {
 
 /// Returns the error in the shape or cells of a table whose numbers look like latencies, if there
 /// is one. The table may have labels on its rows or its columns.
-fn in_shape(rows: &[Row]) -> Option<Mistake> {
+fn error_in_shape(rows: &[Row]) -> Option<ParseError> {
     let header =
         rows.first().filter(|top| top.cells.len() >= MIN_SIDE && !top.cells.iter().any(is_value));
     let body = &rows[usize::from(header.is_some())..];
@@ -200,7 +200,7 @@ fn in_shape(rows: &[Row]) -> Option<Mistake> {
             "the matrix has {side} columns, so the row that starts with {start} is one too many: \
              remove it if it's a total"
         );
-        return Some(Mistake::new(row.at, cause));
+        return Some(ParseError::new(row.at, cause));
     }
     if width > side {
         let start = quoted(
@@ -210,11 +210,11 @@ fn in_shape(rows: &[Row]) -> Option<Mistake> {
             "the matrix has {side} rows, so the column that starts with {start} is one too many: \
              remove it if it's a total"
         );
-        return Some(Mistake::new(rows[0].at, cause));
+        return Some(ParseError::new(rows[0].at, cause));
     }
     body.iter().find_map(|row| {
         let word = row.cells.iter().skip(indent).find(|cell| !is_value(cell))?;
-        Some(Mistake::new(
+        Some(ParseError::new(
             row.at,
             format!(
                 "{} in the matrix is not a number: write a time such as 20 or 20ms",

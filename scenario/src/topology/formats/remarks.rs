@@ -8,7 +8,7 @@ use crate::values::decimal::Decimal;
 
 #[derive(Debug, Default)]
 pub(crate) struct Remarks {
-    columns: Vec<Usage>,
+    columns: Vec<ColumnUsage>,
     /// Warnings about how the file was read, each with what happened and what to do about it.
     pub warnings: Vec<(String, &'static str)>,
 }
@@ -16,18 +16,18 @@ pub(crate) struct Remarks {
 /// How one numeric column of a network file was read: its meaning, its range of values and their
 /// units.
 #[derive(Debug)]
-struct Usage {
+struct ColumnUsage {
     column: Column,
     name: String,
     /// The lowest and the highest of the column's values that were used, in the base unit.
     range: Option<(f64, f64)>,
     /// Where the units of the column's values came from.
-    units: Vec<Unit>,
+    units: Vec<UnitSource>,
 }
 
 /// Where the unit of a number came from.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Unit {
+pub(crate) enum UnitSource {
     Value,
     OtherColumn,
     Name(Decimal),
@@ -40,7 +40,7 @@ impl Remarks {
         if self.columns.len() < limits::DEPTH
             && self.columns.iter().all(|usage| usage.column != column)
         {
-            self.columns.push(Usage {
+            self.columns.push(ColumnUsage {
                 column,
                 name: name.to_owned(),
                 range: None,
@@ -56,7 +56,7 @@ impl Remarks {
     }
 
     /// Records a value that was read from a column, for the summary of its range and units.
-    pub(crate) fn add(&mut self, column: Column, value: f64, unit: Unit) {
+    pub(crate) fn add(&mut self, column: Column, value: f64, unit: UnitSource) {
         let Some(usage) = self.columns.iter_mut().find(|usage| usage.column == column) else {
             return;
         };
@@ -71,21 +71,21 @@ impl Remarks {
     /// Returns a sentence for each numeric column, such as `` `delay` is the latency of links, in
     /// ms (assumed): 11 ms to 118 ms ``.
     pub(crate) fn columns(&self) -> impl Iterator<Item = String> {
-        self.columns.iter().filter_map(Usage::describe)
+        self.columns.iter().filter_map(ColumnUsage::describe)
     }
 }
 
-impl Usage {
+impl ColumnUsage {
     fn describe(&self) -> Option<String> {
         let (Self { column, name, .. }, (low, high), quantity) =
             (self, self.range?, self.column.field.quantity()?);
         let named = |factor| quantity.unit_name(factor).unwrap_or("the unit in its name");
-        let unit = |unit: &Unit| match unit {
+        let unit = |unit: &UnitSource| match unit {
             _ if quantity == Quantity::Relative => "relative to each other".to_owned(),
-            Unit::Value => "in the units of its values".to_owned(),
-            Unit::OtherColumn => "in the units of another column".to_owned(),
-            Unit::Name(factor) => format!("in {}", named(*factor)),
-            Unit::Assumed => format!("in {} (assumed)", named(quantity.default_factor())),
+            UnitSource::Value => "in the units of its values".to_owned(),
+            UnitSource::OtherColumn => "in the units of another column".to_owned(),
+            UnitSource::Name(factor) => format!("in {}", named(*factor)),
+            UnitSource::Assumed => format!("in {} (assumed)", named(quantity.default_factor())),
         };
         let mut units: Vec<_> = self.units.iter().map(unit).collect();
         units.dedup();

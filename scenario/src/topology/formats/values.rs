@@ -143,7 +143,7 @@ impl Signed {
 /// A parser for the numbers of one file, which works out whether the file uses a decimal point or a
 /// decimal comma.
 #[derive(Debug, Default)]
-pub(super) struct Numbers {
+pub(super) struct NumberParser {
     /// The character that separates the cells of the table. Spreadsheets use semicolons where a
     /// comma is the decimal mark.
     pub delimiter: Option<u8>,
@@ -159,7 +159,7 @@ pub(super) struct Numbers {
     unclear_point: Option<(usize, String)>,
 }
 
-impl Numbers {
+impl NumberParser {
     /// Parses the number at byte offset `at` of the file, and notes its decimal mark. Returns
     /// `None` if it is not a finite number.
     pub(super) fn parse(&mut self, text: &str, at: usize) -> Option<Signed> {
@@ -196,7 +196,7 @@ impl Numbers {
 
     /// Returns the first number whose separator is ambiguous, if the file's other numbers do not
     /// settle it.
-    pub(super) fn unclear(self) -> Option<Unclear> {
+    pub(super) fn unclear(self) -> Option<AmbiguousNumber> {
         let has_semicolons = self.delimiter == Some(b';');
         let comma = self.unclear_comma;
         let point = self.unclear_point;
@@ -210,12 +210,12 @@ impl Numbers {
             }
             (None, _) => (comma, false),
         };
-        number.map(|(at, text)| Unclear { at, text, is_probably_decimal })
+        number.map(|(at, text)| AmbiguousNumber { at, text, is_probably_decimal })
     }
 }
 
 /// An ambiguous number such as `50,050`, whose separator may mark decimals or thousands.
-pub(super) struct Unclear {
+pub(super) struct AmbiguousNumber {
     pub at: usize,
     pub text: String,
     /// Whether the separator probably marks decimals: the cell delimiter leaves room for that

@@ -9,7 +9,7 @@ use std::fmt::Write;
 use std::time::Duration;
 
 /// The attributes of a node or link for export, as names that contain the unit, and values.
-type Named = Vec<(&'static str, String)>;
+type Attributes = Vec<(&'static str, String)>;
 
 const OF_NODES: [&str; 4] = ["region", "hash_power", "upload_mbit_s", "download_mbit_s"];
 const OF_LINKS: [&str; 4] = ["latency_ms", "jitter_ms", "loss_percent", "bandwidth_mbit_s"];
@@ -38,7 +38,7 @@ impl Network {
             "  <graph edgedefault=\"{}directed\">",
             if is_directed { "" } else { "un" }
         );
-        let mut element = |start: String, end: &str, values: Named| {
+        let mut element = |start: String, end: &str, values: Attributes| {
             let data = values.iter().map(|(name, value)| {
                 format!("<data key=\"{name}\">{}</data>", escape(value.as_str()))
             });
@@ -69,20 +69,19 @@ impl Network {
 
     /// Formats the network as CSV: a table of nodes, and after an empty line one of links.
     pub fn to_csv(&self) -> String {
-        let values = |names: [&'static str; 4], values: &Named| {
+        let values = |names: [&'static str; 4], values: &Attributes| {
             names.map(|name| {
                 values
                     .iter()
                     .find(|(known, _)| *known == name)
-                    .map_or_else(String::new, |(_, value)| mark(value))
+                    .map_or_else(String::new, |(_, value)| escape_formula(value))
             })
         };
-        let nodes = self
-            .nodes
-            .iter()
-            .map(|node| [&[mark(&node.name)][..], &values(OF_NODES, &node_values(node))].concat());
+        let nodes = self.nodes.iter().map(|node| {
+            [&[escape_formula(&node.name)][..], &values(OF_NODES, &node_values(node))].concat()
+        });
         let link = |(from, to, conditions): (u32, u32, Conditions)| {
-            let ends = [from, to].map(|node| mark(&self.nodes[node as usize].name));
+            let ends = [from, to].map(|node| escape_formula(&self.nodes[node as usize].name));
             [&ends[..], &values(OF_LINKS, &link_values(&conditions))].concat()
         };
         let nodes = table([&["name"][..], &OF_NODES].concat(), nodes);
@@ -115,7 +114,7 @@ fn table(header: Vec<&str>, rows: impl Iterator<Item = Vec<String>>) -> String {
     String::from_utf8(writer.into_inner().unwrap_or_default()).unwrap_or_default()
 }
 
-fn node_values(node: &Node) -> Named {
+fn node_values(node: &Node) -> Attributes {
     let rate = |rate: Option<u64>| rate.map(|rate| decimal(rate.saturating_mul(8), 6));
     let values = [
         node.region.clone(),
@@ -126,7 +125,7 @@ fn node_values(node: &Node) -> Named {
     OF_NODES.into_iter().zip(values).filter_map(|(name, value)| Some((name, value?))).collect()
 }
 
-fn link_values(conditions: &Conditions) -> Named {
+fn link_values(conditions: &Conditions) -> Attributes {
     let time = |time: Option<Duration>| {
         time.map(|time| decimal(u64::try_from(time.as_nanos()).unwrap_or(u64::MAX), 6))
     };
@@ -140,13 +139,14 @@ fn link_values(conditions: &Conditions) -> Named {
 }
 
 /// Escapes a text with a leading apostrophe if a spreadsheet would take it for a formula.
-fn mark(text: &str) -> String {
+fn escape_formula(text: &str) -> String {
     let begins_formula = text.trim_start_matches('\'').starts_with(FORMULA);
     if begins_formula { format!("'{text}") } else { text.to_owned() }
 }
 
-/// Returns whether a text has the leading apostrophe with which [`mark`] escapes formulas.
-pub(super) fn is_marked(text: &str) -> bool {
+/// Returns whether a text has the leading apostrophe with which [`escape_formula`] escapes
+/// formulas.
+pub(super) fn is_escaped_formula(text: &str) -> bool {
     text.starts_with('\'') && text.trim_start_matches('\'').starts_with(FORMULA)
 }
 

@@ -19,7 +19,7 @@ const FIGURES_SHARE: u16 = 36;
 
 /// The size that a panel needs, including its frame.
 #[derive(Clone, Copy)]
-struct Need {
+struct PanelSize {
     columns: u16,
     rows: u16,
     /// The most rows that the panel can make use of, or `None` if it can use any number.
@@ -29,7 +29,7 @@ struct Need {
 #[derive(Clone, Copy)]
 struct Slot<'a> {
     panel: &'a StagePanel,
-    need: Need,
+    need: PanelSize,
     priority: Priority,
 }
 
@@ -42,7 +42,7 @@ enum Priority {
     Main,
 }
 
-impl Need {
+impl PanelSize {
     /// Returns the size that a kind of panel needs. The main panel needs enough to be understood on
     /// its own, and any other enough to be recognized.
     fn of(kind: PanelKind, is_main: bool, stage: &Stage, size: Size) -> Self {
@@ -127,7 +127,11 @@ pub(super) fn arrange(stage: &Stage, area: Rect, size: Size) -> Vec<(StagePanel,
         } else {
             Priority::Background
         };
-        slots.push(Slot { panel, need: Need::of(panel.kind(), is_main, stage, size), priority });
+        slots.push(Slot {
+            panel,
+            need: PanelSize::of(panel.kind(), is_main, stage, size),
+            priority,
+        });
     }
 
     if area.width < WIDER_THAN_PHONE {

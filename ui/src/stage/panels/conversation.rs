@@ -27,7 +27,7 @@ const CARD_ROWS: u16 = 4;
 const LARGE: DigitSize = DigitSize::Wide;
 
 #[derive(Debug, PartialEq, Eq)]
-struct Cards {
+struct ConversationLayout {
     /// The area for the row of node cards, which is empty if the messages need all the room.
     row: Rect,
     count: u16,
@@ -35,7 +35,7 @@ struct Cards {
     messages: Rect,
 }
 
-impl Cards {
+impl ConversationLayout {
     fn new(area: Rect, nodes: usize, has_large_type: bool) -> Self {
         let large_rows = 2 + LARGE.rows();
         let is_large = has_large_type && area.height >= large_rows + ROOMY_MESSAGE_ROWS;
@@ -57,8 +57,8 @@ impl Cards {
 }
 
 pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage, node: u32, peer: u32) {
-    let nodes = cast(ctx, stage, node, peer);
-    let cards = Cards::new(area, nodes.len(), ctx.glyphs.set.choose(true, false));
+    let nodes = participants(ctx, stage, node, peer);
+    let cards = ConversationLayout::new(area, nodes.len(), ctx.glyphs.set.choose(true, false));
     let highest = nodes.iter().map(|node| Progress::of(node).headers).max().unwrap_or(0);
 
     let count = if cards.row.is_empty() { 0 } else { cards.count };
@@ -78,7 +78,7 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage, node:
 
 /// Returns the nodes that get a card: the two ends of the conversation, and then the node that the
 /// slide's note mentions, or else a peer of the second end.
-fn cast<'a>(ctx: &RenderContext<'a>, stage: &Stage, node: u32, peer: u32) -> Vec<&'a Node> {
+fn participants<'a>(ctx: &RenderContext<'a>, stage: &Stage, node: u32, peer: u32) -> Vec<&'a Node> {
     let snapshot = ctx.snapshot;
     let mut indices = vec![node, peer];
     let mut others = Vec::new();
@@ -179,8 +179,9 @@ mod tests {
 
     #[test]
     fn cards_take_only_what_the_messages_can_spare() {
-        let cards = [(60, 9), (80, 18), (130, 31)]
-            .map(|(width, height)| Cards::new(Rect::new(0, 4, width, height), 3, true));
+        let cards = [(60, 9), (80, 18), (130, 31)].map(|(width, height)| {
+            ConversationLayout::new(Rect::new(0, 4, width, height), 3, true)
+        });
         assert_eq!(
             cards.each_ref().map(|cards| (cards.row.height, cards.count)),
             [(0, 2), (4, 3), (6, 3)]

@@ -51,7 +51,7 @@ struct Step {
 
 /// The layout of the three progress bars of a chain download.
 #[derive(Debug, PartialEq, Eq)]
-struct Bands {
+struct BarLayout {
     /// The height of a progress bar, in rows.
     thickness: u16,
     /// The number of rows from one progress bar to the next.
@@ -61,7 +61,7 @@ struct Bands {
     counts: u16,
 }
 
-impl Bands {
+impl BarLayout {
     /// Lays out the progress bars in an area. `total` is the formatted goal, which no count is
     /// wider than.
     fn new(area: Rect, total: &str, has_large_type: bool) -> Self {
@@ -96,21 +96,21 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, node: &Node) {
         return ctx.placeholder(inside, &format!("{} isn't running yet", node.name));
     }
 
-    let bands = Bands::new(inside, &total, ctx.glyphs.set.choose(true, false));
+    let bars = BarLayout::new(inside, &total, ctx.glyphs.set.choose(true, false));
     let mut rest = inside;
     for step in steps(ctx, node, &progress) {
         let band;
-        (band, rest) = layout::top(rest, bands.pitch);
-        let (label, right) = layout::left(layout::top(band, bands.thickness).0, LABEL);
-        let (bar, count) = layout::left(right, right.width.saturating_sub(GAP + bands.counts));
+        (band, rest) = layout::top(rest, bars.pitch);
+        let (label, right) = layout::left(layout::top(band, bars.thickness).0, LABEL);
+        let (bar, count) = layout::left(right, right.width.saturating_sub(GAP + bars.counts));
 
         ctx.line(label).put(step.label, theme.title);
         ctx.line(layout::row(label, 1)).put(&step.remark, theme.label);
-        if bands.size != DigitSize::Text {
+        if bars.size != DigitSize::Text {
             ctx.line(layout::bottom(label, 1).1).put(&format!("goal {total}"), theme.label);
         }
-        draw_bar(ctx, bar, &step, progress.whole, bands.pitch > bands.thickness);
-        draw_count(ctx, layout::left(count, GAP).1, &step, &total, bands.size);
+        draw_bar(ctx, bar, &step, progress.whole, bars.pitch > bars.thickness);
+        draw_count(ctx, layout::left(count, GAP).1, &step, &total, bars.size);
     }
 }
 
@@ -183,11 +183,11 @@ mod tests {
 
     #[test]
     fn bars_and_counts_grow_with_the_panel() {
-        let bands = [(78, 3), (78, 8), (78, 16), (124, 28)]
-            .map(|(width, height)| Bands::new(Rect::new(0, 0, width, height), "20,000", true));
-        assert_eq!(bands.each_ref().map(|bands| bands.thickness), [1, 2, 4, 8]);
+        let bars = [(78, 3), (78, 8), (78, 16), (124, 28)]
+            .map(|(width, height)| BarLayout::new(Rect::new(0, 0, width, height), "20,000", true));
+        assert_eq!(bars.each_ref().map(|bars| bars.thickness), [1, 2, 4, 8]);
         assert_eq!(
-            bands.map(|bands| bands.size),
+            bars.map(|bars| bars.size),
             [DigitSize::Text, DigitSize::Text, DigitSize::Narrow, DigitSize::Tall]
         );
     }

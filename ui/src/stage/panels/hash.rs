@@ -23,7 +23,7 @@ const OTHER_ROWS: u16 = FIELD_ROWS + 4 + 4;
 const GAP: usize = 2;
 
 #[derive(Debug)]
-struct Parts {
+struct HashLayout {
     field: Rect,
     arrow: Rect,
     large: Rect,
@@ -32,7 +32,7 @@ struct Parts {
     list: Rect,
 }
 
-impl Parts {
+impl HashLayout {
     fn new(area: Rect, size: Option<DigitSize>) -> Self {
         let (field, rest) = layout::top(area, FIELD_ROWS);
         let (arrow, rest) = layout::top(rest, 1);
@@ -53,7 +53,7 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, text: &HashedText, z
     };
     let inside = frame(ctx, area, &title, "");
     let size = mining::large_size(ctx, inside.height.saturating_sub(OTHER_ROWS));
-    let parts = Parts::new(inside, size);
+    let parts = HashLayout::new(inside, size);
 
     let last_try = text.search.as_ref().and_then(|search| search.latest.back());
     let suffix = last_try.map(|(nonce, _)| hashed_text::suffix(*nonce)).unwrap_or_default();
@@ -114,7 +114,7 @@ fn draw_field(ctx: &mut RenderContext<'_>, field: Rect, text: &HashedText, suffi
 }
 
 /// Draws the hashes of the text without its last character, its last two, and so on.
-fn draw_shorter_texts(ctx: &mut RenderContext<'_>, parts: &Parts, text: &str) {
+fn draw_shorter_texts(ctx: &mut RenderContext<'_>, parts: &HashLayout, text: &str) {
     let theme = ctx.theme;
     if text.chars().nth(1).is_none() {
         return;
@@ -151,7 +151,7 @@ mod tests {
 
     #[test]
     fn projector_has_room_for_large_digits_and_five_tries() {
-        let parts = Parts::new(Rect::new(1, 6, 78, 16), Some(DigitSize::Wide));
+        let parts = HashLayout::new(Rect::new(1, 6, 78, 16), Some(DigitSize::Wide));
         assert_eq!((parts.large.height, parts.list.height), (4, 5));
     }
 

@@ -132,7 +132,7 @@ fn just_mined(snapshot: &Snapshot) -> SmallSet<(AccountId, u64, AccountId)> {
 }
 
 /// The layout of the mempool chart, which has a vertical bar for each pending payment.
-struct Columns {
+struct ChartLayout {
     plot: Rect,
     count: usize,
     /// The number of payments that go into the next block, and are drawn before the divider.
@@ -140,7 +140,7 @@ struct Columns {
     highest_fee: u64,
 }
 
-impl Columns {
+impl ChartLayout {
     /// Returns the horizontal offset of a payment's bar in the plot. Payments share a column if
     /// there are more than the plot has.
     fn x(&self, position: usize) -> u16 {
@@ -203,7 +203,8 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage) {
     let (head, rest) = layout::top(inside, 1);
     let (plot, axis) = layout::bottom(rest, 1);
     let count = queue.transfers.len();
-    let columns = Columns { plot, count, in_block: queue.selected.unwrap_or(count), highest_fee };
+    let columns =
+        ChartLayout { plot, count, in_block: queue.selected.unwrap_or(count), highest_fee };
 
     draw_columns(ctx, &queue, &columns);
     draw_legend(ctx, head, &queue, &columns, stage.block_capacity);
@@ -211,7 +212,7 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage) {
     draw_names(ctx, &queue, &columns);
 }
 
-fn draw_columns(ctx: &mut RenderContext<'_>, queue: &Queue, columns: &Columns) {
+fn draw_columns(ctx: &mut RenderContext<'_>, queue: &Queue, columns: &ChartLayout) {
     let theme = ctx.theme;
     let set = ctx.glyphs.set;
     for (position, transfer) in queue.transfers.iter().enumerate() {
@@ -246,7 +247,7 @@ fn draw_legend(
     ctx: &mut RenderContext<'_>,
     row: Rect,
     queue: &Queue,
-    columns: &Columns,
+    columns: &ChartLayout,
     block_capacity: u64,
 ) {
     let theme = ctx.theme;
@@ -314,7 +315,7 @@ fn next_block_entry(ctx: &RenderContext<'_>, block_capacity: u64, style: Style) 
 
 /// Draws the fee below each payment's bar. If the bars are too narrow, it labels only the first,
 /// the last one in the block, and the last of all.
-fn draw_fees(ctx: &mut RenderContext<'_>, row: Rect, queue: &Queue, columns: &Columns) {
+fn draw_fees(ctx: &mut RenderContext<'_>, row: Rect, queue: &Queue, columns: &ChartLayout) {
     let positions = if usize::from(columns.width()) >= "0.01".len() {
         (0..columns.count).collect()
     } else {
@@ -336,7 +337,7 @@ fn draw_fees(ctx: &mut RenderContext<'_>, row: Rect, queue: &Queue, columns: &Co
 }
 
 /// Labels the payments of named nodes: above a low bar, and beside a high one.
-fn draw_names(ctx: &mut RenderContext<'_>, queue: &Queue, columns: &Columns) {
+fn draw_names(ctx: &mut RenderContext<'_>, queue: &Queue, columns: &ChartLayout) {
     let style = ctx.theme.ok.bold();
     let [down, stem, left] = ctx.glyphs.set.choose(["↓", "│", "← "], ["v", "|", "< "]);
     let plot = columns.plot;
@@ -406,8 +407,8 @@ fn label(
 mod tests {
     use super::*;
 
-    fn columns(count: usize, in_block: usize) -> Columns {
-        Columns { plot: Rect::new(0, 0, 42, 4), count, in_block, highest_fee: 100 }
+    fn columns(count: usize, in_block: usize) -> ChartLayout {
+        ChartLayout { plot: Rect::new(0, 0, 42, 4), count, in_block, highest_fee: 100 }
     }
 
     #[test]

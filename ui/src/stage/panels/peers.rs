@@ -20,10 +20,10 @@ const NUMBER: u16 = 7;
 const ROLE: u16 = 11;
 /// The lowest full scale of the traffic bars, in bytes per second, so that pings do not look like a
 /// flood.
-const MIN_RATE: u64 = 10_000;
+const MIN_RATE_SCALE: u64 = 10_000;
 /// The lowest full scale of the reputation bars. It is a little beyond the disconnect threshold, so
 /// that the threshold is in view.
-const MIN_REPUTATION: f64 = 25.0;
+const MIN_REPUTATION_SCALE: f64 = 25.0;
 /// The most rows from one peer to the next.
 const MAX_STEP: u16 = 5;
 const TITLE: &str = "Peers of ";
@@ -35,7 +35,7 @@ enum Row<'a> {
 }
 
 /// The layout of the table of peers: an area for each column, spanning the rows of all peers.
-struct Table {
+struct TableLayout {
     head: Rect,
     names: Rect,
     roles: Rect,
@@ -50,7 +50,7 @@ struct Table {
     lead: u16,
 }
 
-impl Table {
+impl TableLayout {
     fn new(area: Rect, rows: usize, longest_name: usize) -> Self {
         let (head, list) = layout::top(area, 1);
         let step = ((usize::from(list.height) + 1) / rows.max(1)).clamp(1, MAX_STEP.into()) as u16;
@@ -169,11 +169,17 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage, selec
         node.bans.iter().map(Row::Ban).chain(peers.iter().copied().map(Row::Peer)).collect();
     let are_most_hostile = 2 * ctx.snapshot.adversary_peers(node) > node.peers.len();
     rows.shared_sort_by_key(|row| row.rank(ctx, are_most_hostile));
-    let table =
-        Table::new(inside, rows.len(), rows.iter().map(|row| width(row.name())).max().unwrap_or(0));
+    let table = TableLayout::new(
+        inside,
+        rows.len(),
+        rows.iter().map(|row| width(row.name())).max().unwrap_or(0),
+    );
     let scale = Scale {
-        reputation: peers.iter().map(|peer| peer.reputation.abs()).fold(MIN_REPUTATION, f64::max),
-        rate: peers.iter().map(|peer| peer.rate.0).fold(MIN_RATE, u64::max),
+        reputation: peers
+            .iter()
+            .map(|peer| peer.reputation.abs())
+            .fold(MIN_REPUTATION_SCALE, f64::max),
+        rate: peers.iter().map(|peer| peer.rate.0).fold(MIN_RATE_SCALE, u64::max),
     };
 
     ctx.mark_cut(&(0..table.capacity().min(rows.len())), rows.len());
@@ -225,7 +231,7 @@ fn draw_frame(ctx: &mut RenderContext<'_>, area: Rect, node: &Node, peers: usize
 
 /// Draws the column titles, and vertical lines at a reputation of zero and at the disconnect
 /// threshold.
-fn draw_axes(ctx: &mut RenderContext<'_>, table: &Table, scale: &Scale, rows: usize) {
+fn draw_axes(ctx: &mut RenderContext<'_>, table: &TableLayout, scale: &Scale, rows: usize) {
     let theme = ctx.theme;
     let [zero, limit] = ctx.glyphs.set.choose(["│", "┊"], ["|", ":"]);
     let column = layout::top(table.reputations, rows as u16 * table.step).0;
@@ -267,7 +273,7 @@ fn draw_name(ctx: &mut RenderContext<'_>, area: Rect, row: &Row<'_>) -> Style {
     style
 }
 
-fn draw_ban(ctx: &mut RenderContext<'_>, table: &Table, position: usize, ban: &Ban) {
+fn draw_ban(ctx: &mut RenderContext<'_>, table: &TableLayout, position: usize, ban: &Ban) {
     let left = format::duration(ban.until.saturating_sub(ctx.snapshot.clock.elapsed));
     let style = ctx.theme.bad;
     let columns = table.roles.union(table.rates);
@@ -291,7 +297,7 @@ fn draw_role(ctx: &mut RenderContext<'_>, area: Rect, node: Option<&Node>) {
 
 fn draw_reputation(
     ctx: &mut RenderContext<'_>,
-    table: &Table,
+    table: &TableLayout,
     position: usize,
     reputation: f64,
     scale: &Scale,
@@ -314,7 +320,7 @@ fn draw_reputation(
 /// measured.
 fn draw_rate(
     ctx: &mut RenderContext<'_>,
-    table: &Table,
+    table: &TableLayout,
     position: usize,
     rate: Option<u64>,
     scale: &Scale,
@@ -349,7 +355,7 @@ mod tests {
     #[test]
     fn rows_and_bars_grow_with_the_panel() {
         for (height, step, thickness) in [(4, 1, 1), (6, 2, 1), (8, 2, 1), (13, 4, 3), (40, 5, 4)] {
-            let table = Table::new(Rect::new(1, 2, 78, height), 3, 6);
+            let table = TableLayout::new(Rect::new(1, 2, 78, height), 3, 6);
             assert_eq!((table.step, table.thickness), (step, thickness));
             assert_eq!(table.bar(table.rates, 2).height, thickness, "the last peer has room");
             assert!(table.capacity() >= 3);

@@ -40,7 +40,7 @@ struct Arrow {
 /// The layout of the hole-punching sequence diagram: the columns of its lifelines, and the rows of
 /// its messages.
 #[derive(Debug, PartialEq, Eq)]
-struct Lanes {
+struct DiagramLayout {
     /// The screen column of each node's lifeline, in the order of [`Party`].
     nodes: [u16; 3],
     routers: [u16; 2],
@@ -52,7 +52,7 @@ struct Lanes {
     gap: u16,
 }
 
-impl Lanes {
+impl DiagramLayout {
     fn new(area: Rect) -> Self {
         let left = (area.x + TIME).min(area.right());
         let right = area.right().saturating_sub(1).max(left);
@@ -126,7 +126,7 @@ pub(super) fn draw(
         return ctx.placeholder(inside, "no node has punched a hole yet");
     };
     let theme = ctx.theme;
-    let lanes = Lanes::new(inside);
+    let lanes = DiagramLayout::new(inside);
     let [first, second] = punch.sides.map(|side| ctx.snapshot.node_name(side.node));
 
     draw_head(ctx, &lanes, punch);
@@ -154,7 +154,7 @@ pub(super) fn draw(
 }
 
 /// Draws the failed dial before the hole punch, as an arrow that ends at the router.
-fn draw_blocked_dial(ctx: &mut RenderContext<'_>, lanes: &Lanes, at: Duration, name: &str) {
+fn draw_blocked_dial(ctx: &mut RenderContext<'_>, lanes: &DiagramLayout, at: Duration, name: &str) {
     let theme = ctx.theme;
     let row = lanes.row(0);
     let [line, to_left] = ctx.glyphs.set.choose(["─", "◀"], ["-", "<"]);
@@ -195,7 +195,7 @@ fn draw_party(
         .put(after, title);
 }
 
-fn draw_head(ctx: &mut RenderContext<'_>, lanes: &Lanes, punch: &HolePunch) {
+fn draw_head(ctx: &mut RenderContext<'_>, lanes: &DiagramLayout, punch: &HolePunch) {
     let theme = ctx.theme;
     let [left, middle, right] = lanes.nodes;
     let home = ctx.glyphs.router;
@@ -233,7 +233,7 @@ fn draw_head(ctx: &mut RenderContext<'_>, lanes: &Lanes, punch: &HolePunch) {
         .put(&far, theme.warn);
 }
 
-fn draw_lifelines(ctx: &mut RenderContext<'_>, row: Rect, lanes: &Lanes) {
+fn draw_lifelines(ctx: &mut RenderContext<'_>, row: Rect, lanes: &DiagramLayout) {
     let theme = ctx.theme;
     let line = ctx.glyphs.border.vertical_left;
     let wall = ctx.glyphs.set.choose("▒", "#");
@@ -246,7 +246,13 @@ fn draw_lifelines(ctx: &mut RenderContext<'_>, row: Rect, lanes: &Lanes) {
 }
 
 /// Draws a message as a labeled arrow, which leaves a hole in each router that it passes.
-fn draw_arrow(ctx: &mut RenderContext<'_>, row: Rect, lanes: &Lanes, arrow: &Arrow, style: Style) {
+fn draw_arrow(
+    ctx: &mut RenderContext<'_>,
+    row: Rect,
+    lanes: &DiagramLayout,
+    arrow: &Arrow,
+    style: Style,
+) {
     let [line, to_left, to_right] = ctx.glyphs.set.choose(["─", "◀", "▶"], ["-", "<", ">"]);
     let from = lanes.nodes[arrow.from as usize];
     let to = lanes.nodes[arrow.to as usize];
@@ -270,7 +276,8 @@ mod tests {
     #[test]
     fn routers_stand_between_their_nodes_and_the_public_one() {
         for columns in 0..130 {
-            let Lanes { nodes, routers, .. } = Lanes::new(Rect::new(1, 0, columns, 16));
+            let DiagramLayout { nodes, routers, .. } =
+                DiagramLayout::new(Rect::new(1, 0, columns, 16));
             assert!(
                 [nodes[0], routers[0], nodes[1], routers[1], nodes[2]].is_sorted(),
                 "{columns}"
@@ -281,7 +288,7 @@ mod tests {
     #[test]
     fn all_messages_fit_and_spread_out_where_they_can() {
         for (rows, step) in [(10, 1), (16, 1), (18, 2), (40, 3)] {
-            let lanes = Lanes::new(Rect::new(1, 0, 78, rows));
+            let lanes = DiagramLayout::new(Rect::new(1, 0, 78, rows));
             assert_eq!(lanes.step, step);
             assert!(!lanes.row(usize::from(MESSAGES) - 1).is_empty());
         }

@@ -37,7 +37,7 @@ const SHORT_LABEL: usize = 7;
 const MIN_DIGITS: usize = 8;
 
 #[derive(Debug)]
-struct Table {
+struct TamperLayout {
     cards: Vec<Rect>,
     log: Rect,
     /// The number of empty rows between the groups of lines in a card.
@@ -48,7 +48,7 @@ struct Table {
     digits: usize,
 }
 
-impl Table {
+impl TamperLayout {
     fn new(area: Rect, count: usize, has_large_type: bool) -> Self {
         let room = area.height.saturating_sub(2 + LOG_ROWS);
         let is_roomy = room >= ROOMY_ROWS;
@@ -76,14 +76,14 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, copy: Option<&ChainC
         return ctx.placeholder(inside, "it takes three blocks with proof of work");
     };
 
-    let table = Table::new(area, copy.blocks.len(), ctx.glyphs.set.choose(true, false));
+    let table = TamperLayout::new(area, copy.blocks.len(), ctx.glyphs.set.choose(true, false));
     for position in 0..copy.blocks.len() {
         draw_card(ctx, &table, copy, position);
     }
     draw_log(ctx, &table, copy);
 }
 
-fn draw_card(ctx: &mut RenderContext<'_>, table: &Table, copy: &ChainCopy, position: usize) {
+fn draw_card(ctx: &mut RenderContext<'_>, table: &TamperLayout, copy: &ChainCopy, position: usize) {
     let theme = ctx.theme;
     let card = table.cards[position];
     let header = copy.blocks[position].header;
@@ -159,7 +159,7 @@ fn describe(flaw: Option<Flaw>, header: &Header) -> String {
 fn draw_hash(
     ctx: &mut RenderContext<'_>,
     row: Rect,
-    table: &Table,
+    table: &TamperLayout,
     label: &str,
     hash: &BlockId,
     is_sound: bool,
@@ -180,7 +180,7 @@ fn draw_hash(
 fn draw_body(
     ctx: &mut RenderContext<'_>,
     area: Rect,
-    table: &Table,
+    table: &TamperLayout,
     copy: &ChainCopy,
     position: usize,
 ) {
@@ -227,7 +227,7 @@ fn draw_body(
         .put(&root[..table.digits], style);
 }
 
-fn draw_log(ctx: &mut RenderContext<'_>, table: &Table, copy: &ChainCopy) {
+fn draw_log(ctx: &mut RenderContext<'_>, table: &TamperLayout, copy: &ChainCopy) {
     let theme = ctx.theme;
     let mut rest = match &copy.search {
         Some((position, search)) => {
@@ -303,10 +303,10 @@ mod tests {
 
     #[test]
     fn cards_and_log_fit_on_a_projector_and_a_phone() {
-        let projector = Table::new(Rect::new(0, 4, 80, 18), 3, true);
+        let projector = TamperLayout::new(Rect::new(0, 4, 80, 18), 3, true);
         assert_eq!((projector.label, projector.gap, projector.log.height), (LABEL, 0, LOG_ROWS));
 
-        let phone = Table::new(Rect::new(0, 1, 60, 34), 3, true);
+        let phone = TamperLayout::new(Rect::new(0, 1, 60, 34), 3, true);
         assert_eq!((phone.label, phone.gap), (SHORT_LABEL, 1));
         assert!(projector.digits >= MIN_DIGITS && phone.digits >= MIN_DIGITS);
         assert_eq!((projector.large, phone.large, phone.log.bottom()), (0, 5, 35));

@@ -13,7 +13,7 @@ mod syntax;
 #[cfg(unix)]
 mod unix;
 
-use super::background::{self, Answers};
+use super::background::{self, AnswerFilter};
 use crate::app::App;
 use crate::keys::{Gesture, Input, Key, KeyCode};
 use crate::style::contrast::Rgb;
@@ -26,12 +26,12 @@ use unix::Events;
 
 pub(super) struct Keyboard {
     events: Events,
-    answers: Answers,
+    answers: AnswerFilter,
 }
 
 impl Keyboard {
     pub(super) fn new() -> Self {
-        Self { events: Events::new(), answers: Answers::default() }
+        Self { events: Events::new(), answers: AnswerFilter::default() }
     }
 
     /// Returns the inputs that arrive within `wait`. It can return earlier without any.

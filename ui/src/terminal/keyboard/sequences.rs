@@ -81,7 +81,7 @@ impl Splitter {
             if self.pending.ends_with(&[CONTROL_C; 2]) {
                 self.give_up();
             }
-        } else if silence >= patience(&self.pending) {
+        } else if silence >= sequence_timeout(&self.pending) {
             let overdue = self.pending.clone();
             self.give_up_all();
             self.pending = if overdue.ends_with(&[ESC]) { vec![ESC] } else { overdue };
@@ -213,7 +213,7 @@ impl Splitter {
 }
 
 /// Returns how long an incomplete escape sequence waits for its rest.
-fn patience(pending: &[u8]) -> Duration {
+fn sequence_timeout(pending: &[u8]) -> Duration {
     match without_alt(pending) {
         // Half of a key such as PgUp, or of the start of a paste.
         [ESC, b'[', b'0'..=b'9'] | b"\x1b[20" | b"\x1b[200" => LONG_STALL,

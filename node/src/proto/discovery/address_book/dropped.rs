@@ -16,9 +16,9 @@ struct BackOff {
 }
 
 #[derive(Default)]
-pub(super) struct Dropped(SmallMap<SocketAddr, BackOff>);
+pub(super) struct RemovedAddresses(SmallMap<SocketAddr, BackOff>);
 
-impl Dropped {
+impl RemovedAddresses {
     /// Remembers a removed address, and keeps it out of the book until its next dial would have
     /// been due.
     pub(super) fn insert(&mut self, address: SocketAddr, entry: &AddressEntry) {

@@ -1,6 +1,6 @@
 //! One address: what is known about it, and where it came from.
 
-use super::index::{Kind, Rank};
+use super::index::{AddressKind, Rank};
 use crate::chain::NodeId;
 use crate::proto::limits::{ADDRESS_MEMORY, LEAST_ATTEMPTS, LEAST_QUALITY, UNTESTED_QUALITY};
 use crate::proto::scope::group;
@@ -104,11 +104,11 @@ impl AddressEntry {
         (self.quality(), self.seen)
     }
 
-    pub(super) fn kind(&self) -> Kind {
+    pub(super) fn kind(&self) -> AddressKind {
         match (self.bootstrap, self.tried) {
-            (true, _) => Kind::Bootstrap,
-            (false, false) => Kind::New,
-            (false, true) => Kind::Tried,
+            (true, _) => AddressKind::Bootstrap,
+            (false, false) => AddressKind::New,
+            (false, true) => AddressKind::Tried,
         }
     }
 
@@ -151,7 +151,7 @@ pub(crate) enum Source {
 impl Source {
     /// Returns whether this source proves that the node really is at the IP address that was
     /// learned.
-    pub(super) fn is_there(&self) -> bool {
+    pub(super) fn is_confirmed(&self) -> bool {
         matches!(self, Self::Record(..) | Self::Inbound)
     }
 

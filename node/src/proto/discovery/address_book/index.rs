@@ -28,12 +28,12 @@ pub(super) struct Index {
 impl Index {
     pub(super) fn insert(&mut self, address: SocketAddr, entry: &AddressEntry) {
         match entry.kind() {
-            Kind::Bootstrap => {
+            AddressKind::Bootstrap => {
                 self.bootstrap += 1;
                 self.bootstrap_tried += usize::from(entry.tried);
             }
-            Kind::New => self.new.insert(&entry.origin, entry.rank(), address),
-            Kind::Tried => self.tried.insert(&group(address.ip()), entry.rank(), address),
+            AddressKind::New => self.new.insert(&entry.origin, entry.rank(), address),
+            AddressKind::Tried => self.tried.insert(&group(address.ip()), entry.rank(), address),
         }
         match entry.connection {
             ConnectionState::None => self.idle.insert(entry.kind(), entry.next, address),
@@ -44,12 +44,12 @@ impl Index {
 
     pub(super) fn remove(&mut self, address: SocketAddr, entry: &AddressEntry) {
         match entry.kind() {
-            Kind::Bootstrap => {
+            AddressKind::Bootstrap => {
                 self.bootstrap -= 1;
                 self.bootstrap_tried -= usize::from(entry.tried);
             }
-            Kind::New => self.new.remove(&entry.origin, entry.rank(), address),
-            Kind::Tried => self.tried.remove(&group(address.ip()), entry.rank(), address),
+            AddressKind::New => self.new.remove(&entry.origin, entry.rank(), address),
+            AddressKind::Tried => self.tried.remove(&group(address.ip()), entry.rank(), address),
         }
         match entry.connection {
             ConnectionState::None => {
@@ -129,7 +129,7 @@ impl<K: Ord + Clone> RankedGroups<K> {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Kind {
+pub(super) enum AddressKind {
     /// An address from the bootstrap list.
     Bootstrap,
     /// An address that hasn't been dialed successfully.
@@ -154,21 +154,27 @@ pub(super) struct DialQueue {
 
 impl DialQueue {
     /// Queues an idle address, which can be dialed from `next` on.
-    pub(super) fn insert(&mut self, kind: Kind, next: Time, address: SocketAddr) {
+    pub(super) fn insert(&mut self, kind: AddressKind, next: Time, address: SocketAddr) {
         match kind {
-            Kind::Bootstrap => self.bootstrap.insert((next, address)),
-            Kind::New | Kind::Tried => self.waiting.insert((next, address)),
+            AddressKind::Bootstrap => self.bootstrap.insert((next, address)),
+            AddressKind::New | AddressKind::Tried => self.waiting.insert((next, address)),
         };
     }
 
     /// Removes an address from the dial queue, because it is no longer idle or its entry is
     /// changing.
-    pub(super) fn remove(&mut self, kind: Kind, next: Time, order: u64, address: SocketAddr) {
+    pub(super) fn remove(
+        &mut self,
+        kind: AddressKind,
+        next: Time,
+        order: u64,
+        address: SocketAddr,
+    ) {
         match kind {
-            Kind::Bootstrap => {
+            AddressKind::Bootstrap => {
                 self.bootstrap.remove(&(next, address));
             }
-            Kind::New | Kind::Tried => {
+            AddressKind::New | AddressKind::Tried => {
                 if !self.waiting.remove(&(next, address)) {
                     self.new.remove(&(order, address));
                     self.tried.remove(&(order, address));
@@ -182,14 +188,14 @@ impl DialQueue {
     pub(super) fn promote_due(
         &mut self,
         now: Time,
-        about: impl Fn(&SocketAddr) -> Option<(Kind, u64)>,
+        about: impl Fn(&SocketAddr) -> Option<(AddressKind, u64)>,
     ) {
         while let Some((next, address)) =
             self.waiting.first().copied().filter(|(next, _)| *next <= now)
         {
             self.waiting.remove(&(next, address));
             match about(&address) {
-                Some((Kind::Tried, order)) => self.tried.insert((order, address)),
+                Some((AddressKind::Tried, order)) => self.tried.insert((order, address)),
                 Some((_, order)) => self.new.insert((order, address)),
                 None => continue,
             };
@@ -202,15 +208,19 @@ impl DialQueue {
     }
 
     /// Iterates once over the due addresses of one kind, beginning at the random position `from`.
-    pub(super) fn draw(&self, kind: Kind, from: u64) -> impl Iterator<Item = SocketAddr> + '_ {
-        let set = if kind == Kind::Tried { &self.tried } else { &self.new };
+    pub(super) fn draw(
+        &self,
+        kind: AddressKind,
+        from: u64,
+    ) -> impl Iterator<Item = SocketAddr> + '_ {
+        let set = if kind == AddressKind::Tried { &self.tried } else { &self.new };
         let start = (from, SocketAddr::from(([0, 0, 0, 0], 0)));
         set.range(start..).chain(set.range(..start)).map(|(_, address)| *address)
     }
 
     /// Returns how many addresses of one kind are due to be dialed.
-    pub(super) fn due_count(&self, kind: Kind) -> usize {
-        if kind == Kind::Tried { self.tried.len() } else { self.new.len() }
+    pub(super) fn due_count(&self, kind: AddressKind) -> usize {
+        if kind == AddressKind::Tried { self.tried.len() } else { self.new.len() }
     }
 
     #[cfg(test)]

@@ -29,7 +29,7 @@ mod select;
 
 pub(crate) use entry::Source;
 pub(crate) use outcome::ConnectionEnd;
-pub(super) use select::Wanted;
+pub(super) use select::AddressFilter;
 
 use crate::chain::NodeId;
 use crate::proto::context::Context;
@@ -44,7 +44,7 @@ use crate::proto::{AddressScope, Config, Limits, Time};
 use crate::small_map::SmallMap;
 use crate::small_set::SmallSet;
 use crate::store::AddressSource;
-use dropped::Dropped;
+use dropped::RemovedAddresses;
 use entry::{AddressEntry, ConnectionState};
 use index::Index;
 use rand::rngs::ChaCha8Rng;
@@ -74,7 +74,7 @@ pub(crate) struct AddressBook {
     /// This node's own addresses, at most [`OWN_ADDRESSES`].
     own: SmallSet<SocketAddr>,
     /// Addresses removed by the user or because they did not answer.
-    dropped: Dropped,
+    dropped: RemovedAddresses,
     redials: Redials,
     /// Tried addresses that are awaiting a liveness test, each with the new address that replaces
     /// it if it fails.
@@ -86,7 +86,7 @@ pub(crate) struct AddressBook {
     /// A counter that rises whenever an address book entry changes.
     pub(crate) revision: u64,
     /// When the address book was last marked for saving merely to refresh its last-seen times.
-    dated: Time,
+    last_seen_saved: Time,
 }
 
 impl AddressBook {
@@ -100,13 +100,13 @@ impl AddressBook {
             entries: BTreeMap::new(),
             index: Index::default(),
             own: SmallSet::new(),
-            dropped: Dropped::default(),
+            dropped: RemovedAddresses::default(),
             redials: Redials::default(),
             challenges: SmallMap::new(),
             anchors: Vec::new(),
             changed: false,
             revision: 0,
-            dated: now,
+            last_seen_saved: now,
         };
         if config.discovery.bootstrap {
             config.bootstrap.iter().for_each(|address| book.add_bootstrap(*address, now));
@@ -272,7 +272,7 @@ impl AddressBook {
         if is_hearsay {
             self.dropped.resume(&address, &mut entry);
         }
-        self.admit(address, entry, source.is_there())
+        self.admit(address, entry, source.is_confirmed())
     }
 
     /// Inserts a new entry if the limits allow it or a worse entry can be evicted, and returns
@@ -440,8 +440,8 @@ impl AddressBook {
     /// Marks the address book for saving if its saved last-seen times are getting old. Among stable
     /// peers nothing else may change for weeks, and the saved entries must not expire.
     fn note_seen(&mut self, now: Time) {
-        if now.since(self.dated) >= DATES_SAVED {
-            self.dated = now;
+        if now.since(self.last_seen_saved) >= DATES_SAVED {
+            self.last_seen_saved = now;
             self.changed = true;
         }
     }

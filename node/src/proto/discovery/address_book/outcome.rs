@@ -129,7 +129,7 @@ impl AddressBook {
             back_off_further(entry, cx);
             // A node with fixed neighbors dials only those.
             if cx.config.neighbors.is_none() {
-                redials.take_turn(entry, cx.now);
+                redials.throttle(entry, cx.now);
             }
             entry.next.since(cx.now)
         })?;

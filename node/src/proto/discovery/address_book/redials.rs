@@ -18,7 +18,7 @@ pub(super) struct Redials {
 impl Redials {
     /// Delays the next dial of an address that has just failed, if the redial rate limit requires
     /// that.
-    pub(super) fn take_turn(&mut self, entry: &mut AddressEntry, now: Time) {
+    pub(super) fn throttle(&mut self, entry: &mut AddressEntry, now: Time) {
         if entry.bootstrap || entry.failures <= FREE_REDIALS {
             return;
         }

@@ -1,6 +1,6 @@
 //! Selects the address to dial next.
 
-use super::index::Kind;
+use super::index::AddressKind;
 use super::{AddressBook, ConnectionState};
 use crate::chain::NodeId;
 use crate::proto::Time;
@@ -11,12 +11,16 @@ use rand::{Rng, RngExt};
 use std::net::SocketAddr;
 
 /// A filter that says whether an address, with the node expected there, may be dialed.
-pub(crate) type Wanted<'a> = &'a dyn Fn(SocketAddr, Option<&NodeId>) -> bool;
+pub(crate) type AddressFilter<'a> = &'a dyn Fn(SocketAddr, Option<&NodeId>) -> bool;
 
 impl AddressBook {
     /// Removes and returns up to `most` anchors (peers of the previous run) that can be dialed.
     /// Anchors that can't are discarded along the way.
-    pub(crate) fn take_anchors(&mut self, most: usize, wanted: Wanted<'_>) -> Vec<SocketAddr> {
+    pub(crate) fn take_anchors(
+        &mut self,
+        most: usize,
+        wanted: AddressFilter<'_>,
+    ) -> Vec<SocketAddr> {
         let mut taken = Vec::new();
         while taken.len() < most
             && let Some(anchor) = self.anchors.pop()
@@ -37,7 +41,7 @@ impl AddressBook {
         &self,
         now: Time,
         most: usize,
-        wanted: Wanted<'_>,
+        wanted: AddressFilter<'_>,
     ) -> Vec<SocketAddr> {
         let due = self.index.idle.bootstrap(now).filter_map(|address| {
             let entry = self.entries.get(&address)?;
@@ -50,17 +54,17 @@ impl AddressBook {
 
     /// Selects an address for a connection: a tried or a new one with equal probability, at random
     /// among those that are due. Each failure in a row reduces the chance of an address by a third.
-    pub(crate) fn choose(&mut self, now: Time, wanted: Wanted<'_>) -> Option<SocketAddr> {
+    pub(crate) fn choose(&mut self, now: Time, wanted: AddressFilter<'_>) -> Option<SocketAddr> {
         self.promote_due(now);
         let kinds = if self.rng.random_range(0..2) == 0 {
-            [Kind::New, Kind::Tried]
+            [AddressKind::New, AddressKind::Tried]
         } else {
-            [Kind::Tried, Kind::New]
+            [AddressKind::Tried, AddressKind::New]
         };
         kinds.into_iter().find_map(|kind| self.choose_of(kind, wanted))
     }
 
-    fn choose_of(&mut self, kind: Kind, wanted: Wanted<'_>) -> Option<SocketAddr> {
+    fn choose_of(&mut self, kind: AddressKind, wanted: AddressFilter<'_>) -> Option<SocketAddr> {
         let from = self.rng.next_u64();
         let mut passed_over = None;
         for address in self.index.idle.draw(kind, from).take(SELECT_DRAWS) {
@@ -83,7 +87,7 @@ impl AddressBook {
         &mut self,
         now: Time,
         new_too: bool,
-        wanted: Wanted<'_>,
+        wanted: AddressFilter<'_>,
     ) -> Option<SocketAddr> {
         self.promote_due(now);
         let is_due = |address: &&SocketAddr| {
@@ -97,7 +101,7 @@ impl AddressBook {
         if challenged.is_some() || !new_too {
             return challenged;
         }
-        self.choose_of(Kind::New, wanted)
+        self.choose_of(AddressKind::New, wanted)
     }
 
     /// Selects an address that may be on the other side of a network partition. Half of the time,
@@ -106,7 +110,7 @@ impl AddressBook {
         &mut self,
         now: Time,
         since: Time,
-        wanted: Wanted<'_>,
+        wanted: AddressFilter<'_>,
     ) -> Option<SocketAddr> {
         let prefers_lost: bool = self.rng.random();
         let idle = self
@@ -136,8 +140,8 @@ impl AddressBook {
 
     /// Returns whether more addresses are due than one random search examines.
     pub(crate) fn has_more(&self) -> bool {
-        self.index.idle.due_count(Kind::New) > SELECT_DRAWS
-            || self.index.idle.due_count(Kind::Tried) > SELECT_DRAWS
+        self.index.idle.due_count(AddressKind::New) > SELECT_DRAWS
+            || self.index.idle.due_count(AddressKind::Tried) > SELECT_DRAWS
     }
 
     /// Returns the addresses that are being dialed for a peer connection.

@@ -17,8 +17,8 @@ use rand::Rng;
 use std::time::Duration;
 
 /// The result of an attempt to send a Kademlia query to a node.
-enum Sent {
-    Yes,
+enum QueryAttempt {
+    Sent,
     /// The query has to wait, because there is no room for another query connection, or a
     /// connection with the node is being made or closed. [`Discovery::continue_lookups`] runs when
     /// that ends.
@@ -172,9 +172,9 @@ impl Discovery {
                 let sent = self.query(cx, peers, id, node, record);
                 let Some(lookup) = self.kademlia.lookups.get_mut(&id) else { break };
                 match sent {
-                    Sent::Yes => lookup.asking(&node),
-                    Sent::Later => break,
-                    Sent::Impossible => lookup.failed(&node),
+                    QueryAttempt::Sent => lookup.asking(&node),
+                    QueryAttempt::Later => break,
+                    QueryAttempt::Impossible => lookup.failed(&node),
                 }
             }
             if self.kademlia.lookups.get(&id).is_some_and(Lookup::is_done) {
@@ -191,7 +191,7 @@ impl Discovery {
         lookup: u64,
         node: NodeId,
         record: Option<NodeRecord>,
-    ) -> Sent {
+    ) -> QueryAttempt {
         // There may also be a feeler or a query connection with the same node. Only a permanent
         // connection is used.
         let open = || peers.iter().filter(|(_, peer)| peer.id == node && !peer.is_closing());
@@ -200,20 +200,22 @@ impl Discovery {
         {
             let connection = *connection;
             if !peer.capabilities.has(Capabilities::DHT) {
-                return Sent::Impossible;
+                return QueryAttempt::Impossible;
             }
             self.send_query(cx, peers, lookup, connection);
-            return Sent::Yes;
+            return QueryAttempt::Sent;
         }
         // A dial of this node has a timeout. An inbound connection may stay in its handshake for as
         // long as the other node chooses.
         if open().any(|(_, peer)| peer.direction == Direction::Outbound) {
-            return Sent::Later;
+            return QueryAttempt::Later;
         }
         match record {
-            Some(record) if self.has_to_wait(peers, &record.socket()) => Sent::Later,
-            Some(record) if self.dial_for_query(cx, peers, &record, Some(lookup)) => Sent::Yes,
-            Some(_) | None => Sent::Impossible,
+            Some(record) if self.has_to_wait(peers, &record.socket()) => QueryAttempt::Later,
+            Some(record) if self.dial_for_query(cx, peers, &record, Some(lookup)) => {
+                QueryAttempt::Sent
+            }
+            Some(_) | None => QueryAttempt::Impossible,
         }
     }
 

@@ -29,7 +29,7 @@ use query_connections::QueryConnection;
 pub(crate) use server::VerifiedRecords;
 use std::net::SocketAddr;
 use std::sync::Arc;
-use table::Table;
+use table::RoutingTable;
 
 /// A `FindNode` request that is waiting for its answer.
 struct Query {
@@ -54,7 +54,7 @@ pub struct LookedUp {
 
 /// A node's Kademlia state, which looks up other nodes and answers their lookups.
 pub(crate) struct Kademlia {
-    pub(crate) table: Table,
+    pub(crate) table: RoutingTable,
     /// This node's own signed address record, in its latest version.
     record: Option<NodeRecord>,
     lookups: SmallMap<u64, Lookup>,
@@ -78,7 +78,7 @@ pub(crate) struct Kademlia {
 impl Kademlia {
     pub(super) fn new(own: NodeId) -> Self {
         Self {
-            table: Table::new(own),
+            table: RoutingTable::new(own),
             record: None,
             lookups: SmallMap::new(),
             last_lookup: 0,

@@ -51,7 +51,7 @@ struct Bucket {
 
 /// The Kademlia routing table, which holds node records in buckets by their XOR distance from this
 /// node.
-pub(crate) struct Table {
+pub(crate) struct RoutingTable {
     own: NodeId,
     /// The routing table's non-empty buckets, by index.
     buckets: SmallMap<u8, Bucket>,
@@ -59,7 +59,7 @@ pub(crate) struct Table {
     refreshed: SmallMap<u8, Time>,
 }
 
-impl Table {
+impl RoutingTable {
     pub(crate) fn new(own: NodeId) -> Self {
         Self { own, buckets: SmallMap::new(), refreshed: SmallMap::new() }
     }
@@ -268,8 +268,8 @@ mod tests {
         at(id(0x80, n), [10, 0, 0, n])
     }
 
-    fn full() -> Table {
-        let mut table = Table::new(NodeId([0; 32]));
+    fn full() -> RoutingTable {
+        let mut table = RoutingTable::new(NodeId([0; 32]));
         for n in 0..BUCKET as u8 {
             assert!(add(&mut table, far(n)));
         }
@@ -277,7 +277,7 @@ mod tests {
     }
 
     /// Offers a node. Returns whether it is new in the table.
-    fn add(table: &mut Table, record: NodeRecord) -> bool {
+    fn add(table: &mut RoutingTable, record: NodeRecord) -> bool {
         let before = table.len();
         table.offer(record, Time(0));
         table.len() > before
@@ -348,8 +348,8 @@ mod tests {
 
     #[test]
     fn nodes_of_one_network_are_limited() {
-        let mut table = Table::new(NodeId([0; 32]));
-        let taken = |table: &mut Table, first, n| add(table, at(id(first, n), [1, 2, 3, n]));
+        let mut table = RoutingTable::new(NodeId([0; 32]));
+        let taken = |table: &mut RoutingTable, first, n| add(table, at(id(first, n), [1, 2, 3, n]));
         assert_eq!((0..20).filter(|n| taken(&mut table, 0x80, *n)).count(), BUCKET_PER_SUBNET);
         for bit in 0..7 {
             (0..20).filter(|n| taken(&mut table, 1 << bit, 20 + bit * 20 + n)).for_each(|_| {});
@@ -377,7 +377,7 @@ mod tests {
 
     #[test]
     fn buckets_are_refreshed_in_turn() {
-        let mut table = Table::new(NodeId([0; 32]));
+        let mut table = RoutingTable::new(NodeId([0; 32]));
         table.offer(at(id(0x20, 0), [10, 0, 0, 1]), Time(0));
         let mut turns = Vec::new();
         for turn in 1..=4 {
@@ -400,7 +400,7 @@ mod tests {
             index in any::<u8>(),
             random in any::<[u8; 32]>(),
         ) {
-            let table = Table::new(NodeId(own));
+            let table = RoutingTable::new(NodeId(own));
             let target = table.target_in(index, random);
             prop_assert_eq!(bucket_of(&distance(&NodeId(own), &target)), Some(index));
         }
@@ -411,7 +411,7 @@ mod tests {
             target in any::<[u8; 32]>(),
             most in 1..30usize,
         ) {
-            let mut table = Table::new(NodeId([0; 32]));
+            let mut table = RoutingTable::new(NodeId([0; 32]));
             let mut held: Vec<_> =
                 ids.into_iter().filter(|id| add(&mut table, at(*id, [10, 0, 0, 1]))).collect();
             held.sort_by_key(|id| distance(&NodeId(target), &NodeId(*id)));
@@ -424,7 +424,7 @@ mod tests {
 
     #[test]
     fn refused_node_leaves_no_empty_bucket() {
-        let mut table = Table::new(NodeId([0; 32]));
+        let mut table = RoutingTable::new(NodeId([0; 32]));
         // Two in each of five buckets are the limit of one subnet.
         for bit in 3..8 {
             for n in 1..=2 {

@@ -2,7 +2,7 @@
 
 use super::card::{self, IS_HERE, payment_count};
 use super::grid::Grid;
-use super::window::Window;
+use super::viewport::Viewport;
 use super::{ancestors, focus, in_common};
 use crate::canvas::layout;
 use crate::stage::panels::phrase::Phrase;
@@ -199,13 +199,14 @@ impl<'a> Branch<'a> {
 pub(super) fn draw(
     ctx: &mut RenderContext<'_>,
     stage: &Stage,
-    window: &Window,
+    viewport: &Viewport,
     grid: &Grid<'_>,
     lane: usize,
     pending: Option<Rect>,
 ) {
     let blocks = &ctx.snapshot.chain;
-    let Some(&last_card) = window.shown.iter().rfind(|position| window.lanes[**position] == lane)
+    let Some(&last_card) =
+        viewport.shown.iter().rfind(|position| viewport.lanes[**position] == lane)
     else {
         return;
     };
@@ -215,7 +216,7 @@ pub(super) fn draw(
         Rect { x: card.right() + 1, width: grid.area.width, ..card }.intersection(grid.area);
 
     // On a narrow screen, the end of a branch may have no card.
-    let mut later = (last_card..blocks.len()).filter(|other| window.lanes[*other] == lane);
+    let mut later = (last_card..blocks.len()).filter(|other| viewport.lanes[*other] == lane);
     let tip = later
         .rfind(|other| ancestors(blocks, *other).any(|block| block == last_card))
         .unwrap_or(last_card);
@@ -226,7 +227,7 @@ pub(super) fn draw(
         area = layout::left(area, grid.spacing.gap - 1).1;
     }
 
-    let lines = Branch::new(blocks, tip, window.fork).lines(ctx, stage, area);
+    let lines = Branch::new(blocks, tip, viewport.fork).lines(ctx, stage, area);
     let has_margin = lines.iter().all(|line| line.width() < area.width);
     let area = layout::left(area, has_margin.into()).1;
     let first_row = usize::from(lines.len() < area.height.into());

@@ -48,7 +48,7 @@ fn fork(ctx: &RenderContext<'_>) -> Option<u64> {
         return None;
     }
     let last = blocks.iter().rposition(|block| block.place == BlockPlace::Stale)?;
-    Some(blocks[last].height.saturating_sub(super::window::dropped_length(blocks, last)))
+    Some(blocks[last].height.saturating_sub(super::viewport::dropped_length(blocks, last)))
 }
 
 fn names_reorg(ctx: &RenderContext<'_>, reorg: &Reorg) -> bool {

@@ -1,7 +1,7 @@
 //! The size of the cards, and their places.
 
 use super::card::Detail;
-use super::window::gaps;
+use super::viewport::gaps;
 use ratatui::layout::Rect;
 
 /// The minimum height of a block's card in rows: its outline, and one line of text.

@@ -1,11 +1,11 @@
 //! The chain as large cards, with a lane for each branch. `focus` finds what the note is about,
-//! `window` chooses the blocks, `grid` places them, and `card` and `caption` draw them.
+//! `viewport` chooses the blocks, `grid` places them, and `card` and `caption` draw them.
 
 mod caption;
 mod card;
 mod focus;
 mod grid;
-mod window;
+mod viewport;
 
 use super::is_named;
 use crate::canvas::layout::{self, Size};
@@ -21,7 +21,7 @@ use rumormill_scenario::state::model::{BlockPlace, ChainBlock};
 use rumormill_scenario::values::format;
 use std::iter::successors;
 use std::ops::RangeInclusive;
-use window::{Role, Room, Window};
+use viewport::{Role, Room, Viewport};
 
 /// The height in rows of a block's card with two lines of text.
 const SMALL_CARD: u16 = 4;
@@ -60,11 +60,12 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage) {
         if detail == Detail::Payments { mined_again(blocks) } else { vec![0; blocks.len()] };
     let lanes = (area.height.saturating_sub(size.border_rows()) / MIN_ROWS).max(1);
     let room = Room { lanes: lanes.into(), fits: &|cards, gaps| spacing.fits(cards, gaps) };
-    let window = Window::new(blocks, &roles(ctx, stage, &mined_again), &Focus::of_note(ctx), &room);
+    let viewport =
+        Viewport::new(blocks, &roles(ctx, stage, &mined_again), &Focus::of_note(ctx), &room);
 
     let others = [
-        (window.other_branches, "more branch", "more branches"),
-        (window.left_out, "more dropped block", "more dropped blocks"),
+        (viewport.other_branches, "more branch", "more branches"),
+        (viewport.left_out, "more dropped block", "more dropped blocks"),
     ];
     let note = ctx
         .join(others.map(|(count, one, many)| {
@@ -75,37 +76,38 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage) {
         return draw_first_place(ctx, &Grid::new(inside, spacing, &[1], &[0]));
     }
 
-    let grid = Grid::new(inside, spacing, &window.heights, &window.rows);
-    let has_captions = spacing.caption > 0 && window.rows.len() + window.other_branches > 1;
+    let grid = Grid::new(inside, spacing, &viewport.heights, &viewport.rows);
+    let has_captions = spacing.caption > 0 && viewport.rows.len() + viewport.other_branches > 1;
     let shows_followers = !has_captions && detail != Detail::Fees;
     let has_traffic = blocks
         .iter()
         .any(|block| block.transactions as usize > card::story_payments(ctx, block).len());
-    for &position in &window.shown {
+    for &position in &viewport.shown {
         let block = &blocks[position];
-        let Some(area) = grid.card(block.height, window.lanes[position]) else { continue };
+        let Some(area) = grid.card(block.height, viewport.lanes[position]) else { continue };
         let card = Card { block, mined_again: mined_again[position], shows_followers, has_traffic };
         card.draw(ctx, area.intersection(grid.area), stage);
     }
 
-    draw_joints(ctx, &window, &grid);
-    let pending = if detail == Detail::Payments { draw_pending(ctx, &window, &grid) } else { None };
+    draw_joints(ctx, &viewport, &grid);
+    let pending =
+        if detail == Detail::Payments { draw_pending(ctx, &viewport, &grid) } else { None };
     if has_captions {
-        for lane in &window.rows {
-            caption::draw(ctx, stage, &window, &grid, *lane, pending);
+        for lane in &viewport.rows {
+            caption::draw(ctx, stage, &viewport, &grid, *lane, pending);
         }
     }
 }
 
 /// Draws a card for the pending payment that the slide's note mentions, where the next public block
 /// would go, and returns its area.
-fn draw_pending(ctx: &mut RenderContext<'_>, window: &Window, grid: &Grid<'_>) -> Option<Rect> {
+fn draw_pending(ctx: &mut RenderContext<'_>, viewport: &Viewport, grid: &Grid<'_>) -> Option<Rect> {
     let transfer = focus::pending(ctx)?;
     let blocks = &ctx.snapshot.chain;
     let tip =
         blocks.iter().rposition(|block| !block.is_secret && block.place != BlockPlace::Stale)?;
-    let lane = window.lanes[tip];
-    if window.shown.iter().rfind(|position| window.lanes[**position] == lane) != Some(&tip) {
+    let lane = viewport.lanes[tip];
+    if viewport.shown.iter().rfind(|position| viewport.lanes[**position] == lane) != Some(&tip) {
         return None;
     }
 
@@ -147,7 +149,7 @@ fn roles(ctx: &RenderContext<'_>, stage: &Stage, mined_again: &[u64]) -> Vec<Rol
 /// payments it has mined again.
 fn mined_again(blocks: &[ChainBlock]) -> Vec<u64> {
     let Some(tip) =
-        (0..blocks.len()).rfind(|position| window::dropped_length(blocks, *position) > 1)
+        (0..blocks.len()).rfind(|position| viewport::dropped_length(blocks, *position) > 1)
     else {
         return vec![0; blocks.len()];
     };
@@ -184,20 +186,20 @@ fn in_common(blocks: &[ChainBlock], tip: usize) -> Vec<u64> {
 
 /// Draws the line from each block's card to its parent's, and the number of blocks between them
 /// that have no card.
-fn draw_joints(ctx: &mut RenderContext<'_>, window: &Window, grid: &Grid<'_>) {
+fn draw_joints(ctx: &mut RenderContext<'_>, viewport: &Viewport, grid: &Grid<'_>) {
     let blocks = &ctx.snapshot.chain;
     let Spacing { joint, gap, .. } = grid.spacing;
     let mut joints = Joints::default();
 
-    for &position in &window.shown {
+    for &position in &viewport.shown {
         let block = &blocks[position];
-        let Some(card) = grid.card(block.height, window.lanes[position]) else { continue };
+        let Some(card) = grid.card(block.height, viewport.lanes[position]) else { continue };
 
         // The line leaves the parent's lane and reaches the card at the first row inside them.
         let row = card.y + 1;
         let parent_row = block
             .parent
-            .and_then(|parent| grid.top(window.lanes[parent]))
+            .and_then(|parent| grid.top(viewport.lanes[parent]))
             .map_or(row, |top| top + 1);
         let middle = card.x - joint.div_ceil(2);
         for x in card.x - joint..middle {
@@ -210,10 +212,10 @@ fn draw_joints(ctx: &mut RenderContext<'_>, window: &Window, grid: &Grid<'_>) {
 
         let skipped = ancestors(blocks, position)
             .skip(1)
-            .take_while(|parent| !window.shown.contains(parent))
+            .take_while(|parent| !viewport.shown.contains(parent))
             .count();
         let follows_gap =
-            window.heights[0] < block.height && !window.heights.contains(&(block.height - 1));
+            viewport.heights[0] < block.height && !viewport.heights.contains(&(block.height - 1));
         if skipped > 0 && follows_gap {
             let cells = Rect::new(card.x - joint - gap, parent_row, gap, 1).intersection(grid.area);
             let style = ctx.theme.label;

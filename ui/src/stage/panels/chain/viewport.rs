@@ -29,7 +29,7 @@ pub(super) struct Room<'a> {
     pub fits: &'a dyn Fn(usize, usize) -> bool,
 }
 
-pub(super) struct Window {
+pub(super) struct Viewport {
     /// The lane (horizontal track) of each block, by its index.
     pub lanes: Vec<usize>,
     /// The lanes that are shown as rows of cards, from top to bottom.
@@ -47,7 +47,7 @@ pub(super) struct Window {
     pub other_branches: usize,
 }
 
-impl Window {
+impl Viewport {
     /// Chooses which blocks get a card, and their lanes. `roles` has an entry for each block.
     pub(super) fn new(
         blocks: &[ChainBlock],
@@ -55,7 +55,7 @@ impl Window {
         focus: &Focus,
         room: &Room<'_>,
     ) -> Self {
-        let mut window = Self {
+        let mut viewport = Self {
             lanes: lanes::of_branches(blocks),
             rows: Vec::new(),
             fork: focus.fork.or_else(|| fork(blocks, room)),
@@ -65,13 +65,13 @@ impl Window {
             other_branches: 0,
         };
 
-        window.separate_later_forks(blocks);
-        let forked = window.forked(blocks);
-        window.choose_heights(blocks, &window.wanted(blocks, roles, focus, &forked), room);
-        window.choose_blocks(blocks, &forked);
-        window.choose_rows(blocks, room.lanes);
-        window.order_rivals(blocks, roles);
-        window
+        viewport.separate_later_forks(blocks);
+        let forked = viewport.forked(blocks);
+        viewport.choose_heights(blocks, &viewport.wanted(blocks, roles, focus, &forked), room);
+        viewport.choose_blocks(blocks, &forked);
+        viewport.choose_rows(blocks, room.lanes);
+        viewport.order_rivals(blocks, roles);
+        viewport
     }
 
     fn begins_branch(&self, block: &ChainBlock) -> bool {
@@ -336,12 +336,12 @@ mod tests {
         blocks
     }
 
-    fn window(blocks: &[ChainBlock], focus: &Focus) -> Window {
+    fn viewport(blocks: &[ChainBlock], focus: &Focus) -> Viewport {
         let roles: Vec<_> = blocks
             .iter()
             .map(|block| Role { is_important: block.height == 5, is_hostile: false })
             .collect();
-        Window::new(blocks, &roles, focus, &SIX_CARDS)
+        Viewport::new(blocks, &roles, focus, &SIX_CARDS)
     }
 
     #[test]
@@ -354,9 +354,9 @@ mod tests {
             ..ChainBlock::default()
         });
 
-        let window = window(&blocks, &Focus::default());
+        let viewport = viewport(&blocks, &Focus::default());
         assert_eq!(
-            (window.fork, window.heights, window.left_out),
+            (viewport.fork, viewport.heights, viewport.left_out),
             (Some(1), vec![1, 2, 5, 9, 19, 20], 1)
         );
     }
@@ -367,7 +367,7 @@ mod tests {
             for [first, second] in [[Branch(0), Branch(1)], [Branch(1), Branch(0)], [Stale, Shared]]
             {
                 let lanes =
-                    window(&chain([(first, length), (second, length + 1)]), &Focus::default())
+                    viewport(&chain([(first, length), (second, length + 1)]), &Focus::default())
                         .lanes;
                 assert_eq!(lanes[..3], [0, 0, 1], "{first:?} and {second:?}");
                 assert_eq!(lanes.last(), Some(&1));
@@ -378,10 +378,10 @@ mod tests {
     #[test]
     fn what_a_note_names_is_not_folded_away() {
         let blocks = chain([(Shared, 60), (Stale, 2)]);
-        assert_eq!(window(&blocks, &Focus::default()).heights, [55, 56, 57, 58, 59, 60]);
+        assert_eq!(viewport(&blocks, &Focus::default()).heights, [55, 56, 57, 58, 59, 60]);
 
-        let window = window(&blocks, &Focus { fork: Some(1), heights: vec![30] });
-        assert_eq!((window.heights, window.rows), (vec![1, 2, 5, 30, 59, 60], vec![0, 1]));
+        let viewport = viewport(&blocks, &Focus { fork: Some(1), heights: vec![30] });
+        assert_eq!((viewport.heights, viewport.rows), (vec![1, 2, 5, 30, 59, 60], vec![0, 1]));
     }
 
     #[test]
@@ -395,13 +395,13 @@ mod tests {
             ..ChainBlock::default()
         }));
 
-        let window = window(&blocks, &Focus { fork: Some(1), heights: Vec::new() });
-        let below: Vec<_> = window
+        let viewport = viewport(&blocks, &Focus { fork: Some(1), heights: Vec::new() });
+        let below: Vec<_> = viewport
             .shown
             .iter()
-            .filter(|it| window.lanes[**it] > 0)
+            .filter(|it| viewport.lanes[**it] > 0)
             .map(|it| blocks[*it].place)
             .collect();
-        assert_eq!((below, window.other_branches), (vec![Stale], 1));
+        assert_eq!((below, viewport.other_branches), (vec![Stale], 1));
     }
 }
