@@ -10,6 +10,7 @@
 mod address;
 mod capabilities;
 mod codec;
+mod compression;
 mod decoder;
 mod dissection;
 mod frame;
@@ -22,12 +23,12 @@ pub use capabilities::Capabilities;
 pub use codec::{DecodeError, WireError, append, block_payload, decode, encode, encoded_len};
 #[cfg(feature = "tcp")]
 pub(crate) use codec::{Encoding, decode_value};
+pub use compression::compress;
+pub(crate) use compression::expand;
 #[cfg(feature = "tcp")]
 pub(crate) use decoder::RawFrame;
 pub use decoder::{Decoded, Decoder};
 pub use dissection::{Dissection, Field, Value, dissect};
-pub use frame::compress;
-pub(crate) use frame::expand;
 pub use frame::{Frame, FrameReader, chunk_header};
 pub use message::{
     ErrorCode, GoodbyeReason, Hello, Message, MessageKind, Priority, StateEntry, Unrequested,

@@ -14,7 +14,7 @@ mod values;
 
 pub(crate) use values::{Element, Encoding, Fixed};
 
-use super::frame::{decompress, message_kind};
+use super::compression::{decompress, message_kind};
 use super::limits::{FRAME_HEADER, LENGTH_BYTES, MAX_PAYLOAD};
 use super::{Message, MessageKind};
 use crate::chain::{Block, Transaction};

@@ -1,6 +1,9 @@
 use super::*;
 use crate::chain::NodeId;
-use crate::wire::{Frame, FrameReader, Message, WireError, block_payload, decode, encode};
+use crate::wire::compression::decompress;
+use crate::wire::{
+    DecodeError, Frame, FrameReader, Message, WireError, block_payload, compress, decode, encode,
+};
 use proptest::collection::vec;
 use proptest::prelude::*;
 
