@@ -106,11 +106,18 @@ struct LinkEntry {
     conditions: Conditions,
 }
 
+impl LinkEntry {
+    /// Returns the indices of the link's two nodes, the lower one first.
+    fn ends(&self) -> (u32, u32) {
+        (self.from.min(self.to), self.from.max(self.to))
+    }
+}
+
 /// The highest of the latencies or jitters that have no unit, and the byte offset of the first of
 /// them.
 #[derive(Clone, Copy, Debug)]
 struct UnitlessTimes {
-    value: f64,
+    highest: f64,
     first_at: usize,
     /// The threshold below which the unitless times are taken as seconds: the lowest
     /// [`Column::seconds_below`] of their columns.
@@ -127,7 +134,7 @@ pub(super) struct Builder {
     /// The number of nodes that the file lists explicitly, rather than only mentioning them in
     /// links.
     described: usize,
-    directions: Vec<LinkEntry>,
+    entries: Vec<LinkEntry>,
     /// The highest latency and the highest jitter that were given without a unit.
     without_unit: [Option<UnitlessTimes>; 2],
     /// Whether unitless latencies and jitters are in seconds, as an earlier pass over the file has
@@ -144,7 +151,7 @@ impl Builder {
     pub(super) fn with_seconds(&self) -> Option<Self> {
         let are_seconds = self
             .without_unit
-            .map(|highest| highest.is_some_and(|highest| highest.value < highest.seconds_below));
+            .map(|times| times.is_some_and(|times| times.highest < times.seconds_below));
         are_seconds.contains(&true).then(|| Self { are_seconds, ..Self::default() })
     }
 
@@ -249,9 +256,9 @@ impl Builder {
         };
         // Shadow has the conditions within a place as a link of the place to itself.
         if from != to {
-            self.directions.push(LinkEntry { from, to, is_both: !directed, conditions });
+            self.entries.push(LinkEntry { from, to, is_both: !directed, conditions });
         }
-        if self.directions.len() > 2 * limits::LINKS {
+        if self.entries.len() > 2 * limits::LINKS {
             return Err(ParseError::new(
                 at,
                 format!("the network has more than {} links", limits::LINKS),
@@ -287,67 +294,86 @@ impl Builder {
     ) -> Result<Option<(Decimal, usize, UnitSource)>, ParseError> {
         let Some((column, text, at)) = values.slots[field as usize].take() else { return Ok(None) };
         let Some(quantity) = field.quantity() else { return Ok(None) };
-        let (number, own_unit) = split_unit(without_numpy(&text));
-        let wrong = |problem: &str| {
-            ParseError::new(at, format!("{text:?} is {problem}: write {}", example(quantity)))
-        };
-        if number.is_empty() {
+        let wrong = |problem: &str| invalid_value(&text, at, problem, quantity);
+
+        let (digits, own_unit) = split_unit(without_numpy(&text));
+        if digits.is_empty() {
             return Err(wrong("not a number"));
         }
-        let (slot, second) = (usize::from(field == Field::Jitter), Decimal::new(1, 9));
-        let unit_column = field.unit().and_then(|unit| values.slots[unit as usize].as_ref());
-        let (factor, unit) = match (
-            column.factor,
-            unit_column.filter(|(unit, ..)| self.remarks.applies(unit, &column)),
-        ) {
-            _ if !own_unit.is_empty() => (
-                Some(
-                    quantity
-                        .value_factor(own_unit)
-                        .ok_or_else(|| wrong("no value with a known unit"))?,
-                ),
-                UnitSource::Value,
-            ),
-            (Some(factor), _) => (Some(factor), UnitSource::Name(factor)),
-            (None, Some((_, unit, at))) => {
-                let unknown = || {
-                    ParseError::new(
-                        *at,
-                        format!("{unit:?} is no known unit: write {}", example(quantity)),
-                    )
-                };
-                (Some(quantity.value_factor(unit).ok_or_else(unknown)?), UnitSource::OtherColumn)
-            }
-            (None, None) if quantity == Quantity::Time && self.are_seconds[slot] => {
-                (Some(second), UnitSource::Name(second))
-            }
-            (None, None) => (None, UnitSource::Assumed),
+
+        let (factor, source) = if own_unit.is_empty() {
+            self.column_unit(values, column, quantity)?
+        } else {
+            let factor = quantity
+                .value_factor(own_unit)
+                .ok_or_else(|| wrong("no value with a known unit"))?;
+            (factor, UnitSource::Value)
         };
+
         let Signed { is_negative, magnitude: number } =
-            self.numbers.parse(number, at).ok_or_else(|| wrong("not a number"))?;
+            self.numbers.parse(digits, at).ok_or_else(|| wrong("not a number"))?;
         if is_negative {
             return Err(wrong("negative"));
         }
-        if factor.is_none() && quantity == Quantity::Time {
-            let seconds_below = column.seconds_below.unwrap_or_default();
-            let highest = self.without_unit[slot].get_or_insert(UnitlessTimes {
-                value: 0.0,
-                first_at: at,
-                seconds_below,
-            });
-            highest.seconds_below = highest.seconds_below.min(seconds_below);
-            highest.value = highest.value.max(number.to_f64());
+
+        if source == UnitSource::Assumed {
+            match quantity {
+                Quantity::Time => self.note_unitless_time(column, number.to_f64(), at),
+                Quantity::Share if number.to_f64() >= 1.0 => {
+                    return Err(wrong("a share without a unit, and these are below 1"));
+                }
+                _ => {}
+            }
         }
-        if factor.is_none() && quantity == Quantity::Share && number.to_f64() >= 1.0 {
-            return Err(wrong("a share without a unit, and these are below 1"));
+
+        let mut value = number.times(factor);
+        self.remarks.add(column, value.to_f64(), source);
+        if column.is_round_trip {
+            let half = Decimal::new(5, -1);
+            value = value.times(half);
         }
-        let value = number.times(factor.unwrap_or(quantity.default_factor()));
-        self.remarks.add(column, value.to_f64(), unit);
-        Ok(Some((
-            if column.is_round_trip { value.times(Decimal::new(5, -1)) } else { value },
-            at,
-            unit,
-        )))
+        Ok(Some((value, at, source)))
+    }
+
+    /// Returns the factor to the base unit for a number that has no unit of its own, and where that
+    /// unit came from.
+    fn column_unit(
+        &self,
+        values: &Values<'_>,
+        column: Column,
+        quantity: Quantity,
+    ) -> Result<(Decimal, UnitSource), ParseError> {
+        if let Some(factor) = column.factor {
+            return Ok((factor, UnitSource::Name(factor)));
+        }
+
+        if let Some(unit_field) = column.field.unit()
+            && let Some((unit_column, unit, at)) = &values.slots[unit_field as usize]
+            && self.remarks.applies(unit_column, &column)
+        {
+            let factor = quantity
+                .value_factor(unit)
+                .ok_or_else(|| invalid_value(unit, *at, "no known unit", quantity))?;
+            return Ok((factor, UnitSource::OtherColumn));
+        }
+
+        if quantity == Quantity::Time && self.are_seconds[time_index(column.field)] {
+            let second = Decimal::new(1, 9);
+            return Ok((second, UnitSource::Name(second)));
+        }
+
+        Ok((quantity.default_factor(), UnitSource::Assumed))
+    }
+
+    /// Records a latency or jitter without a unit, so that the unit can be judged once all are
+    /// known.
+    fn note_unitless_time(&mut self, column: Column, time: f64, at: usize) {
+        let seconds_below = column.seconds_below.unwrap_or_default();
+        let first = UnitlessTimes { highest: 0.0, first_at: at, seconds_below };
+
+        let times = self.without_unit[time_index(column.field)].get_or_insert(first);
+        times.seconds_below = times.seconds_below.min(seconds_below);
+        times.highest = times.highest.max(time);
     }
 
     fn time(
@@ -407,71 +433,76 @@ impl Builder {
     /// Checks that the nodes and links fit together, and returns the network with the remarks on
     /// how it was read.
     pub(super) fn finish(mut self) -> Result<(Network, Remarks), ParseError> {
-        if let Some(AmbiguousNumber { at, text, is_probably_decimal }) =
-            std::mem::take(&mut self.numbers).unclear()
-        {
-            let plain = text.replace([',', '.'], "");
-            let decimal = text.replace(',', ".");
-            if !is_probably_decimal {
-                return Err(ParseError::new(
-                    at,
-                    format!("{text:?} can mean {plain} or {decimal}0: write one of these"),
-                ));
-            }
-            let what = format!("{text:?} is read as a number with three decimals, not as {plain}");
-            self.remarks.warnings.push((what, "write large numbers without a thousands separator"));
-        }
-        for (name, highest) in ["latency", "jitter"].into_iter().zip(self.without_unit) {
-            if let Some(UnitlessTimes { first_at: at, .. }) =
-                highest.filter(|highest| highest.value > 0.0 && highest.value < 1.0)
-            {
-                let cause = format!(
-                    "no {name} has a unit, and all are below 1: rename `{name}` to `{name}_s` if \
-                     they are in seconds, or to `{name}_ms`"
-                );
-                return Err(ParseError::new(at, cause));
-            }
-            if highest.is_some_and(|highest| {
-                highest.seconds_below > 0.0 && highest.value <= MAX_LINK_LATENCY.as_secs_f64()
-            }) {
-                let what = format!("the {name} is read in ms, although its name ends with s");
-                self.remarks.warnings.push((what, "end the name with `_ms` or `_sec`"));
-            }
-        }
+        self.check_decimal_marks()?;
+        self.check_unitless_times()?;
         if self.nodes.is_empty() {
             return Err(ParseError::new(0, "the network has no nodes"));
         }
         self.check_ends()?;
+
         self.use_ids_for_equal_names();
         self.sort_nodes();
         let links = self.links();
+
         if self.too_fast > 0 {
-            let what = format!(
-                "{} above 100 Gbit/s",
-                format::plural(self.too_fast, "bandwidth is", "bandwidths are")
-            );
+            let bandwidths = format::plural(self.too_fast, "bandwidth is", "bandwidths are");
+            let what = format!("{bandwidths} above 100 Gbit/s");
             self.remarks.warnings.push((what, "the run uses 100 Gbit/s, which is the limit"));
         }
         if links.len() > limits::LINKS {
-            return Err(ParseError::new(
-                0,
-                format!(
-                    "the network has {} links, and {} are possible",
-                    links.len(),
-                    limits::LINKS
-                ),
-            ));
+            let cause = format!(
+                "the network has {} links, and {} are possible",
+                links.len(),
+                limits::LINKS
+            );
+            return Err(ParseError::new(0, cause));
         }
-        let has_latency = links.iter().any(|link| link.there.latency.is_some());
-        self.unused.retain(|name| !has_latency || !name.eq_ignore_ascii_case("weight"));
-        Ok((
-            Network {
-                nodes: self.nodes.into_iter().map(|draft| draft.node).collect(),
-                links,
-                unused: self.unused,
-            },
-            self.remarks,
-        ))
+
+        if links.iter().any(|link| link.there.latency.is_some()) {
+            self.unused.retain(|name| !name.eq_ignore_ascii_case("weight"));
+        }
+
+        let nodes = self.nodes.into_iter().map(|draft| draft.node).collect();
+        Ok((Network { nodes, links, unused: self.unused }, self.remarks))
+    }
+
+    /// Fails if a number such as `1,234` is ambiguous, or warns if it probably has three decimals.
+    fn check_decimal_marks(&mut self) -> Result<(), ParseError> {
+        let Some(number) = std::mem::take(&mut self.numbers).unclear() else { return Ok(()) };
+        let AmbiguousNumber { at, text, is_probably_decimal } = number;
+        let plain = text.replace([',', '.'], "");
+
+        if !is_probably_decimal {
+            let decimal = text.replace(',', ".");
+            let cause = format!("{text:?} can mean {plain} or {decimal}0: write one of these");
+            return Err(ParseError::new(at, cause));
+        }
+
+        let what = format!("{text:?} is read as a number with three decimals, not as {plain}");
+        self.remarks.warnings.push((what, "write large numbers without a thousands separator"));
+        Ok(())
+    }
+
+    /// Fails or warns if latencies or jitters without a unit look more like seconds than like
+    /// milliseconds.
+    fn check_unitless_times(&mut self) -> Result<(), ParseError> {
+        for (name, times) in ["latency", "jitter"].into_iter().zip(self.without_unit) {
+            let Some(times) = times else { continue };
+
+            if times.highest > 0.0 && times.highest < 1.0 {
+                let cause = format!(
+                    "no {name} has a unit, and all are below 1: rename `{name}` to `{name}_s` if \
+                     they are in seconds, or to `{name}_ms`"
+                );
+                return Err(ParseError::new(times.first_at, cause));
+            }
+
+            if times.seconds_below > 0.0 && times.highest <= MAX_LINK_LATENCY.as_secs_f64() {
+                let what = format!("the {name} is read in ms, although its name ends with s");
+                self.remarks.warnings.push((what, "end the name with `_ms` or `_sec`"));
+            }
+        }
+        Ok(())
     }
 
     /// Checks that every link leads to a listed node, if the file lists its nodes.
@@ -508,8 +539,10 @@ impl Builder {
             (numbers.as_ref().map(|numbers| numbers[*index]), self.nodes[*index].described)
         });
         let mut places = vec![0; order.len()];
-        (0..).zip(&order).for_each(|(place, index)| places[*index] = place);
-        for direction in &mut self.directions {
+        for (place, index) in (0..).zip(&order) {
+            places[*index] = place;
+        }
+        for direction in &mut self.entries {
             (direction.from, direction.to) =
                 (places[direction.from as usize], places[direction.to as usize]);
         }
@@ -523,7 +556,9 @@ impl Builder {
         let mut names: Vec<_> = self.nodes.iter().map(|draft| &draft.node.name).collect();
         names.shared_sort();
         if names.windows(2).any(|pair| pair[0] == pair[1]) {
-            self.nodes.iter_mut().for_each(|draft| draft.node.name.clone_from(&draft.id));
+            for draft in &mut self.nodes {
+                draft.node.name.clone_from(&draft.id);
+            }
         }
     }
 
@@ -533,40 +568,62 @@ impl Builder {
     /// Of parallel links the best one counts. Their bandwidths do not add up, because a connection
     /// takes only one of them.
     fn links(&mut self) -> Vec<Link> {
-        let ends = |direction: &LinkEntry| {
-            (direction.from.min(direction.to), direction.from.max(direction.to))
-        };
-        let cost = |link: &Conditions| {
-            (link.latency.unwrap_or(Duration::MAX), Reverse(link.bandwidth), link.loss, link.jitter)
-        };
-        self.directions.shared_sort_by_key(ends);
-        let (mut links, mut parallel) = (Vec::new(), Vec::new());
-        for same in self.directions.chunk_by(|a, b| ends(a) == ends(b)) {
-            let towards = |is_back: bool| {
-                same.iter()
-                    .filter(move |link| link.is_both || (link.from > link.to) == is_back)
-                    .map(|link| link.conditions)
-            };
-            let [there, back] = [false, true].map(|is_back| towards(is_back).min_by_key(cost));
-            let (there, back) =
-                (there.or(back).unwrap_or_default(), back.or(there).unwrap_or_default());
-            links.push(Link { ends: ends(&same[0]), there, back });
-            parallel.extend(
-                (towards(false).count().max(towards(true).count()) > 1).then_some(ends(&same[0])),
-            );
+        self.entries.shared_sort_by_key(LinkEntry::ends);
+
+        let mut links = Vec::new();
+        let mut parallel = Vec::new();
+        for entries in self.entries.chunk_by(|a, b| a.ends() == b.ends()) {
+            let ends = entries[0].ends();
+            let (there, there_count) = best_conditions(entries, ends.0);
+            let (back, back_count) = best_conditions(entries, ends.1);
+
+            links.push(Link {
+                ends,
+                there: there.or(back).unwrap_or_default(),
+                back: back.or(there).unwrap_or_default(),
+            });
+            if there_count > 1 || back_count > 1 {
+                parallel.push(ends);
+            }
         }
-        if let Some(&(from, to)) = parallel.first() {
-            let [from, to] = [from, to].map(|node| &self.nodes[node as usize].node.name);
-            let pairs =
-                format::plural(parallel.len() as u64, "pair of nodes has", "pairs of nodes have");
-            let rule = "they are merged: the link with the lowest latency counts, or else that \
-                        with the highest bandwidth";
-            self.remarks
-                .warnings
-                .push((format!("{pairs} parallel links, such as {from} and {to}"), rule));
-        }
+
+        self.warn_of_parallel_links(&parallel);
         links
     }
+
+    fn warn_of_parallel_links(&mut self, pairs: &[(u32, u32)]) {
+        let Some(&(from, to)) = pairs.first() else { return };
+        let from = &self.nodes[from as usize].node.name;
+        let to = &self.nodes[to as usize].node.name;
+
+        let count = format::plural(pairs.len() as u64, "pair of nodes has", "pairs of nodes have");
+        let what = format!("{count} parallel links, such as {from} and {to}");
+        let rule = "they are merged: the link with the lowest latency counts, or else that with \
+                    the highest bandwidth";
+        self.remarks.warnings.push((what, rule));
+    }
+}
+
+/// Returns the best conditions for the direction that leaves `from`, among the entries for one pair
+/// of nodes, and how many entries cover that direction.
+fn best_conditions(entries: &[LinkEntry], from: u32) -> (Option<Conditions>, usize) {
+    let candidates = entries.iter().filter(|entry| entry.is_both || entry.from == from);
+    let count = candidates.clone().count();
+    let best = candidates.map(|entry| entry.conditions).min_by_key(|link| {
+        (link.latency.unwrap_or(Duration::MAX), Reverse(link.bandwidth), link.loss, link.jitter)
+    });
+    (best, count)
+}
+
+/// Returns the index of a time field in the arrays that hold one value for latency and one for
+/// jitter.
+fn time_index(field: Field) -> usize {
+    usize::from(field == Field::Jitter)
+}
+
+/// Builds the error for a text that isn't a valid value, with an example of one that is.
+fn invalid_value(text: &str, at: usize, problem: &str, quantity: Quantity) -> ParseError {
+    ParseError::new(at, format!("{text:?} is {problem}: write {}", example(quantity)))
 }
 
 fn example(quantity: Quantity) -> &'static str {

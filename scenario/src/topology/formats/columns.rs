@@ -201,6 +201,9 @@ const OF_LINKS: Names = &[
     ),
 ];
 
+/// The words for an average that may come before or after a recognized column name.
+const AVERAGES: [&str; 4] = ["average", "avg", "mean", "median"];
+
 /// The column names that stand for round-trip times.
 const ROUND_TRIPS: &[&str] = &["rtt", "roundtriptime", "roundtrip", "ping", "pingtime"];
 
@@ -324,50 +327,55 @@ fn compact(name: &str) -> String {
 ///
 /// Nothing depends on underscores, because igraph removes them when it writes GML.
 fn recognize(name: &str, known: &[&'static str], plain: Column) -> Option<Column> {
-    const SEPARATORS: [char; 6] = [' ', '_', '-', '.', '(', '['];
     let whole = compact(name);
     let Some(quantity) = plain.field.quantity() else {
-        let rank = known.iter().position(|known| *known == whole)?;
+        let rank = known.iter().position(|stem| *stem == whole)?;
         return Some(Column { rank, stem: known[rank], ..plain });
     };
-    let average = ["average", "avg", "mean", "median"];
-    known.iter().enumerate().find_map(|(rank, known)| {
-        let start = average.into_iter().find_map(|word| whole.strip_prefix(word)).unwrap_or(&whole);
-        if !start.starts_with(known) {
-            return None;
+
+    let start = AVERAGES.into_iter().find_map(|word| whole.strip_prefix(word)).unwrap_or(&whole);
+    let prefix_length = whole.chars().count() - start.chars().count();
+
+    for (rank, &stem) in known.iter().enumerate() {
+        if !start.starts_with(stem) {
+            continue;
         }
-        let plain = Column { stem: known, ..plain };
-        // The unit as it is written: its letters can be upper-case.
-        let skipped = whole.chars().count() - start.chars().count() + known.len();
-        let behind = name
-            .char_indices()
-            .filter(|(_, c)| c.is_alphanumeric())
-            .nth(skipped)
-            .map_or(name.len(), |(at, _)| at);
-        // A sign such as % is no letter.
-        let behind = if behind == name.len() { name.find(['%']).unwrap_or(behind) } else { behind };
-        let mut unit = name[behind..].trim_end_matches([' ', '_', '-', ')', ']', '.', ':']);
-        if unit == "s" && name[..behind].ends_with(char::is_alphanumeric) {
-            // `delays` can be several, or `delay_s`. `latencys` is no word, so it has seconds
-            // wherever that is possible.
-            let seconds_below =
-                if known.ends_with("cy") { MAX_LINK_LATENCY.as_secs_f64() } else { 1.0 };
-            return Some(Column {
-                rank,
-                seconds_below: (quantity == Quantity::Time).then_some(seconds_below),
-                ..plain
-            });
+        let column = Column { rank, stem, ..plain };
+        if let Some(column) = with_unit(column, quantity, name, prefix_length + stem.len()) {
+            return Some(column);
         }
-        for word in average.into_iter().chain(["in"]) {
-            let rest = unit
-                .split_at_checked(word.len())
-                .filter(|(start, _)| start.eq_ignore_ascii_case(word));
-            unit = rest.map_or(unit, |(_, rest)| rest.trim_start_matches(SEPARATORS));
+    }
+    None
+}
+
+/// Completes a column with the unit that follows the first `stem_end` letters and digits of its
+/// `name`. Returns `None` if what follows is not a unit of the `quantity`.
+fn with_unit(column: Column, quantity: Quantity, name: &str, stem_end: usize) -> Option<Column> {
+    // The unit comes from the name as it is written, because its case can matter. A percent sign is
+    // not a letter, so it's searched for separately.
+    let unit_start = match name.char_indices().filter(|(_, c)| c.is_alphanumeric()).nth(stem_end) {
+        Some((at, _)) => at,
+        None => name.find('%').unwrap_or(name.len()),
+    };
+    let mut unit = name[unit_start..].trim_end_matches([' ', '_', '-', ')', ']', '.', ':']);
+
+    if unit == "s" && name[..unit_start].ends_with(char::is_alphanumeric) {
+        // `delays` can be a plural, or `delay_s`. `latencys` is no word, so it has seconds wherever
+        // that is possible.
+        let limit = if column.stem.ends_with("cy") { MAX_LINK_LATENCY.as_secs_f64() } else { 1.0 };
+        let seconds_below = (quantity == Quantity::Time).then_some(limit);
+        return Some(Column { seconds_below, ..column });
+    }
+
+    // Skip the words before the unit, as in `latency_avg_ms` and `latency in ms`.
+    for word in AVERAGES.into_iter().chain(["in"]) {
+        if let Some((start, rest)) = unit.split_at_checked(word.len())
+            && start.eq_ignore_ascii_case(word)
+        {
+            unit = rest.trim_start_matches([' ', '_', '-', '.', '(', '[']);
         }
-        Some(Column {
-            rank,
-            factor: if unit.is_empty() { None } else { Some(quantity.factor(unit)?) },
-            ..plain
-        })
-    })
+    }
+
+    let factor = if unit.is_empty() { None } else { Some(quantity.factor(unit)?) };
+    Some(Column { factor, ..column })
 }

@@ -145,55 +145,70 @@ pub(super) fn is_edge_list(text: &str) -> bool {
     header(&first).is_some() || has_only_numbers && (has_numbered_nodes || is_connected())
 }
 
+/// Reads the links of an edge list into `builder`.
 pub(super) fn read(text: &str, mut builder: Builder) -> Result<Builder, ParseError> {
     let mut lines = lines(text).peekable();
-    let named = lines.next_if(|line| header(line).is_some() && !has_link_at(text, line.at));
+    let header_line = lines.next_if(|line| header(line).is_some() && !has_link_at(text, line.at));
+
+    // Without a header, only the two ends have a meaning.
     let mut columns =
         [Field::Source, Field::Target].map(|field| Some(Column::plain(field, true))).to_vec();
-    if let Some(line) = &named {
+    if let Some(line) = &header_line {
         columns = header(line).unwrap_or(columns);
-        line.cells.iter().zip(&columns).for_each(|(name, column)| builder.name(name, *column));
+        for (name, column) in line.cells.iter().zip(&columns) {
+            builder.name(name, *column);
+        }
     }
-    // The names of the attributes so far, with their meanings.
-    let (mut keys, mut has_unnamed_cells): (Vec<(&str, Option<Column>)>, _) = (Vec::new(), false);
+
+    let mut attribute_names = AttributeNames::default();
+    let mut has_unnamed_cells = false;
     for Line { at, cells, attributes, .. } in lines {
-        let mut values = Values::default();
         has_unnamed_cells |= cells.len() > columns.len();
-        cells
-            .into_iter()
-            .zip(&columns)
-            .filter_map(|(cell, column)| Some((cell, (*column)?)))
-            .for_each(|(cell, column)| {
-                values.set(column, cell, at);
-            });
-        for (name, value) in
-            split_outside_numbers(attributes).into_iter().filter_map(|pair| pair.split_once(':'))
-        {
-            let name = unquote(name);
-            let column = keys
-                .iter()
-                .find(|(known, _)| *known == name)
-                .map(|(_, column)| *column)
-                .unwrap_or_else(|| {
-                    let column = Column::of_links(name);
-                    builder.name(name, column);
-                    keys.extend((keys.len() < limits::DEPTH).then_some((name, column)));
-                    column
-                });
-            column.into_iter().for_each(|column| values.set(column, unquote(value), at));
+
+        let mut values = Values::default();
+        for (cell, column) in cells.into_iter().zip(&columns) {
+            if let Some(column) = column {
+                values.set(*column, cell, at);
+            }
+        }
+        for attribute in split_outside_numbers(attributes) {
+            if let Some((name, value)) = attribute.split_once(':')
+                && let Some(column) = attribute_names.column(unquote(name), &mut builder)
+            {
+                values.set(column, unquote(value), at);
+            }
         }
         builder.link(values, true, at)?;
     }
-    if let Some(line) = &named {
+
+    if let Some(line) = &header_line {
         builder.check_header(&line.cells);
     }
     if has_unnamed_cells {
+        let what = "the file has columns without a name, which are not used";
         let fix = "to use them, begin the file with the names of all columns, such as \
                    source,target,latency_ms";
-        builder
-            .remarks
-            .warnings
-            .push(("the file has columns without a name, which are not used".to_owned(), fix));
+        builder.remarks.warnings.push((what.to_owned(), fix));
     }
     Ok(builder)
+}
+
+/// A bounded cache of what the attribute names in an edge list's braces mean.
+#[derive(Default)]
+struct AttributeNames<'t>(Vec<(&'t str, Option<Column>)>);
+
+impl<'t> AttributeNames<'t> {
+    /// Returns the meaning of an attribute name, and tells `builder` about a name that is new.
+    fn column(&mut self, name: &'t str, builder: &mut Builder) -> Option<Column> {
+        if let Some((_, column)) = self.0.iter().find(|(known, _)| *known == name) {
+            return *column;
+        }
+
+        let column = Column::of_links(name);
+        builder.name(name, column);
+        if self.0.len() < limits::DEPTH {
+            self.0.push((name, column));
+        }
+        column
+    }
 }
