@@ -126,7 +126,9 @@ impl Discovery {
         }
         self.book.add_own(&address);
         self.announce_address(cx);
-        peers.iter_mut().for_each(|(_, peer)| self.announce_to(cx, peer));
+        for (_, peer) in peers.iter_mut() {
+            self.announce_to(cx, peer);
+        }
     }
 
     /// Gossips this node's announced address to a peer that sees it at another IP address. Any

@@ -44,7 +44,9 @@ impl Discovery {
         {
             (peer.given, peer.given_hosts) = (None, Vec::new());
         }
-        removed.iter().for_each(|address| cx.event(Event::AddressForgotten { address: *address }));
+        for &address in &removed {
+            cx.event(Event::AddressForgotten { address });
+        }
         // At once, so that a crash does not bring them back.
         self.save(cx, peers);
         self.dial_due(cx, peers);

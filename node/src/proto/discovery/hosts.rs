@@ -194,7 +194,10 @@ impl Discovery {
 
     /// Records on each user-given peer which host names resolve to its address.
     pub(crate) fn note_given_hosts(&self, peers: &mut Peers) {
-        for peer in peers.iter_mut().map(|(_, peer)| peer).filter(|_| !self.hosts.is_empty()) {
+        if self.hosts.is_empty() {
+            return;
+        }
+        for (_, peer) in peers.iter_mut() {
             let Some(given) = peer.given else { continue };
             let hosts = self.hosts.iter().filter(|host| host.addresses.contains(&given));
             peer.given_hosts = hosts.map(|host| host.peer.clone()).collect();
@@ -361,11 +364,12 @@ impl Discovery {
     /// version, which probably lead to the same nodes.
     pub(super) fn settle_host(&mut self, address: SocketAddr) {
         for host in self.hosts.iter_mut().filter(|host| host.addresses.contains(&address)) {
-            let (kept, other) =
+            let (kept, dropped): (Vec<SocketAddr>, _) =
                 host.addresses.iter().partition(|other| other.is_ipv4() == address.is_ipv4());
             host.addresses = kept;
-            let other: Vec<SocketAddr> = other;
-            other.iter().for_each(|other| self.book.remove_bootstrap(other));
+            for address in &dropped {
+                self.book.remove_bootstrap(address);
+            }
         }
     }
 }

@@ -38,10 +38,9 @@ impl Discovery {
 
     pub(crate) fn on_save_timer(&mut self, cx: &mut Context, peers: &Peers) {
         let book = &mut self.book;
-        peers
-            .ready()
-            .filter_map(|(_, peer)| peer.listens)
-            .for_each(|address| book.alive(address, cx.now));
+        for address in peers.ready().filter_map(|(_, peer)| peer.listens) {
+            book.alive(address, cx.now);
+        }
         if cx.now.since(self.saver.cleaned) >= STALE_CHECK {
             self.saver.cleaned = cx.now;
             book.drop_stale(cx.now);

@@ -28,18 +28,10 @@ impl Payments {
         reorg: Option<&Reorg>,
         is_recent: bool,
     ) -> Vec<TxId> {
-        let account = cx.id.account();
-        for transaction in transactions(connected).filter(|_| is_recent) {
-            let Transfer { from, to, nonce, .. } = transaction.transfer;
-            if from == account || to == account {
-                self.track_new(cx, transaction, PaymentStatus::Pending);
-            }
-            if let Some((_, loser)) =
-                mempool.with_nonce(&from, nonce).filter(|(_, waiting)| *waiting != transaction)
-            {
-                self.track_new(cx, loser, PaymentStatus::Pending);
-            }
+        if is_recent {
+            self.track_connected(cx, mempool, connected);
         }
+
         if let Some(reorg) = reorg
             && (!reorg.missing.is_empty()
                 || (connected.len() as u64) < ledger.tip().height - reorg.fork_height)
@@ -186,6 +178,23 @@ impl Payments {
         }
     }
 
+    /// Starts tracking the node's own payments in new blocks, and the mempool transactions that
+    /// lose their nonce to those blocks.
+    fn track_connected(&mut self, cx: &Context, mempool: &Mempool, connected: &[Arc<Block>]) {
+        let account = cx.id.account();
+        for transaction in transactions(connected) {
+            let Transfer { from, to, nonce, .. } = transaction.transfer;
+            if from == account || to == account {
+                self.track_new(cx, transaction, PaymentStatus::Pending);
+            }
+            if let Some((_, waiting)) = mempool.with_nonce(&from, nonce)
+                && waiting != transaction
+            {
+                self.track_new(cx, waiting, PaymentStatus::Pending);
+            }
+        }
+    }
+
     fn update(
         &mut self,
         cx: &mut Context,
@@ -231,16 +240,21 @@ impl Payments {
                 mempool.contains(&transaction.id()),
             )
         });
-        payments
-            .into_iter()
-            .for_each(|(transaction, status)| self.track_new(cx, transaction, status));
+        for (transaction, status) in payments {
+            self.track_new(cx, transaction, status);
+        }
     }
 
     /// Returns the transactions in these blocks that use the nonces of tracked payments.
     fn spent_in<'a>(&self, blocks: &'a [Arc<Block>]) -> Spent<'a> {
         let mut spent = Spent::new();
-        for block in blocks.iter().filter(|_| !self.entries.is_empty()) {
-            let (id, height) = (block.id(), block.header.height);
+        if self.entries.is_empty() {
+            return spent;
+        }
+
+        for block in blocks {
+            let id = block.id();
+            let height = block.header.height;
             for transaction in &block.transactions {
                 let transfer = &transaction.transfer;
                 if self.with_nonce(transfer).next().is_some() {

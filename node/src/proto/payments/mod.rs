@@ -118,7 +118,9 @@ pub(super) struct Payments {
 impl Payments {
     /// Loads the payments and the mempool that an earlier run stored.
     pub(super) fn restore(&mut self, stored: StoredPayments, now: Time) {
-        stored.payments.into_iter().for_each(|(id, payment)| self.track(id, payment, now));
+        for (id, payment) in stored.payments {
+            self.track(id, payment, now);
+        }
         self.restored = stored.mempool;
     }
 

@@ -96,9 +96,10 @@ impl Payments {
         let receivers: SmallSet<_> =
             returned.map(|(_, payment)| payment.transaction.transfer.to).collect();
 
-        let (mut added, mut failed) = (Vec::new(), Vec::new());
+        let mut added = Vec::new();
+        let mut failed = Vec::new();
         for of_account in payments.chunk_by(|(one, _), (other, _)| one.0 == other.0) {
-            let account = of_account[0].0.0;
+            let ((account, ..), _) = of_account[0];
             let mut payer = Payer {
                 account,
                 nonce: ledger.state().get(&account).unwrap_or_default().nonce,
@@ -134,8 +135,12 @@ impl Payments {
                 }
             }
         }
+
+        // Only the latest records stay, and the node's own take precedence.
         failed.shared_sort();
-        failed.iter().rev().skip(FAILED_PAYMENTS).for_each(|(.., key)| self.forget(key));
+        for (.., key) in failed.iter().rev().skip(FAILED_PAYMENTS) {
+            self.forget(key);
+        }
         added
     }
 
@@ -147,7 +152,9 @@ impl Payments {
         mempool: &Mempool,
         has_returned: bool,
     ) -> Vec<(Key, Payment)> {
-        let (mut payments, mut payer, mut in_mempool) = (Vec::new(), None, 0..0);
+        let mut payments = Vec::new();
+        let mut payer = None;
+        let mut in_mempool = 0..0;
         for (key @ (from, nonce, _), TrackedPayment { payment, .. }) in &self.entries {
             if payer.replace(from) != Some(from) {
                 in_mempool =

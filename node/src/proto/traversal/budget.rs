@@ -36,6 +36,8 @@ impl Traversal {
     /// node.
     pub(super) fn refund(&mut self, connection: ConnectionId) {
         self.budget.give_back(1);
-        self.peers.get_mut(&connection).into_iter().for_each(|peer| peer.budget.give_back(1));
+        if let Some(peer) = self.peers.get_mut(&connection) {
+            peer.budget.give_back(1);
+        }
     }
 }

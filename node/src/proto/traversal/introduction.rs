@@ -5,10 +5,38 @@ use super::Traversal;
 use crate::chain::NodeId;
 use crate::proto::context::Context;
 use crate::proto::peers::{Peer, Peers};
-use crate::proto::{ConnectionId, NatTraversal};
+use crate::proto::{ConnectionId, NatTraversal, Time};
 use crate::wire::{Capabilities, Introduction, Message, mapped};
 use rand::seq::IndexedRandom;
 use std::time::Duration;
+
+/// A peer behind a router that can be introduced to another one for hole punching.
+#[derive(Clone, Copy)]
+struct Candidate<'a> {
+    connection: ConnectionId,
+    peer: &'a Peer,
+    /// The port on which the peer listens, and at which this node failed to dial it.
+    blocked_port: u16,
+}
+
+impl Candidate<'_> {
+    /// Returns the introduction that tells `receiver` where and when to dial this peer, without
+    /// making it the initiator.
+    fn introduce_to(self, receiver: &Peer) -> Introduction {
+        let address = self.peer.address;
+        // The nearer peer waits until the message has reached the other one.
+        let delay = one_way(self.peer).saturating_sub(one_way(receiver));
+
+        Introduction {
+            node: self.peer.id,
+            ip: mapped(address.ip()),
+            port: address.port(),
+            keeps_port: address.port() == self.blocked_port,
+            initiator: false,
+            delay: u16::try_from(delay.as_millis()).unwrap_or(u16::MAX),
+        }
+    }
+}
 
 impl Traversal {
     /// Handles a peer's request for a hole-punching partner: picks one among the peers that this
@@ -23,48 +51,49 @@ impl Traversal {
         if cx.config.traversal != NatTraversal::Punching {
             return;
         }
-        let now = cx.now;
-        let blocked_port = |connection: &ConnectionId, peer: &Peer| {
-            let is_willing = peer.capabilities.has(Capabilities::PUNCHING);
-            self.peers
-                .get(connection)
-                .filter(|state| is_willing && state.introduced_until <= now)?
-                .blocked_port
-        };
-        let blocked = || {
-            peers.ready().filter_map(|(connection, peer)| {
-                Some((*connection, peer, blocked_port(connection, peer)?))
-            })
-        };
-        let Some(asking @ (_, first, _)) = blocked().find(|(other, ..)| *other == connection)
-        else {
+
+        let mut candidates: Vec<_> = peers
+            .ready()
+            .filter_map(|(connection, peer)| self.candidate(*connection, peer, cx.now))
+            .collect();
+        let Some(&asking) = candidates.iter().find(|other| other.connection == connection) else {
             return;
         };
+
         // An address in a private network means nothing to a node outside of it.
-        let suits = |peer: &Peer| {
-            peer.id != first.id && !except.contains(&peer.id) && peer.range() == first.range()
-        };
-        let candidates: Vec<_> = blocked().filter(|(_, peer, _)| suits(peer)).collect();
+        candidates.retain(|Candidate { peer, .. }| {
+            peer.id != asking.peer.id
+                && !except.contains(&peer.id)
+                && peer.range() == asking.peer.range()
+        });
         let Some(&chosen) = candidates.choose(&mut cx.rng) else { return };
 
-        let pairs = [(asking, chosen), (chosen, asking)];
-        let introductions = pairs.map(|((to, receiver, _), (_, other, port))| {
-            let introduction = Introduction {
-                node: other.id,
-                ip: mapped(other.address.ip()),
-                port: other.address.port(),
-                keeps_port: other.address.port() == port,
-                initiator: to == connection,
-                // The nearer peer waits until the message has reached the other one.
-                delay: u16::try_from(one_way(other).saturating_sub(one_way(receiver)).as_millis())
-                    .unwrap_or(u16::MAX),
-            };
-            (to, introduction)
-        });
+        let introductions = [
+            (
+                asking.connection,
+                Introduction { initiator: true, ..chosen.introduce_to(asking.peer) },
+            ),
+            (chosen.connection, asking.introduce_to(chosen.peer)),
+        ];
         for (to, introduction) in introductions {
-            self.peer(to).introduced_until = now + cx.config.timing.introduction_interval() / 2;
+            self.peer(to).introduced_until = cx.now + cx.config.timing.introduction_interval() / 2;
             peers.send(cx, to, Message::Introduce { introduction });
         }
+    }
+
+    /// Returns a peer as a candidate for hole punching, if it supports that, could not be dialed
+    /// back, and hasn't just been introduced.
+    fn candidate<'a>(
+        &self,
+        connection: ConnectionId,
+        peer: &'a Peer,
+        now: Time,
+    ) -> Option<Candidate<'a>> {
+        let state = self.peers.get(&connection)?;
+        if !peer.capabilities.has(Capabilities::PUNCHING) || now < state.introduced_until {
+            return None;
+        }
+        Some(Candidate { connection, peer, blocked_port: state.blocked_port? })
     }
 }
 

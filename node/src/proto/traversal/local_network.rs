@@ -42,6 +42,22 @@ fn local_address(node: NodeId, address: SocketAddr) -> Message {
     Message::LocalAddress { node, ip: mapped(address.ip()), port: address.port() }
 }
 
+/// Returns the address at which nodes in the same local network can dial this one, if there is any.
+/// `local_ip` is the private address that its outbound connections come from.
+fn private_listen_address(cx: &Context, local_ip: IpAddr) -> Option<SocketAddr> {
+    if cx.config.port == 0 {
+        return None;
+    }
+
+    let ip = match cx.config.listen {
+        None => local_ip,
+        Some(listen) if listen.is_unspecified() && accepts_family(listen, local_ip) => local_ip,
+        Some(listen) if !listen.is_unspecified() && is_private(listen) => listen,
+        Some(_) => return None,
+    };
+    Some(SocketAddr::new(ip, cx.config.port))
+}
+
 fn is_wanted(cx: &Context, peers: &Peers, node: NodeId) -> bool {
     node != cx.id
         && !peers.is_banned(&node, cx.now)
@@ -137,21 +153,14 @@ impl Traversal {
         via: ConnectionId,
         node: NodeId,
     ) {
-        let Some(local) =
-            self.address_behind_router(cx, peers, via).filter(|_| is_wanted(cx, peers, node))
-        else {
+        let Some(local_ip) = self.address_behind_router(cx, peers, via) else { return };
+        if !is_wanted(cx, peers, node) {
             return;
-        };
-        let ip = match cx.config.listen {
-            Some(listen) if !listen.is_unspecified() => {
-                Some(listen).filter(|listen| is_private(*listen))
-            }
-            listen => Some(local)
-                .filter(|local| listen.is_none_or(|listen| accepts_family(listen, *local))),
-        };
-        let nowhere = (Ipv4Addr::UNSPECIFIED.into(), 0);
-        let address = ip.filter(|_| cx.config.port != 0).map_or(nowhere, |ip| (ip, cx.config.port));
-        peers.send(cx, via, local_address(node, address.into()));
+        }
+
+        let nowhere = SocketAddr::new(Ipv4Addr::UNSPECIFIED.into(), 0);
+        let address = private_listen_address(cx, local_ip).unwrap_or(nowhere);
+        peers.send(cx, via, local_address(node, address));
     }
 
     /// Handles a private address from a peer. Over an inbound connection it is the peer's own, to

@@ -140,7 +140,9 @@ impl Traversal {
         if self.peers.get(&connection).is_some_and(|peer| peer.check == Check::Due) {
             self.request_check(cx, peers, discovery, connection);
         }
-        peers.get(&connection).into_iter().for_each(|peer| self.note_family(cx, peer));
+        if let Some(peer) = peers.get(&connection) {
+            self.note_family(cx, peer);
+        }
         self.introduce_locally(cx, peers, connection);
     }
 

@@ -192,10 +192,9 @@ impl Traversal {
         if cx.now < self.next_checks {
             return;
         }
-        self.peers
-            .values_mut()
-            .filter(|peer| peer.check != Check::Due)
-            .for_each(|peer| peer.check = Check::None);
+        for peer in self.peers.values_mut().filter(|peer| peer.check != Check::Due) {
+            peer.check = Check::None;
+        }
         discovery.exposure = self.exposure();
         let can_check = |connection: ConnectionId, peer: &Peer| {
             peer.capabilities.has(Capabilities::ADDRESS_CHECKS)

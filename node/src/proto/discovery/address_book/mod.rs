@@ -61,8 +61,10 @@ const STREAM: u64 = 1;
 /// Converts an address book entry into the form that is sent to peers, if its node is known and was
 /// seen alive. Otherwise dead addresses would circulate forever.
 fn known(address: SocketAddr, entry: &AddressEntry) -> Option<Known> {
-    let node = entry.node.filter(|_| entry.seen > Time(0))?;
-    Some(Known { address, node, seen: entry.seen })
+    if entry.seen == Time(0) {
+        return None;
+    }
+    Some(Known { address, node: entry.node?, seen: entry.seen })
 }
 
 pub(crate) struct AddressBook {
@@ -109,7 +111,9 @@ impl AddressBook {
             last_seen_saved: now,
         };
         if config.discovery.bootstrap {
-            config.bootstrap.iter().for_each(|address| book.add_bootstrap(*address, now));
+            for address in &config.bootstrap {
+                book.add_bootstrap(*address, now);
+            }
         }
         book
     }
@@ -235,31 +239,11 @@ impl AddressBook {
     ) -> bool {
         let address = scope::canonical(address);
         let origin = source.origin(address.ip(), node);
-        if let Some(entry) = self.entries.get(&address) {
-            // If a source with fewer addresses sends it as well, the address counts for that one
-            // from now on. Otherwise an attacker could report an address first and then exceed its
-            // share, so that the address is removed. An address that was taken over returns to its
-            // previous source instead.
-            let share = self.index.new.share(&origin);
-            let room = entry.previous.len() < PREVIOUS_SOURCES || entry.previous.contains(&origin);
-            let moves = !entry.bootstrap
-                && !entry.tried
-                && room
-                && share.saturating_add(1) < self.index.new.share(&entry.origin);
-            let seen = seen.min(now);
-            let later = seen.since(entry.seen) >= SEEN_STEP;
-            if moves || later || (entry.node.is_none() && node.is_some()) {
-                self.update(&address, |entry| {
-                    // Addresses from others never replace what this node found itself.
-                    entry.node = entry.node.or(node);
-                    entry.seen = if later { seen } else { entry.seen };
-                    if moves {
-                        entry.move_to(origin);
-                    }
-                });
-            }
+        if self.entries.contains_key(&address) {
+            self.merge_report(address, origin, node, seen.min(now));
             return false;
         }
+
         // A node that connects to this one is back. What others say proves nothing.
         let is_hearsay = *source != Source::Inbound;
         let is_blocked = is_hearsay && self.dropped.is_blocked(&address, now);
@@ -267,6 +251,7 @@ impl AddressBook {
         if is_blocked || !is_recent || !self.is_usable(address) {
             return false;
         }
+
         let order = self.rng.next_u64();
         let mut entry = AddressEntry::new(node, origin, seen, now, order);
         if is_hearsay {
@@ -275,21 +260,54 @@ impl AddressBook {
         self.admit(address, entry, source.is_confirmed())
     }
 
+    /// Updates an address that is already in the book with what another report of it says.
+    fn merge_report(
+        &mut self,
+        address: SocketAddr,
+        origin: AddressSource,
+        node: Option<NodeId>,
+        seen: Time,
+    ) {
+        let Some(entry) = self.entries.get(&address) else { return };
+
+        // If a source with fewer addresses sends it as well, the address counts for that one from
+        // now on. Otherwise an attacker could report an address first and then exceed its share, so
+        // that the address is removed. An address that was taken over returns to its previous
+        // source instead.
+        let is_smaller_source =
+            self.index.new.share(&origin).saturating_add(1) < self.index.new.share(&entry.origin);
+        let has_room = entry.previous.len() < PREVIOUS_SOURCES || entry.previous.contains(&origin);
+        let changes_source = !entry.bootstrap && !entry.tried && has_room && is_smaller_source;
+
+        let is_more_recent = seen.since(entry.seen) >= SEEN_STEP;
+        let adds_node = entry.node.is_none() && node.is_some();
+        if !changes_source && !is_more_recent && !adds_node {
+            return;
+        }
+
+        self.update(&address, |entry| {
+            // Addresses from others never replace what this node found itself.
+            entry.node = entry.node.or(node);
+            if is_more_recent {
+                entry.seen = seen;
+            }
+            if changes_source {
+                entry.move_to(origin);
+            }
+        });
+    }
+
     /// Inserts a new entry if the limits allow it or a worse entry can be evicted, and returns
     /// whether it did. `is_confirmed` means that the node is known to be at that address.
     fn admit(&mut self, address: SocketAddr, entry: AddressEntry, is_confirmed: bool) -> bool {
-        let (ip, has_limits) = (address.ip(), scope::group(address.ip()).is_some());
-        let limits = [(SUBNET, self.limits.addresses_per_subnet), (GROUP, ADDRESSES_PER_GROUP)];
-        let is_full = |(network, limit): &(Prefix, usize)| {
-            has_limits && self.in_network(ip, *network).count() >= *limit
-        };
-        let full_network = limits.into_iter().find(is_full);
-        let evicted = full_network.and_then(|(network, _)| {
-            self.select_from_network(ip, network, &entry.origin, is_confirmed)
-        });
-        if full_network.is_some() && evicted.is_none() {
-            return false;
+        let mut evicted = None;
+        if let Some(network) = self.full_network(address.ip()) {
+            evicted = self.select_from_network(address.ip(), network, &entry.origin, is_confirmed);
+            if evicted.is_none() {
+                return false;
+            }
         }
+
         // Removing an address of the same network makes room in the book, but not in another
         // source's share.
         let has_room =
@@ -297,9 +315,22 @@ impl AddressBook {
         if !has_room && !self.make_room(&entry) {
             return false;
         }
-        evicted.iter().for_each(|evicted| drop(self.remove(evicted)));
+
+        if let Some(evicted) = evicted {
+            self.remove(&evicted);
+        }
         self.insert(address, entry);
         true
+    }
+
+    /// Returns the subnet of `ip` if that has reached its limit of addresses, or else its network
+    /// group if that has. Addresses outside of any network group have no such limits.
+    fn full_network(&self, ip: IpAddr) -> Option<Prefix> {
+        scope::group(ip)?;
+        [(SUBNET, self.limits.addresses_per_subnet), (GROUP, ADDRESSES_PER_GROUP)]
+            .into_iter()
+            .find(|(network, limit)| self.in_network(ip, *network).count() >= *limit)
+            .map(|(network, _)| network)
     }
 
     /// Returns the entries in the same network as `ip`, except bootstrap addresses. The per-network
@@ -325,25 +356,35 @@ impl AddressBook {
         origin: &AddressSource,
         is_confirmed: bool,
     ) -> Option<SocketAddr> {
-        let new = |network| self.in_network(ip, network).filter(|(_, entry)| !entry.tried);
-        let shares = |network| {
-            let mut shares: SmallMap<&AddressSource, usize> = SmallMap::from_iter([(origin, 0)]);
-            new(network).for_each(|(_, entry)| *shares.get_or_default(&entry.origin) += 1);
-            shares
-        };
-        let in_group = shares(GROUP);
-        if !is_confirmed && in_group.values().all(|share| *share <= in_group[origin] + 1) {
+        let in_group = self.shares_in_network(ip, GROUP, origin);
+        let has_fair_share = in_group.values().all(|share| *share <= in_group[origin] + 1);
+        if has_fair_share && !is_confirmed {
             return None;
         }
-        let shares = shares(network);
-        let idle = new(network).filter(|(_, entry)| entry.connection == ConnectionState::None);
-        let removable =
-            idle.filter(|(_, entry)| is_confirmed || shares[origin] + 1 < shares[&entry.origin]);
-        removable
+
+        let shares = self.shares_in_network(ip, network, origin);
+        self.in_network(ip, network)
+            .filter(|(_, entry)| !entry.tried && entry.connection == ConnectionState::None)
+            .filter(|(_, entry)| is_confirmed || shares[origin] + 1 < shares[&entry.origin])
             .min_by_key(|(address, entry)| {
                 (Reverse(shares[&entry.origin]), entry.rank(), **address)
             })
             .map(|(address, _)| *address)
+    }
+
+    /// Counts the untried addresses of each source in the network of `ip`. The result includes
+    /// `origin` even if that has none.
+    fn shares_in_network<'a>(
+        &'a self,
+        ip: IpAddr,
+        network: Prefix,
+        origin: &'a AddressSource,
+    ) -> SmallMap<&'a AddressSource, usize> {
+        let mut shares = SmallMap::from_iter([(origin, 0)]);
+        for (_, entry) in self.in_network(ip, network).filter(|(_, entry)| !entry.tried) {
+            *shares.get_or_default(&entry.origin) += 1;
+        }
+        shares
     }
 
     /// Makes room for a new entry in its source's share and in the book. Returns false if no
@@ -397,7 +438,9 @@ impl AddressBook {
         };
         self.update(address, |entry| {
             entry.previous.truncate(at + 1);
-            entry.previous.pop().into_iter().for_each(|previous| entry.origin = previous);
+            if let Some(previous) = entry.previous.pop() {
+                entry.origin = previous;
+            }
         });
         true
     }
@@ -475,7 +518,9 @@ impl AddressBook {
             .filter(|(_, entry)| is_stale(entry))
             .map(|(address, _)| *address)
             .collect();
-        stale.iter().for_each(|address| drop(self.remove(address)));
+        for address in &stale {
+            self.remove(address);
+        }
     }
 
     /// Removes an address, and keeps peers from adding it again before `until`. Returns whether it
