@@ -69,7 +69,9 @@ impl Content {
         }
         let mut region_of = vec![None; network.nodes.len()];
         for (position, nodes) in members.values().enumerate() {
-            nodes.iter().for_each(|node| region_of[*node as usize] = Some(position));
+            for node in nodes {
+                region_of[*node as usize] = Some(position);
+            }
         }
         let regions = members.into_iter().map(|(name, nodes)| Region {
             name: name.to_owned(),

@@ -140,24 +140,7 @@ fn on_circle(center: Point, radius: f64, position: usize, count: usize) -> Point
 /// Returns the number of hops between each pair of nodes. Nodes without a path are a little further
 /// apart than any others.
 fn hops(count: usize, edges: &[(u32, u32)]) -> Vec<Vec<f64>> {
-    let from = |start: usize| {
-        let mut hops = vec![None; count];
-        hops[start] = Some(0_u32);
-        let mut open = VecDeque::from([start]);
-        while let Some(node) = open.pop_front() {
-            let ends = edges
-                .iter()
-                .flat_map(|&(a, b)| [(a as usize, b as usize), (b as usize, a as usize)]);
-            for (_, peer) in ends.filter(|(end, _)| *end == node) {
-                if hops[peer].is_none() {
-                    hops[peer] = hops[node].map(|hops| hops + 1);
-                    open.push_back(peer);
-                }
-            }
-        }
-        hops
-    };
-    let known: Vec<_> = (0..count).map(from).collect();
+    let known: Vec<_> = (0..count).map(|start| hops_from(start, count, edges)).collect();
     let apart = known.iter().flatten().flatten().max().map_or(0, |most| most + 2);
     known
         .iter()
@@ -165,27 +148,57 @@ fn hops(count: usize, edges: &[(u32, u32)]) -> Vec<Vec<f64>> {
         .collect()
 }
 
+/// Returns the number of hops from `start` to each node that it can reach, by breadth-first search.
+fn hops_from(start: usize, count: usize, edges: &[(u32, u32)]) -> Vec<Option<u32>> {
+    let mut hops = vec![None; count];
+    hops[start] = Some(0);
+
+    let mut queue = VecDeque::from([start]);
+    while let Some(node) = queue.pop_front() {
+        for &(a, b) in edges {
+            for (from, to) in [(a as usize, b as usize), (b as usize, a as usize)] {
+                if from == node && hops[to].is_none() {
+                    hops[to] = hops[node].map(|hops| hops + 1);
+                    queue.push_back(to);
+                }
+            }
+        }
+    }
+    hops
+}
+
 /// Lays out a graph by stress majorization, so that the distances between nodes approach their hop
 /// counts. Near nodes carry more weight.
 fn stress_majorization(hops: &[Vec<f64>]) -> Vec<Point> {
     let mut points: Vec<Point> =
         (0..hops.len()).map(|node| on_circle((0.0, 0.0), 2.0, node, hops.len())).collect();
-    for node in std::iter::repeat_n(0..hops.len(), ROUNDS).flatten() {
-        let (own, mut sum, mut weights) = (points[node], (0.0, 0.0), 0.0);
-        for (other, wanted) in points.iter().zip(&hops[node]).filter(|(_, wanted)| **wanted > 0.0) {
-            let (x, y) = (own.0 - other.0, own.1 - other.1);
-            let (stretch, weight) = (wanted / x.hypot(y).max(f64::EPSILON), wanted.powi(-2));
-            sum = (
-                sum.0 + weight * (other.0 + x * stretch),
-                sum.1 + weight * (other.1 + y * stretch),
-            );
-            weights += weight;
-        }
-        if weights > 0.0 {
-            points[node] = (sum.0 / weights, sum.1 / weights);
+    for _ in 0..ROUNDS {
+        for (node, distances) in hops.iter().enumerate() {
+            points[node] = relaxed_position(points[node], &points, distances);
         }
     }
     points
+}
+
+/// Returns the next position of the node at `own`: the weighted mean of the places at which it
+/// would have its ideal distance from each of the other `points`.
+fn relaxed_position(own: Point, points: &[Point], distances: &[f64]) -> Point {
+    let mut sum_x = 0.0;
+    let mut sum_y = 0.0;
+    let mut weights = 0.0;
+
+    for (other, ideal) in points.iter().zip(distances).filter(|(_, ideal)| **ideal > 0.0) {
+        let x = own.0 - other.0;
+        let y = own.1 - other.1;
+        let stretch = ideal / x.hypot(y).max(f64::EPSILON);
+        let weight = ideal.powi(-2);
+
+        sum_x += weight * (other.0 + x * stretch);
+        sum_y += weight * (other.1 + y * stretch);
+        weights += weight;
+    }
+
+    if weights > 0.0 { (sum_x / weights, sum_y / weights) } else { own }
 }
 
 /// Scales the points to fill the layout's whole coordinate range on both axes.

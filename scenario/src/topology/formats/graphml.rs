@@ -219,7 +219,9 @@ impl GraphReader {
         if columns == [None, None] && of != "graph" && attributes.get("attr.name").is_some() {
             self.builder.name(name, None);
         }
-        columns.into_iter().flatten().for_each(|column| self.builder.name(name, Some(column)));
+        for column in columns.into_iter().flatten() {
+            self.builder.name(name, Some(column));
+        }
         self.key = columns;
     }
 
