@@ -46,27 +46,29 @@ impl PanelSize {
     /// Returns the size that a kind of panel needs. The main panel needs enough to be understood on
     /// its own, and any other enough to be recognized.
     fn of(kind: PanelKind, is_main: bool, stage: &Stage, size: Size) -> Self {
-        let inside = |columns, rows: u16, most_rows: Option<u16>| Self {
-            columns,
-            rows: rows + size.border_rows(),
-            most_rows: most_rows.map(|rows| rows + size.border_rows()),
-        };
-        match kind {
-            PanelKind::Network if is_main => inside(50, 12, None),
-            PanelKind::Network => inside(36, 8, None),
-            PanelKind::Curve if is_main => inside(48, 10, None),
-            PanelKind::Curve => inside(40, 7, None),
-            PanelKind::Figures => inside(30, 5, None),
-            PanelKind::Mempool => inside(50, 8, None),
-            PanelKind::Peers => inside(56, 6, None),
-            PanelKind::Block => inside(56, 8, None),
-            PanelKind::Streams => inside(56, 7, None),
-            PanelKind::Download => inside(56, 6, None),
+        let content = match kind {
+            PanelKind::Network if is_main => Self { columns: 50, rows: 12, most_rows: None },
+            PanelKind::Network => Self { columns: 36, rows: 8, most_rows: None },
+            PanelKind::Curve if is_main => Self { columns: 48, rows: 10, most_rows: None },
+            PanelKind::Curve => Self { columns: 40, rows: 7, most_rows: None },
+            PanelKind::Figures => Self { columns: 30, rows: 5, most_rows: None },
+            PanelKind::Mempool => Self { columns: 50, rows: 8, most_rows: None },
+            PanelKind::Peers => Self { columns: 56, rows: 6, most_rows: None },
+            PanelKind::Block => Self { columns: 56, rows: 8, most_rows: None },
+            PanelKind::Streams => Self { columns: 56, rows: 7, most_rows: None },
+            PanelKind::Download => Self { columns: 56, rows: 6, most_rows: None },
             PanelKind::Chain => {
                 let rows = chain::rows(stage);
-                inside(56, *rows.start(), Some(*rows.end()))
+                Self { columns: 56, rows: *rows.start(), most_rows: Some(*rows.end()) }
             }
-            _ => inside(56, 15, None),
+            _ => Self { columns: 56, rows: 15, most_rows: None },
+        };
+
+        let border = size.border_rows();
+        Self {
+            rows: content.rows + border,
+            most_rows: content.most_rows.map(|rows| rows + border),
+            ..content
         }
     }
 }

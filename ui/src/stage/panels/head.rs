@@ -30,50 +30,69 @@ const BAR: u16 = 3;
 /// The number of columns to the right of a slide's note, for its button or its time.
 const CORNER: u16 = 12;
 
+/// Draws the title line: the run's title on the left, and the story's progress and the clock on the
+/// right.
 pub(crate) fn title(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage, pacing: Pacing) {
     let theme = ctx.theme;
     let snapshot = ctx.snapshot;
-    let (step, steps) = stage.steps;
 
     let mut clock = header::clock(ctx, pacing.is_frozen, pacing.age);
     if stage.comparison.is_some() {
-        // It is about two runs, neither of which goes on.
+        // A comparison is about two runs, neither of which goes on.
         clock.clear();
     } else if pacing.is_autoplaying {
         clock.insert(0, ("autoplay".to_owned(), theme.accent));
     }
 
-    let (progress, style) = match step {
-        _ if stage.is_off_script => ("off script".to_owned(), theme.warn),
-        0 => (String::new(), theme.label),
-        _ if stage.end.is_some() => ("the end".to_owned(), theme.label),
-        _ => (format!("step {step} of {steps}"), theme.label),
-    };
-    let has_dots = steps <= MAX_DOTS && area.width >= ROOM_FOR_DOTS && !stage.is_off_script;
-    let [done, open] =
-        if has_dots { ctx.glyphs.set.choose(["●", "○"], ["*", "."]) } else { ["", ""] };
-    let done =
-        format!("{}{}", if has_dots { "  " } else { "" }, done.repeat(step.min(steps) as usize));
-    let open = open.repeat(steps.saturating_sub(step) as usize);
+    let progress = progress_text(stage);
+    let progress_style = if stage.is_off_script { theme.warn } else { theme.label };
+    let (done, open) = progress_dots(ctx, stage, area.width);
 
-    let right = width(&progress)
-        + width(&done)
-        + width(&open)
-        + clock.iter().map(|(text, _)| width(text) + GAP).sum::<usize>();
-    let nodes = format::plural(snapshot.nodes.len() as u64, "node", "nodes");
+    let clock_width: usize = clock.iter().map(|(text, _)| width(text) + GAP).sum();
+    let right_width = width(&progress) + width(&done) + width(&open) + clock_width;
+
     let mut writer = ctx.line(layout::inset(area));
-    writer.left(
-        width(&snapshot.title).min(writer.room().saturating_sub(right + 1)),
-        &snapshot.title,
-        theme.title,
-    );
-    if writer.room() >= right + width(&nodes) + 2 * GAP {
+    let title_width = width(&snapshot.title).min(writer.room().saturating_sub(right_width + 1));
+    writer.left(title_width, &snapshot.title, theme.title);
+
+    let nodes = format::plural(snapshot.nodes.len() as u64, "node", "nodes");
+    if writer.room() >= right_width + width(&nodes) + 2 * GAP {
         writer.skip(2).put(&nodes, theme.label);
     }
-    writer.end_at(right).put(&progress, style).put(&done, theme.accent).put(&open, theme.border);
+
+    writer
+        .end_at(right_width)
+        .put(&progress, progress_style)
+        .put(&done, theme.accent)
+        .put(&open, theme.border);
     for (text, style) in &clock {
         writer.skip(GAP).put(text, *style);
     }
+}
+
+/// Returns the words for how far the story has come, such as "step 2 of 5".
+fn progress_text(stage: &Stage) -> String {
+    let (step, steps) = stage.steps;
+    match step {
+        _ if stage.is_off_script => "off script".to_owned(),
+        0 => String::new(),
+        _ if stage.end.is_some() => "the end".to_owned(),
+        _ => format!("step {step} of {steps}"),
+    }
+}
+
+/// Returns the progress dots for the steps that are done, with a gap before them, and those for the
+/// remaining steps. Both are empty if the title line shows no dots.
+fn progress_dots(ctx: &RenderContext<'_>, stage: &Stage, columns: u16) -> (String, String) {
+    let (step, steps) = stage.steps;
+    if steps > MAX_DOTS || columns < ROOM_FOR_DOTS || stage.is_off_script {
+        return (String::new(), String::new());
+    }
+
+    let [done, open] = ctx.glyphs.set.choose(["●", "○"], ["*", "."]);
+    let done = done.repeat(step.min(steps) as usize);
+    let open = open.repeat(steps.saturating_sub(step) as usize);
+    (format!("  {done}"), open)
 }
 
 /// The layout of the card that shows a slide's note.

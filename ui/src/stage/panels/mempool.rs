@@ -337,49 +337,57 @@ fn draw_fees(ctx: &mut RenderContext<'_>, row: Rect, queue: &Queue, columns: &Ch
 }
 
 /// Labels the payments of named nodes: above a low bar, and beside a high one.
-fn draw_names(ctx: &mut RenderContext<'_>, queue: &Queue, columns: &ChartLayout) {
+fn draw_names(ctx: &mut RenderContext<'_>, queue: &Queue, chart: &ChartLayout) {
     let style = ctx.theme.ok.bold();
     let [down, stem, left] = ctx.glyphs.set.choose(["↓", "│", "← "], ["v", "|", "< "]);
-    let plot = columns.plot;
     let mut taken: Vec<Rect> = Vec::new();
+
     for (position, transfer) in queue.transfers.iter().enumerate() {
-        let above = columns.rows(transfer.fee);
-        let is_low = above + 2 <= plot.height;
-        let Some(label) = label(ctx, transfer, if is_low { "" } else { left }, style) else {
-            continue;
-        };
-        let column = columns.x(position);
-        let x = column + if is_low { 0 } else { columns.width() };
-        let x = x.min(plot.width.saturating_sub(label.width()));
+        let bar_x = chart.x(position);
+        let bar_rows = chart.rows(transfer.fee);
+        // A label above its bar needs a row for itself, and one for its arrow.
+        let is_above = bar_rows + 2 <= chart.plot.height;
 
-        // A label stays above the other columns where it can, and never covers an earlier label.
-        let covered = (0..columns.count)
-            .filter(|other| (x..x.saturating_add(label.width())).contains(&columns.x(*other)));
-        let clear =
-            covered.map(|other| columns.rows(queue.transfers[other].fee)).max().unwrap_or(0);
-        let mut rows: Vec<u16> = if is_low {
-            (above + 1..plot.height).collect()
+        let (arrow, x, rows): (_, _, Vec<u16>) = if is_above {
+            ("", bar_x, (bar_rows + 1..chart.plot.height).collect())
         } else {
-            (0..plot.height).rev().collect()
+            (left, bar_x + chart.width(), (0..chart.plot.height).rev().collect())
         };
-        rows.shared_sort_by_key(|row| *row < clear);
-        rows.retain(|row| {
-            taken.iter().all(|other| !other.intersects(columns.cells(x, *row, label.width())))
-        });
-        let Some(&row) = rows.first() else { continue };
+        let Some(label) = label(ctx, transfer, arrow, style) else { continue };
+        let x = x.min(chart.plot.width.saturating_sub(label.width()));
 
-        if is_low {
-            for below in above..row {
-                let cell = columns.cells(column, below, 1);
-                if taken.iter().all(|other| !other.intersects(cell)) {
-                    ctx.line(cell).put(if below == above { down } else { stem }, style);
+        // A label stays above the other bars where it can, and never covers an earlier label.
+        let skyline = highest_bar(queue, chart, x, label.width());
+        let row = rows
+            .into_iter()
+            .filter(|row| is_free(chart.cells(x, *row, label.width()), &taken))
+            .min_by_key(|row| *row < skyline);
+        let Some(row) = row else { continue };
+
+        if is_above {
+            for below in bar_rows..row {
+                let cell = chart.cells(bar_x, below, 1);
+                if is_free(cell, &taken) {
+                    ctx.line(cell).put(if below == bar_rows { down } else { stem }, style);
                 }
             }
         }
-        let place = columns.cells(x, row, label.width());
+
+        let place = chart.cells(x, row, label.width());
         label.draw(ctx, place);
         taken.push(place);
     }
+}
+
+/// Returns the height in rows of the highest bar that begins within `width` columns from `x`.
+fn highest_bar(queue: &Queue, chart: &ChartLayout, x: u16, width: u16) -> u16 {
+    let columns = x..x.saturating_add(width);
+    let covered = (0..chart.count).filter(|position| columns.contains(&chart.x(*position)));
+    covered.map(|position| chart.rows(queue.transfers[position].fee)).max().unwrap_or(0)
+}
+
+fn is_free(cells: Rect, taken: &[Rect]) -> bool {
+    taken.iter().all(|other| !other.intersects(cells))
 }
 
 /// Returns the label for a payment, with its payer, receiver and fee, or `None` unless the payer is

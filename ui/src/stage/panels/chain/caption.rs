@@ -88,7 +88,6 @@ impl<'a> Branch<'a> {
     /// Returns the lines of a branch's caption, the most important first, because a low card has no
     /// room for all.
     fn lines(&self, ctx: &RenderContext<'_>, stage: &Stage, area: Rect) -> Vec<Phrase> {
-        let columns = area.width;
         let (name, style) = self.name(ctx);
         let style = style.not_bold();
         let mut lines = vec![Phrase::new(&name, style.bold())];
@@ -104,47 +103,59 @@ impl<'a> Branch<'a> {
         {
             lines.push(Phrase::new(&format!("work {}", format::count(work)), style));
         }
-
-        if let Some(lead) =
-            self.lead(ctx).filter(|lead| *lead != length && focus::names_value(ctx, lead))
+        if let Some(lead) = self.lead(ctx)
+            && lead != length
+            && focus::names_value(ctx, &lead)
         {
             lines.push(Phrase::default().value(&lead, style).text(" ahead", style));
         }
         if let Some(confirmations) = self.confirmations(ctx) {
             lines.push(Phrase::default().value(&confirmations, style));
         }
+        lines.extend(self.follower_lines(ctx, style, area.width));
+        lines.extend(self.payment_lines(ctx, stage, style, area.width));
+
+        let has_won = self.tip.place == BlockPlace::Shared && !self.tip.is_secret;
+        let has_room = lines.len() < area.height.into() && SINCE_FORK.len() <= area.width.into();
+        if has_won && has_room && !self.blocks.is_empty() {
+            lines.insert(after_length, Phrase::new(SINCE_FORK, style));
+        }
+        lines
+    }
+
+    /// Returns a caption line for each node on this branch that the slide's note mentions.
+    fn follower_lines(&self, ctx: &RenderContext<'_>, style: Style, columns: u16) -> Vec<Phrase> {
+        let mut lines = Vec::new();
         for node in focus::nodes(ctx).into_iter().filter(|node| self.is_followed_by(node.index)) {
             let name =
                 Phrase::default().subject(&node.name, Some(Subject::Node(node.index)), style);
-            let words = if usize::from(name.width()) + IS_HERE.len() <= columns.into() {
-                IS_HERE
-            } else {
-                ""
-            };
-            lines.push(name.text(words, style));
+            let has_room = usize::from(name.width()) + IS_HERE.len() <= columns.into();
+            lines.push(name.text(if has_room { IS_HERE } else { "" }, style));
         }
+        lines
+    }
 
-        // Those of a single card are on it, and those of a main chain go on without end.
-        let payments = self.blocks.iter().map(|block| u64::from(block.transactions)).sum();
+    /// Returns the caption lines that count the payments at stake on this branch.
+    fn payment_lines(
+        &self,
+        ctx: &RenderContext<'_>,
+        stage: &Stage,
+        style: Style,
+        columns: u16,
+    ) -> Vec<Phrase> {
+        // The payments of a single block are on its card, and those of a main chain go on without
+        // end.
+        let payments: u64 = self.blocks.iter().map(|block| u64::from(block.transactions)).sum();
         let is_complete = self.blocks.iter().all(|block| block.earlier.is_none());
         let is_at_stake = self.tip.place != BlockPlace::Shared && stage.streams.is_empty();
-        if self.blocks.len() > 1 && payments > 1 && is_complete && is_at_stake {
-            lines.push(Phrase::new(&payment_count(ctx, payments, columns), style));
-            if let count @ 1.. = self.payments_in_both(&ctx.snapshot.chain) {
-                lines.push(Phrase::new(
-                    &format!("{} in both rows", format::count(count)),
-                    ctx.theme.label,
-                ));
-            }
+        if self.blocks.len() < 2 || payments < 2 || !is_complete || !is_at_stake {
+            return Vec::new();
         }
 
-        let has_room = lines.len() < area.height.into() && SINCE_FORK.len() <= columns.into();
-        if has_room
-            && !self.blocks.is_empty()
-            && self.tip.place == BlockPlace::Shared
-            && !self.tip.is_secret
-        {
-            lines.insert(after_length, Phrase::new(SINCE_FORK, style));
+        let mut lines = vec![Phrase::new(&payment_count(ctx, payments, columns), style)];
+        if let count @ 1.. = self.payments_in_both(&ctx.snapshot.chain) {
+            let text = format!("{} in both rows", format::count(count));
+            lines.push(Phrase::new(&text, ctx.theme.label));
         }
         lines
     }
