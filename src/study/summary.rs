@@ -8,6 +8,7 @@ use crate::output::align;
 use rumormill_scenario::measure::Sample;
 use rumormill_scenario::report::ProtocolFigures;
 use rumormill_scenario::state::model::Verdict;
+use std::path::Path;
 
 /// Longest table, in rows.
 const MAX_ROWS: usize = 100;
@@ -24,6 +25,18 @@ pub(super) struct FailedRun {
     pub run: usize,
     pub failure: String,
     pub drawn: String,
+}
+
+impl FailedRun {
+    fn from_row(study: &Study, run: usize, row: &[String]) -> Self {
+        // Earlier versions only named the failures of protocols, so fall back on the verdict.
+        let failure = match content(study.cell(row, "failure")) {
+            "" => study.cell(row, "verdict"),
+            failure => failure,
+        };
+        let drawn = content(study.cell(row, "drawn"));
+        Self { run, failure: failure.to_owned(), drawn: drawn.to_owned() }
+    }
 }
 
 /// The runs of a setting.
@@ -46,6 +59,18 @@ pub(super) struct Group {
 impl Group {
     fn new(study: &Study) -> Self {
         Self { figures: vec![Sample::default(); study.figures.len()], ..Self::default() }
+    }
+
+    /// Counts the verdict of the run in a CSV row.
+    fn count_verdict(&mut self, study: &Study, row: &[String]) {
+        let verdict = study.cell(row, "verdict");
+        self.met += u64::from(verdict == Verdict::Met.into_str());
+        self.missed += u64::from(verdict == Verdict::Missed.into_str());
+        self.crashed += u64::from(verdict == CRASHED);
+
+        // A spreadsheet saves `true` in capitals.
+        let is_unchecked = study.cell(row, "nothing_checked").eq_ignore_ascii_case("true");
+        self.unchecked += u64::from(is_unchecked);
     }
 
     /// Adds a run with a value or NaN for each figure.
@@ -114,77 +139,88 @@ pub(super) struct Summary {
 /// Reads the results. Fails if they are not those of this study, or come from several versions of
 /// the program.
 pub(super) fn read(study: &Study, results: &mut Results) -> Result<Summary, CliError> {
-    let mut groups = vec![Group::new(study); study.settings.len()];
-    let (mut version, mut is_done, mut others) = (None, vec![false; study.len()], 0);
-    let position = |name: &String| study.columns.iter().position(|column| column == name);
-    let positions: Vec<_> = study.figures.iter().map(position).collect();
-    let mut failures = Vec::new();
     let path = results.path().to_owned();
+    let figure_columns = figure_columns(study);
+    let mut groups = vec![Group::new(study); study.settings.len()];
+    let mut first_version = None;
+    let mut is_done = vec![false; study.len()];
+    let mut others = 0;
+    let mut failures = Vec::new();
+
     results.read(|row| {
-        if study.version(row).is_empty() {
-            let label = row.iter().find(|cell| !cell.is_empty()).map_or("", String::as_str);
-            return Err(CliError::Usage(format!(
-                "--out {}: the row with {label:?} is not a run. Remove it",
-                path.display()
-            )));
+        let version = study.version(row);
+        if version.is_empty() {
+            return Err(not_a_run(&path, row));
         }
-        let (first, this) =
-            (version.get_or_insert_with(|| study.version(row).to_owned()), study.version(row));
-        if first != this {
-            return Err(foreign_file(
-                &path,
-                &format!("it has results of the versions {first} and {this} of the program"),
-            ));
+        let first = first_version.get_or_insert_with(|| version.to_owned());
+        if first != version {
+            let reason =
+                format!("it has results of the versions {first} and {version} of the program");
+            return Err(foreign_file(&path, &reason));
         }
-        let Some(run) = study.find(row).map_err(|difference| foreign_file(&path, &difference))?
-        else {
+
+        let found = study.find(row).map_err(|difference| foreign_file(&path, &difference))?;
+        let Some(run) = found else {
             others += 1;
             return Ok(true);
         };
-        // Joined files may have a run twice.
-        if std::mem::replace(&mut is_done[run], true) {
+        // Concatenated files may contain a run twice. Only its first row counts, and is kept.
+        if is_done[run] {
             return Ok(false);
         }
-        let group = &mut groups[study.setting(run)];
-        let verdict = study.cell(row, "verdict");
-        group.met += u64::from(verdict == Verdict::Met.into_str());
-        group.missed += u64::from(verdict == Verdict::Missed.into_str());
-        group.crashed += u64::from(verdict == CRASHED);
-        // A spreadsheet saves it in capitals.
-        group.unchecked +=
-            u64::from(study.cell(row, "nothing_checked").eq_ignore_ascii_case("true"));
-        let has_failed = [Verdict::Missed.into_str(), CRASHED].contains(&verdict);
-        if has_failed && failures.len() < MAX_FAILURES {
-            // Earlier versions only named the failures of protocols.
-            let failure = Some(content(study.cell(row, "failure")))
-                .filter(|failure| !failure.is_empty())
-                .unwrap_or(verdict);
-            failures.push(FailedRun {
-                run,
-                failure: failure.to_owned(),
-                drawn: content(study.cell(row, "drawn")).to_owned(),
-            });
-        }
+        is_done[run] = true;
 
-        let mut values = Vec::with_capacity(positions.len());
-        for (name, position) in study.figures.iter().zip(&positions) {
-            values.push(match position {
-                Some(_) if name == "duplicates" && hides_duplicates(study, row) => f64::NAN,
-                Some(position) => read_figure(name, &row[*position])?,
-                None if name == FAILURE_RATE => f64::from(has_failed),
-                None => f64::NAN,
-            });
+        if has_failed(study, row) && failures.len() < MAX_FAILURES {
+            failures.push(FailedRun::from_row(study, run, row));
         }
-        group.add(study, study.seed_position(run), values);
+        let group = &mut groups[study.setting(run)];
+        group.count_verdict(study, row);
+        group.add(study, study.seed_position(run), read_figures(study, &figure_columns, row)?);
         Ok(true)
     })?;
-    Ok(Summary {
-        groups,
-        version: version.unwrap_or_else(|| THIS_VERSION.to_owned()),
-        is_done,
-        others,
-        failures,
-    })
+
+    let version = first_version.unwrap_or_else(|| THIS_VERSION.to_owned());
+    Ok(Summary { groups, version, is_done, others, failures })
+}
+
+/// Returns the index of the CSV column of each of the study's figures, or `None` for a figure
+/// without a column.
+fn figure_columns(study: &Study) -> Vec<Option<usize>> {
+    let index_of = |name: &String| study.columns.iter().position(|column| column == name);
+    study.figures.iter().map(index_of).collect()
+}
+
+/// Returns the error for a row that the program didn't write, such as a total that was added in a
+/// spreadsheet.
+fn not_a_run(path: &Path, row: &[String]) -> CliError {
+    let label = row.iter().find(|cell| !cell.is_empty()).map_or("", String::as_str);
+    CliError::Usage(format!(
+        "--out {}: the row with {label:?} is not a run. Remove it",
+        path.display()
+    ))
+}
+
+/// Returns whether the run in a CSV row missed an expectation or crashed.
+fn has_failed(study: &Study, row: &[String]) -> bool {
+    [Verdict::Missed.into_str(), CRASHED].contains(&study.cell(row, "verdict"))
+}
+
+/// Parses the value of each of the study's figures from a CSV row, with NaN for those it lacks.
+fn read_figures(
+    study: &Study,
+    figure_columns: &[Option<usize>],
+    row: &[String],
+) -> Result<Vec<f64>, CliError> {
+    let mut values = Vec::with_capacity(figure_columns.len());
+    for (name, column) in study.figures.iter().zip(figure_columns) {
+        values.push(match column {
+            Some(_) if name == "duplicates" && hides_duplicates(study, row) => f64::NAN,
+            Some(column) => read_figure(name, &row[*column])?,
+            None if name == FAILURE_RATE => f64::from(has_failed(study, row)),
+            None => f64::NAN,
+        });
+    }
+    Ok(values)
 }
 
 /// Whether the run of a row has a protocol that [hides its
