@@ -6,7 +6,7 @@ use crate::error::CliError;
 use crate::live_run::RunSlot;
 use crate::output::mixup::{self, Wanted};
 use crate::output::report::{self, write_error};
-use crate::output::standard::Backpressure;
+use crate::output::standard::{Backpressure, Printer};
 use crate::output::{is_lost, write_stderr, write_stdout};
 use crate::shutdown::{Reason, Shutdown};
 use flate2::bufread::MultiGzDecoder;
@@ -17,7 +17,7 @@ use rumormill_scenario::measure::LoadMeter;
 use rumormill_scenario::recording::{Player, Reader, RecordingError, destination, shiviz};
 use rumormill_scenario::report::replay_summary;
 use rumormill_scenario::state::model::{HostCommand, Snapshot};
-use rumormill_scenario::state::{Format, Record, RunEvent, RunState};
+use rumormill_scenario::state::{Format, Lines, Record, RunEvent, RunState};
 use rumormill_scenario::values::format::{format_duration, plural};
 use rumormill_ui::Switching;
 use rumormill_ui::terminal::Blocking;
@@ -106,76 +106,58 @@ impl<'a> Replay<'a> {
         let failed = |error: RecordingError| recording_error(self.file, &error);
         let mut reader = Reader::open(self.path()).map_err(failed)?;
         let mut lines = display.lines(format, &reader.run, Backpressure::Wait);
-        let start = reader.run.start;
         lines.introduce(&reader.run).map_err(output_error)?;
-        let (started, at) = (Instant::now(), self.at);
-        let (mut lost, mut complete) = (0, false);
-        // Only the summary needs the state, which takes longer to follow than the lines take to
-        // print.
+
+        let started = Instant::now();
+        let start = reader.run.start;
+        let mut played_until = start;
+        let mut lost_events = 0;
+        let mut has_end = false;
+        // Only the summary needs the state, and updating it is slower than printing the lines.
         let mut state = report::is_for_people(Some(format)).then(|| RunState::new(&reader.run));
-        let mut played = start;
+
         while !lines.is_closed
-            && let Some(line) = reader.next().map_err(failed)?
+            && let Some(record) = reader.next().map_err(failed)?
         {
+            let offset = record.at().since(start);
             if let Some(speed) = self.speed {
-                let due = started + speed.real_time(line.at().since(start).saturating_sub(at));
-                if due > Instant::now() {
-                    lines.flush().map_err(output_error)?;
-                }
-                while !lines.is_closed && !shutdown.is_triggered() && Instant::now() < due {
-                    thread::sleep(
-                        due.saturating_duration_since(Instant::now()).min(CHECK_INTERVAL),
-                    );
-                }
+                let due = started + speed.real_time(offset.saturating_sub(self.at));
+                wait_until(due, &mut lines, shutdown)?;
             }
             if shutdown.is_triggered() {
                 break;
             }
-            played = played.max(line.at());
+
+            played_until = played_until.max(record.at());
             if let Some(state) = &mut state {
-                state.update(&line);
+                state.update(&record);
             }
-            match &line {
-                Record::Control { control: RunEvent::Lost { count }, .. } => lost += count,
-                Record::Control { control: RunEvent::End, .. } => complete = true,
-                line if line.at().since(start) < at => lines.skip(line),
-                line => lines.line(line).map_err(output_error)?,
+            match &record {
+                Record::Control { control: RunEvent::Lost { count }, .. } => lost_events += count,
+                Record::Control { control: RunEvent::End, .. } => has_end = true,
+                _ if offset < self.at => lines.skip(&record),
+                _ => lines.line(&record).map_err(output_error)?,
             }
         }
         if lines.is_closed {
             return Ok(Reason::OutputClosed);
         }
+
         lines.flush().map_err(output_error)?;
         if let Some(state) = &mut state {
-            print_summary(&state.snapshot(played));
+            print_summary(&state.snapshot(played_until));
         }
-        if complete && played.since(start) < at {
-            let length = format_duration(played.since(start));
+
+        let length = played_until.since(start);
+        if has_end && length < self.at {
+            let length = format_duration(length);
             write_stderr(format_args!(
                 "warning: the recording ends at {length}, so choose an earlier moment for --at"
             ));
         }
-        if lost > 0 {
-            write_stderr(format_args!(
-                "warning: {lost} events are missing because they arrived too fast to be recorded"
-            ));
-        }
+        warn_of_lost_events(lost_events);
         warn_of_skipped_lines(&reader);
-        if let Some(line) = reader.invalid_line {
-            write_stderr(format_args!(
-                "warning: line {line} of the recording is invalid, so the rest is not played"
-            ));
-        } else if reader.is_truncated {
-            write_stderr(format_args!(
-                "warning: the recording ends in the middle of a line: its run was killed, or the \
-                 disk was full"
-            ));
-        } else if !complete && !shutdown.is_triggered() {
-            write_stderr(format_args!(
-                "warning: the recording has no end: its run was killed, still runs, or could not \
-                 write more"
-            ));
-        }
+        warn_of_early_end(&reader, has_end, shutdown);
         Ok(Reason::TimeUp)
     }
 
@@ -187,8 +169,8 @@ impl<'a> Replay<'a> {
     ) -> Result<Reason, CliError> {
         let failed = |error: RecordingError| recording_error(self.file, &error);
         let mut player = Player::open(self.path(), display.log_level()).map_err(failed)?;
-        (player.speed, player.story_sets_speed) =
-            (self.speed.unwrap_or(Speed::REAL), self.speed.is_none());
+        player.speed = self.speed.unwrap_or(Speed::REAL);
+        player.story_sets_speed = self.speed.is_none();
         // The first frame already shows the events of the start.
         player.seek(self.at).map_err(failed)?;
         let slot: RunSlot = Arc::new(Mutex::new(player.run_snapshot()));
@@ -262,6 +244,51 @@ fn print_summary(last: &Snapshot) {
     write_stdout(&format!("\n{}\n", replay_summary(last)));
 }
 
+/// Flushes the printed lines and sleeps until `due`, unless that has passed. A shutdown or a closed
+/// output ends the wait early.
+fn wait_until(
+    due: Instant,
+    lines: &mut Lines<Printer>,
+    shutdown: &Shutdown,
+) -> Result<(), CliError> {
+    if due > Instant::now() {
+        lines.flush().map_err(output_error)?;
+    }
+    while !lines.is_closed && !shutdown.is_triggered() && Instant::now() < due {
+        let remaining = due.saturating_duration_since(Instant::now());
+        thread::sleep(remaining.min(CHECK_INTERVAL));
+    }
+    Ok(())
+}
+
+fn warn_of_lost_events(count: u64) {
+    if count > 0 {
+        write_stderr(format_args!(
+            "warning: {count} events are missing because they arrived too fast to be recorded"
+        ));
+    }
+}
+
+/// Warns if the recording broke off before its run ended. `has_end` says whether the reader has
+/// reached [`RunEvent::End`].
+fn warn_of_early_end(reader: &Reader, has_end: bool, shutdown: &Shutdown) {
+    if let Some(line) = reader.invalid_line {
+        write_stderr(format_args!(
+            "warning: line {line} of the recording is invalid, so the rest is not played"
+        ));
+    } else if reader.is_truncated {
+        write_stderr(format_args!(
+            "warning: the recording ends in the middle of a line: its run was killed, or the \
+             disk was full"
+        ));
+    } else if !has_end && !shutdown.is_triggered() {
+        write_stderr(format_args!(
+            "warning: the recording has no end: its run was killed, still runs, or could not \
+             write more"
+        ));
+    }
+}
+
 fn warn_of_skipped_lines(reader: &Reader) {
     if reader.unknown_events > 0 {
         let events = plural(reader.unknown_events, "event", "events");
@@ -299,7 +326,8 @@ fn play(
     shutdown: &Shutdown,
 ) -> Result<(), RecordingError> {
     let mut meter = LoadMeter::default();
-    let (mut last, mut last_snapshot) = (Instant::now(), Instant::now());
+    let mut last = Instant::now();
+    let mut last_snapshot = Instant::now();
     while !shutdown.is_triggered() {
         let started = Instant::now();
         let pause = if player.is_seeking() {
