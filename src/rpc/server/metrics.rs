@@ -20,9 +20,141 @@ const CUSTOM: &str = "custom";
 #[derive(Default)]
 struct Text(String);
 
+/// The labels of a sample, as pairs of name and value.
 type Labels<'a> = Vec<(&'a str, &'a str)>;
-/// The name of a metric, its description, and its value for a `T`.
-type Metric<T, V> = (&'static str, &'static str, fn(&T) -> V);
+
+/// The definition of a Prometheus metric that has one sample for each `T`.
+struct Metric<T> {
+    name: &'static str,
+    help: &'static str,
+    value: fn(&T) -> f64,
+}
+
+/// The metrics that have one sample for each node.
+const NODE_METRICS: &[Metric<Node>] = &[
+    Metric {
+        name: "rumormill_up",
+        help: "Whether the node runs.",
+        value: |node| flag(node.is_running()),
+    },
+    Metric {
+        name: "rumormill_block_height",
+        help: "Height of the tip.",
+        value: |node| node.height as f64,
+    },
+    Metric {
+        name: "rumormill_chain_stalled",
+        help: "Whether there was no new block for much longer than the block time.",
+        value: |node| flag(node.stall.is_some()),
+    },
+    Metric {
+        name: "rumormill_sync_target_height",
+        help: "Height that the node synchronizes to.",
+        value: |node| node.sync.target as f64,
+    },
+    Metric {
+        name: "rumormill_blocks_mined_total",
+        help: "Mined blocks that became the tip.",
+        value: |node| node.blocks_mined as f64,
+    },
+    Metric {
+        name: "rumormill_blocks_received_total",
+        help: "Blocks received from peers.",
+        value: |node| node.blocks_received as f64,
+    },
+    Metric {
+        name: "rumormill_reorgs_total",
+        help: "Changes of the main chain that removed blocks.",
+        value: |node| node.reorgs.0 as f64,
+    },
+    Metric {
+        name: "rumormill_chain_transactions",
+        help: "Transactions on the main chain.",
+        value: |node| node.transactions as f64,
+    },
+    Metric {
+        name: "rumormill_mempool_transactions",
+        help: "Transactions in the mempool.",
+        value: |node| node.mempool.0 as f64,
+    },
+    Metric {
+        name: "rumormill_mempool_bytes",
+        help: "Size of the mempool.",
+        value: |node| node.mempool.1 as f64,
+    },
+    Metric {
+        name: "rumormill_known_addresses",
+        help: "Addresses in the address book.",
+        value: |node| f64::from(node.known_addresses),
+    },
+    Metric {
+        name: "rumormill_bans",
+        help: "Banned peers and IP addresses.",
+        value: |node| node.ban_count() as f64,
+    },
+    Metric {
+        name: "rumormill_unstored_blocks",
+        help: "Blocks that wait because they cannot be stored.",
+        value: |node| node.unstored_blocks as f64,
+    },
+    Metric {
+        name: "rumormill_warnings_total",
+        help: "Warnings in the log.",
+        value: |node| node.warning_count as f64,
+    },
+    Metric {
+        name: "rumormill_punched_peers",
+        help: "Connected peers that were reached by hole punching.",
+        value: |node| {
+            node.peers.iter().filter(|peer| peer.is_ready && peer.is_punched).count() as f64
+        },
+    },
+    Metric {
+        name: "rumormill_peers_limit",
+        help: "Limit of connections with peers.",
+        value: |node| f64::from(node.max_peers),
+    },
+    Metric {
+        name: "rumormill_mining_hashes_per_second",
+        help: "Speed of the miner; 0 if the node does not mine.",
+        value: |node| node.mining.map_or(0.0, |mining| mining.tries_per_second as f64),
+    },
+    Metric {
+        name: "rumormill_outbox_messages",
+        help: "Messages that wait to be sent to peers.",
+        value: |node| node.peers.iter().map(|peer| peer.outbox.messages).sum::<u64>() as f64,
+    },
+    Metric {
+        name: "rumormill_lowest_reputation",
+        help: "Lowest reputation of a connected peer, from -100 to 100; 100 without peers.",
+        value: |node| node.peers.iter().map(|peer| peer.reputation).fold(100.0, f64::min),
+    },
+];
+
+/// The metrics that have one sample for each kind of message.
+const MESSAGE_METRICS: &[Metric<MessageCount>] = &[
+    Metric {
+        name: "rumormill_messages_received_total",
+        help: "Messages received by all nodes.",
+        value: |kind| kind.count as f64,
+    },
+    Metric {
+        name: "rumormill_messages_received_bytes_total",
+        help: "Bytes of the received messages.",
+        value: |kind| kind.bytes as f64,
+    },
+    Metric {
+        name: "rumormill_messages_sent_total",
+        help: "Messages sent by all nodes, each receiver counted, also those that were dropped \
+               later because the receiver was too slow.",
+        value: |kind| kind.sent as f64,
+    },
+    Metric {
+        name: "rumormill_messages_duplicate_total",
+        help: "Received content that was not new.",
+        value: |kind| kind.duplicates as f64,
+    },
+];
 
 impl Text {
     /// Adds a metric with all its samples. Counters have a name that ends with `_total`.
@@ -84,15 +216,35 @@ pub(crate) async fn of_run(run: &LiveRun) -> String {
     text.0
 }
 
-/// The metrics that a snapshot has.
+/// Formats all metrics that can be derived from a snapshot.
 fn text(snapshot: &Snapshot) -> String {
     let mut text = Text::default();
-    let version = env!("CARGO_PKG_VERSION");
-    text.add(
-        "rumormill_build_info",
-        "The version of the program.",
-        [(vec![("version", version)], 1.0)],
-    );
+    add_process(&mut text);
+    add_node_values(&mut text, snapshot);
+    add_peers(&mut text, snapshot);
+    add_reachability(&mut text, snapshot);
+    add_sync(&mut text, snapshot);
+    add_failures(&mut text, snapshot);
+    add_discovery(&mut text, snapshot);
+    add_messages(&mut text, snapshot);
+    add_problems(&mut text, snapshot);
+    text.0
+}
+
+/// Converts a boolean to the value of a gauge: 1 or 0.
+fn flag(is_set: bool) -> f64 {
+    f64::from(u8::from(is_set))
+}
+
+/// Returns the labels of a sample that belongs to a node and has one more dimension.
+fn node_labels<'a>(node: &'a Node, label: &'a str, value: &'a str) -> Labels<'a> {
+    vec![("node", node.stable_name()), (label, value)]
+}
+
+fn add_process(text: &mut Text) {
+    let labels = vec![("version", env!("CARGO_PKG_VERSION"))];
+    text.add("rumormill_build_info", "The version of the program.", [(labels, 1.0)]);
+
     if let Some(bytes) = resident_memory("self") {
         text.add(
             "process_resident_memory_bytes",
@@ -100,161 +252,98 @@ fn text(snapshot: &Snapshot) -> String {
             [(Vec::new(), bytes as f64)],
         );
     }
+}
 
-    let nodes: [Metric<Node, f64>; 19] = [
-        ("rumormill_up", "Whether the node runs.", |node| f64::from(u8::from(node.is_running()))),
-        ("rumormill_block_height", "Height of the tip.", |node| node.height as f64),
-        (
-            "rumormill_chain_stalled",
-            "Whether there was no new block for much longer than the block time.",
-            |node| f64::from(u8::from(node.stall.is_some())),
-        ),
-        ("rumormill_sync_target_height", "Height that the node synchronizes to.", |node| {
-            node.sync.target as f64
-        }),
-        ("rumormill_blocks_mined_total", "Mined blocks that became the tip.", |node| {
-            node.blocks_mined as f64
-        }),
-        ("rumormill_blocks_received_total", "Blocks received from peers.", |node| {
-            node.blocks_received as f64
-        }),
-        ("rumormill_reorgs_total", "Changes of the main chain that removed blocks.", |node| {
-            node.reorgs.0 as f64
-        }),
-        ("rumormill_chain_transactions", "Transactions on the main chain.", |node| {
-            node.transactions as f64
-        }),
-        ("rumormill_mempool_transactions", "Transactions in the mempool.", |node| {
-            node.mempool.0 as f64
-        }),
-        ("rumormill_mempool_bytes", "Size of the mempool.", |node| node.mempool.1 as f64),
-        ("rumormill_known_addresses", "Addresses in the address book.", |node| {
-            f64::from(node.known_addresses)
-        }),
-        ("rumormill_bans", "Banned peers and IP addresses.", |node| node.ban_count() as f64),
-        ("rumormill_unstored_blocks", "Blocks that wait because they cannot be stored.", |node| {
-            node.unstored_blocks as f64
-        }),
-        ("rumormill_warnings_total", "Warnings in the log.", |node| node.warning_count as f64),
-        (
-            "rumormill_punched_peers",
-            "Connected peers that were reached by hole punching.",
-            |node| node.peers.iter().filter(|peer| peer.is_ready && peer.is_punched).count() as f64,
-        ),
-        ("rumormill_peers_limit", "Limit of connections with peers.", |node| {
-            f64::from(node.max_peers)
-        }),
-        (
-            "rumormill_mining_hashes_per_second",
-            "Speed of the miner; 0 if the node does not mine.",
-            |node| node.mining.map_or(0.0, |mining| mining.tries_per_second as f64),
-        ),
-        ("rumormill_outbox_messages", "Messages that wait to be sent to peers.", |node| {
-            node.peers.iter().map(|peer| peer.outbox.messages).sum::<u64>() as f64
-        }),
-        (
-            "rumormill_lowest_reputation",
-            "Lowest reputation of a connected peer, from -100 to 100; 100 without peers.",
-            |node| node.peers.iter().map(|peer| peer.reputation).fold(100.0, f64::min),
-        ),
-    ];
-    for (name, help, value) in nodes {
-        text.add_nodes(snapshot, name, help, value);
+fn add_node_values(text: &mut Text, snapshot: &Snapshot) {
+    for metric in NODE_METRICS {
+        text.add_nodes(snapshot, metric.name, metric.help, metric.value);
     }
+
     let tip_age = |node: &Node| snapshot.clock.elapsed.saturating_sub(node.tip_since).as_secs_f64();
     text.add_nodes(snapshot, "rumormill_tip_age_seconds", "Time since the tip changed.", tip_age);
+}
+
+fn add_peers(text: &mut Text, snapshot: &Snapshot) {
     let directions = [("inbound", Direction::Inbound), ("outbound", Direction::Outbound)];
-    let peers = snapshot.nodes.iter().flat_map(|node| {
-        directions.map(|(label, direction)| {
-            let count = node
-                .peers
-                .iter()
-                .filter(|peer| peer.is_ready && peer.direction == direction)
-                .count();
-            (vec![("node", node.stable_name()), ("direction", label)], count as f64)
-        })
-    });
-    text.add("rumormill_peers", "Connected peers.", peers);
-    let reachability = snapshot.nodes.iter().flat_map(|node| {
-        ["reachable", "behind-router", "unknown", "blocked", "wrong-family"].map(|state| {
-            (
-                vec![("node", node.stable_name()), ("state", state)],
-                f64::from(u8::from(node.reachability.name() == state)),
-            )
-        })
-    });
+    let mut samples = Vec::new();
+    for node in &snapshot.nodes {
+        for (label, direction) in directions {
+            let ready = node.peers.iter().filter(|peer| peer.is_ready);
+            let count = ready.filter(|peer| peer.direction == direction).count();
+            samples.push((node_labels(node, "direction", label), count as f64));
+        }
+    }
+    text.add("rumormill_peers", "Connected peers.", samples);
+}
+
+fn add_reachability(text: &mut Text, snapshot: &Snapshot) {
+    let mut samples = Vec::new();
+    for node in &snapshot.nodes {
+        for state in ["reachable", "behind-router", "unknown", "blocked", "wrong-family"] {
+            let is_current = node.reachability.name() == state;
+            samples.push((node_labels(node, "state", state), flag(is_current)));
+        }
+    }
     text.add(
         "rumormill_reachability",
         "Whether others can dial the node: 1 for the state that it is in.",
-        reachability,
+        samples,
     );
-    add_sync(&mut text, snapshot);
-    let failures = snapshot.nodes.iter().flat_map(|node| {
-        node.failures
-            .iter()
-            .map(|(part, _)| (vec![("node", node.stable_name()), ("part", &**part)], 1.0))
-    });
-    text.add("rumormill_failures", "1 for each part of the node that is failing.", failures);
-    add_discovery(&mut text, snapshot);
+}
 
-    let kinds = message_kinds(&snapshot.messages);
-    let messages: [Metric<MessageCount, u64>; 4] = [
-        ("rumormill_messages_received_total", "Messages received by all nodes.", |kind| kind.count),
-        ("rumormill_messages_received_bytes_total", "Bytes of the received messages.", |kind| {
-            kind.bytes
-        }),
-        (
-            "rumormill_messages_sent_total",
-            "Messages sent by all nodes, each receiver counted, also those that were dropped \
-             later because the receiver was too slow.",
-            |kind| kind.sent,
-        ),
-        ("rumormill_messages_duplicate_total", "Received content that was not new.", |kind| {
-            kind.duplicates
-        }),
-    ];
-    for (name, help, value) in messages {
-        text.add(
-            name,
-            help,
-            kinds.iter().map(|(kind, count)| (vec![("kind", *kind)], value(count) as f64)),
-        );
+fn add_failures(text: &mut Text, snapshot: &Snapshot) {
+    let mut samples = Vec::new();
+    for node in &snapshot.nodes {
+        for (part, _) in node.failures.iter() {
+            samples.push((node_labels(node, "part", part), 1.0));
+        }
     }
-    let dropped = kinds.iter().flat_map(|(kind, count)| {
-        count
-            .dropped
-            .iter()
-            .map(|(reason, count)| (vec![("kind", *kind), ("reason", &**reason)], *count as f64))
-    });
+    text.add("rumormill_failures", "1 for each part of the node that is failing.", samples);
+}
+
+fn add_messages(text: &mut Text, snapshot: &Snapshot) {
+    let kinds = message_kinds(&snapshot.messages);
+    for Metric { name, help, value } in MESSAGE_METRICS {
+        let samples = kinds.iter().map(|(kind, count)| (vec![("kind", *kind)], value(count)));
+        text.add(name, help, samples);
+    }
+
+    let mut dropped = Vec::new();
+    for (kind, counts) in kinds.iter() {
+        for (reason, count) in &counts.dropped {
+            dropped.push((vec![("kind", *kind), ("reason", &**reason)], *count as f64));
+        }
+    }
     text.add(
         "rumormill_messages_dropped_total",
         "Messages and content that were dropped.",
         dropped,
     );
+}
 
+fn add_problems(text: &mut Text, snapshot: &Snapshot) {
     let severities = [
         ("notice", Severity::Notice),
         ("warning", Severity::Warning),
         ("critical", Severity::Critical),
     ];
-    let problems = severities.map(|(label, severity)| {
+    let samples = severities.map(|(label, severity)| {
         let count = snapshot.problems.iter().filter(|problem| problem.severity == severity).count();
         (vec![("severity", label)], count as f64)
     });
     text.add(
         "rumormill_problems",
         "Problems, of which the dashboard shows those with one cause as one.",
-        problems,
+        samples,
     );
-    text.0
 }
 
 fn add_sync(text: &mut Text, snapshot: &Snapshot) {
     let mut statuses = Vec::new();
     for node in &snapshot.nodes {
         for status in SyncStatus::VARIANTS {
-            let labels = vec![("node", node.stable_name()), ("status", status.into_str())];
-            statuses.push((labels, f64::from(u8::from(node.sync_status() == *status))));
+            let labels = node_labels(node, "status", status.into_str());
+            statuses.push((labels, flag(node.sync_status() == *status)));
         }
     }
     text.add(
@@ -284,14 +373,14 @@ fn add_discovery(text: &mut Text, snapshot: &Snapshot) {
         "Attempts to connect to a peer, not counting feelers and queries.",
         |node| node.dials.attempts as f64,
     );
-    let failures = snapshot.nodes.iter().flat_map(|node| {
-        Dials::REASONS.map(|reason| {
-            (
-                vec![("node", node.stable_name()), ("reason", reason)],
-                node.dials.failures.get(reason).copied().unwrap_or(0) as f64,
-            )
-        })
-    });
+
+    let mut failures = Vec::new();
+    for node in &snapshot.nodes {
+        for reason in Dials::REASONS {
+            let count = node.dials.failures.get(reason).copied().unwrap_or(0);
+            failures.push((node_labels(node, "reason", reason), count as f64));
+        }
+    }
     text.add(
         "rumormill_dial_failures_total",
         "Attempts to connect to a peer that failed, by reason.",
@@ -303,14 +392,14 @@ fn add_discovery(text: &mut Text, snapshot: &Snapshot) {
         "Lost peers that were connected again.",
         |node| counter(node, "peers recovered") as f64,
     );
-    let learned = snapshot.nodes.iter().flat_map(|node| {
-        ["exchange", "lookup", "seed", "inbound"].map(|source| {
-            (
-                vec![("node", node.stable_name()), ("source", source)],
-                counter(node, &format!("{source} addresses")) as f64,
-            )
-        })
-    });
+
+    let mut learned = Vec::new();
+    for node in &snapshot.nodes {
+        for source in ["exchange", "lookup", "seed", "inbound"] {
+            let count = counter(node, &format!("{source} addresses"));
+            learned.push((node_labels(node, "source", source), count as f64));
+        }
+    }
     text.add(
         "rumormill_addresses_learned_total",
         "New addresses in the address book, by where they came from.",
