@@ -19,9 +19,9 @@ use std::io::{self, IsTerminal};
 use std::process::ExitCode;
 use std::time::Duration;
 
-/// How long `balance` mentions a payment that has failed.
+/// How long `rumormill balance` keeps mentioning a payment after it has failed.
 const RECENT: Duration = Duration::from_secs(24 * 3_600);
-/// Payments that are described one by one on standard error.
+/// The maximum number of unconfirmed payments that are described individually on standard error.
 const NOTES: usize = 10;
 
 #[derive(Debug, clap::Args)]
@@ -99,8 +99,8 @@ pub(super) fn balance(arguments: &AccountArguments) -> Result<ExitCode, CliError
     })
 }
 
-/// An account as it was before the entries of its history that have been read. Once it is empty,
-/// older blocks needn't be searched.
+/// The part of an account's balance and payment count that the history entries read so far don't
+/// explain. Once both are zero, older blocks needn't be searched.
 #[derive(Debug, PartialEq, Eq)]
 struct Unexplained {
     balance: i128,
@@ -126,7 +126,7 @@ impl Unexplained {
     }
 }
 
-/// Prints the whole history, as it arrives.
+/// Runs `rumormill history`: prints an account's whole history, page by page as it arrives.
 pub(super) fn history(
     HistoryArguments { all, account: arguments }: &HistoryArguments,
 ) -> Result<ExitCode, CliError> {
@@ -147,8 +147,8 @@ pub(super) fn history(
         let earlier = Unexplained::of(&client.chain_account(&id).await?);
         let mut part = client.chain_history(&id, None).await?;
         let mut unexplained = Unexplained::of(&client.chain_account(&id).await?);
-        // Otherwise a block has changed the account, and the first page may or may not include that
-        // one.
+        // If the two differ, a block has changed the account meanwhile, and the first page may or
+        // may not include that block.
         let may_stop_early = unexplained == earlier;
 
         let mut first_block = 0;
@@ -244,8 +244,8 @@ fn unconfirmed_line(payment: &PaymentInfo, account: &AccountId) -> String {
     )
 }
 
-/// A line of the history. `place` is the height of a block, or the state of a payment that is in
-/// none.
+/// Formats one line of an account's history. `place` is the height of the block, or the state of a
+/// payment that isn't in a block.
 fn line(
     place: &str,
     kind: &str,

@@ -124,7 +124,8 @@ Examples:
   rumormill cluster partition-heal
   rumormill cluster hello --headless --duration 30s";
 
-/// The arguments that `-h` shows, so that it fits on a screen of 80x24.
+/// The arguments that `cluster -h` shows, each with a short help text, so that the page fits on an
+/// 80x24 screen.
 const SHORT_HELP: [(&str, &str); 8] = [
     ("preset", "A name from `rumormill preset list`, or a file [default: ring-8]"),
     ("data_dir", "Keep the cluster here, and resume it from here"),
@@ -169,8 +170,8 @@ fn first_port(text: &str) -> Result<u16, &'static str> {
         .ok_or("write a port from 1 to 65535, or omit --port to use any free ones")
 }
 
-/// The file of `cluster --junit`. It is taken from the bare words, because another argument may be
-/// invalid.
+/// Returns the path given to `cluster --junit`, if any. It scans the raw arguments, because another
+/// one may fail to parse.
 pub(super) fn junit_file() -> Option<PathBuf> {
     let mut words = std::env::args_os().skip(1).map(|word| word.to_string_lossy().into_owned());
     if words.next()? != "cluster" {
@@ -181,11 +182,11 @@ pub(super) fn junit_file() -> Option<PathBuf> {
     Some(paths::expand_text(&path).into())
 }
 
-/// What `rumormill cluster` does with its preset.
+/// How `rumormill cluster` runs its preset: once, once per seed, or to shrink a failure.
 #[derive(Clone, Copy)]
 enum Mode<'a> {
     Once,
-    /// Runs it with each of these seeds, and compares the results.
+    /// Runs the preset with each of these seeds, and compares the results.
     Seeds(&'a Seeds),
     /// Searches for a seed that fails, and simplifies that run.
     Shrink,
@@ -233,7 +234,7 @@ pub(super) fn run(
 }
 
 impl ClusterArguments {
-    /// Those of `rumormill cluster` alone.
+    /// Returns the arguments of a plain `rumormill cluster`, without any options.
     pub(super) fn by_default() -> Result<Self, CliError> {
         let matches =
             Self::augment_args(clap::Command::new("cluster")).try_get_matches_from(["cluster"]);
@@ -242,8 +243,8 @@ impl ClusterArguments {
             .map_err(|error| CliError::Usage(error.to_string()))
     }
 
-    /// Those for a preset from the picker. It keeps the look and the restrictions, but nothing that
-    /// was about the previous preset.
+    /// Returns the arguments for running a preset that the user has picked next. They keep the
+    /// display options and the restrictions, but nothing specific to the previous preset.
     pub(super) fn switched_to(&self, preset: &str) -> Result<Self, CliError> {
         Ok(Self {
             preset: Some(preset.to_owned()),
@@ -262,7 +263,7 @@ impl ClusterArguments {
         }
     }
 
-    /// The protocols that are compiled into the program, and those of `--protocol`.
+    /// Combines the protocols that are compiled into the program with those given by `--protocol`.
     fn protocols(
         &self,
         compiled: ProtocolFactories,
@@ -278,8 +279,8 @@ impl ClusterArguments {
         Ok(protocols)
     }
 
-    /// The preset with all changes from the arguments. Fails unless it suits the protocols, the
-    /// files and the other arguments.
+    /// Loads the preset and applies all overrides from the arguments. Fails unless it suits the
+    /// protocols, the files and the other arguments.
     fn checked_preset(&self, protocols: &Protocols) -> Result<Preset, CliError> {
         let mut preset = self.find_preset()?;
         if let Some(seed) = self.seed {
@@ -298,7 +299,8 @@ impl ClusterArguments {
         Ok(preset)
     }
 
-    /// The named preset, or else the one of the data directory, with the changes of `--set`.
+    /// Loads the named preset, or else the one stored in the data directory, and applies the
+    /// `--set` overrides.
     fn find_preset(&self) -> Result<Preset, CliError> {
         if let (None, Some(path)) = (&self.preset, &self.data_dir)
             && let Some(description) = Description::read(path)?
@@ -371,7 +373,7 @@ impl ClusterArguments {
         }
     }
 
-    /// The user's command, as one that only runs its seeds.
+    /// Returns the user's command line without `--shrink`, so that it only runs the seeds.
     fn without_shrink(&self) -> String {
         let words = std::env::args_os().skip(1).map(|word| word.to_string_lossy().into_owned());
         let words: Vec<_> = words.filter(|word| word != "--shrink").collect();
@@ -390,8 +392,9 @@ impl ClusterArguments {
             .or(has_default.then_some(ClusterServer::Default))
     }
 
-    /// Others must know the port of a server that is open to them, so it gets the one that a node's
-    /// would have.
+    /// Returns the RPC server address that `--rpc` or `--rpc-listen` asks for, if any. Remote
+    /// clients must know the port, so with `--rpc-listen` it defaults to the one that a single node
+    /// would use.
     fn requested_server(&self) -> Option<SocketAddr> {
         const FIRST_PORT: u16 = 8080;
         let Some(ip) = self.rpc_listen else {
@@ -407,7 +410,7 @@ impl ClusterArguments {
         cfg!(feature = "rpc") && has_user && !self.no_rpc && !self.readonly
     }
 
-    /// Whether anybody can see the messages of custom protocols.
+    /// Returns whether any output of this run can show the messages of custom protocols.
     fn shows_messages(&self) -> bool {
         let is_followed = match self.mode() {
             Mode::Once => {

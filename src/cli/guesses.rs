@@ -1,4 +1,4 @@
-//! Leads from a wrong guess on the command line to the right command.
+//! Suggests the right command when the user guesses a subcommand or an option that doesn't exist.
 //!
 //! Clap's own tips go by spelling alone, so they answer `--port` with `--plot`. These replace them.
 
@@ -8,8 +8,8 @@ use clap::error::{ContextKind, ContextValue, ErrorKind};
 use rumormill_scenario::BUILT_IN;
 use rumormill_scenario::values::toml_errors::nearest;
 
-/// What people type who know other tools: the commands, the words, and the tip. A word in capitals
-/// stands for any of that [`shape`].
+/// Tips for wrong guesses that users of other tools type. Each row has the commands that it applies
+/// to, the guessed words, and the tip. A word in capitals matches any word of that [`shape`].
 #[rustfmt::skip]
 const GUESSES: &[(&str, &str, &str)] = &[
     ("rumormill", "start run up serve launch init new NUMBER --port -p", "start a node with `rumormill node 8080`, or a whole network with `rumormill cluster`"),
@@ -73,10 +73,12 @@ const GUESSES: &[(&str, &str, &str)] = &[
     ("web", "--port -p --host NUMBER", "use `--listen 127.0.0.1:8000`"),
 ];
 
-/// Fewer letters begin too many names to say which one is meant.
+/// The minimum length of a guess that is completed as a prefix. A shorter one begins too many names
+/// to say which is meant.
 const MIN_PREFIX: usize = 3;
 
-/// Replaces clap's tips in an error about these words, which don't include the name of the program.
+/// Replaces clap's tips in a parse error with better ones. `words` is the command line without the
+/// program's name.
 pub(super) fn improve(error: &mut clap::Error, program: &mut Command, words: &[String]) {
     let Some(guess) = guess_in(error) else { return };
     let is_command = error.kind() == ErrorKind::InvalidSubcommand;
@@ -112,8 +114,8 @@ pub(super) fn improve(error: &mut clap::Error, program: &mut Command, words: &[S
     }
 }
 
-/// Adds the tip for a word that the parser has accepted, and that has then turned out to name
-/// nothing.
+/// Adds a tip, if there is one, to the error for an argument that parsed correctly but turned out
+/// to name nothing.
 pub(super) fn with_tip(error: CliError, command: &str, guess: &str) -> CliError {
     match listed(command, guess).or_else(|| listed(command, shape(guess))) {
         Some(tip) => CliError::Usage(format!("{error}\n\n  tip: {tip}")),
@@ -121,8 +123,8 @@ pub(super) fn with_tip(error: CliError, command: &str, guess: &str) -> CliError 
     }
 }
 
-/// The word that clap didn't expect. The wrong value of an option is no guess, because its parser
-/// says what it wants.
+/// Returns the word that clap didn't expect. An option's invalid value doesn't count, because its
+/// parser already says what it wants.
 fn guess_in(error: &clap::Error) -> Option<String> {
     let argument = error.get(ContextKind::InvalidArg).map(ToString::to_string);
     let kind = match error.kind() {
@@ -136,7 +138,7 @@ fn guess_in(error: &clap::Error) -> Option<String> {
     error.get(kind).map(ToString::to_string)
 }
 
-/// The subcommands that the first words name, the outermost first.
+/// Returns the nested subcommands that the first words name, the outermost first.
 fn command_path<'a>(program: &'a Command, words: &[String]) -> Vec<&'a Command> {
     let mut path = Vec::new();
     let mut command = program;
@@ -190,7 +192,7 @@ fn options(command: &Command) -> Vec<&str> {
         .collect()
 }
 
-/// The option or the subcommand that is a slip of the finger away, or that begins with the guess.
+/// Suggests the option or subcommand that begins with the guess, or that is a typo away from it.
 fn misspelled(command: &Command, guess: &str) -> Option<String> {
     let letters = guess.trim_start_matches('-');
     let is_option = guess.starts_with('-');
@@ -206,7 +208,7 @@ fn misspelled(command: &Command, guess: &str) -> Option<String> {
     Some(format!("did you mean `{}{meant}`?", if is_option { "--" } else { "" }))
 }
 
-/// Names the commands that do have an option.
+/// Returns a tip that names the other subcommands which accept the guessed option, if any do.
 fn elsewhere(program: &Command, guess: &str) -> Option<String> {
     let long = guess.strip_prefix("--")?;
     let owners: Vec<&str> = program

@@ -3,7 +3,7 @@
 use clap::{Arg, Command};
 use std::fmt::Write;
 
-/// The subcommands by what users want to do.
+/// The headings of the main help page, each with the subcommands listed under it.
 pub(super) const GROUPS: [(&str, &[&str]); 4] = [
     ("Run", &["node", "cluster", "watch", "status", "stop", "rpc", "web"]),
     ("Pay", &["wallet", "faucet", "pay", "bump", "cancel", "balance", "history"]),
@@ -11,10 +11,10 @@ pub(super) const GROUPS: [(&str, &[&str]); 4] = [
     ("Tools", &["store", "plot", "completions"]),
 ];
 
-/// Columns of the name of a subcommand, with the gap behind it.
+/// The width of the column of subcommand names in the help, including the gap after it.
 const NAME_COLUMNS: usize = 13;
 
-/// A page that gives the purpose of a command, then its examples, and then its options.
+/// A clap help template that shows a command's purpose, then its examples, and then its options.
 pub(super) const EXAMPLES_FIRST: &str =
     "{about-with-newline}\n{before-help}{usage-heading} {usage}\n\n{all-args}{after-help}";
 
@@ -39,7 +39,7 @@ fn put_examples_first(command: Command) -> Command {
     }
 }
 
-/// Lists the subcommands in groups. Clap has only one heading for them.
+/// Makes the main help page list the subcommands in groups. Clap has only one heading for them.
 pub(super) fn group_commands(program: Command) -> Command {
     let program = put_examples_first(program);
     let (heading, literal) =

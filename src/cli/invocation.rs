@@ -6,7 +6,8 @@ use std::path::{Path, PathBuf};
 
 const NAME: &str = "rumormill";
 
-/// What starts the program, if that isn't its bare name.
+/// Returns the command that the user starts this program with, such as `cargo run --`, or `None` if
+/// its bare name works.
 pub(super) fn detect() -> Option<String> {
     let typed = PathBuf::from(env::args_os().next()?);
     // A program with its own protocols has another name, and an installed one needs no help.

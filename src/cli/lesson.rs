@@ -52,7 +52,7 @@ fn checked_change(text: &str) -> Result<String, String> {
     preset_change(text).map(|_| text.to_owned())
 }
 
-/// Longer lines are hard to read.
+/// The maximum width of a lesson's text, in columns. Longer lines are hard to read.
 const COLUMNS: usize = 100;
 
 const EXAMPLES: &str = "\
@@ -169,7 +169,7 @@ fn this_program() -> io::Result<Command> {
     own_path().map(Command::new)
 }
 
-/// Runs a command of a lesson.
+/// Runs one of a lesson's `rumormill` commands as a child process in `directory`.
 fn execute(words: &[&str], directory: &Path) -> Result<(), CliError> {
     let command = shell::join(words);
     let output = this_program().and_then(|mut program| {
@@ -199,7 +199,7 @@ fn columns() -> usize {
     rumormill_ui::terminal_columns().unwrap_or(COLUMNS).min(COLUMNS)
 }
 
-/// A part of a page as plain text, in lines that are easy to read.
+/// Converts Markdown from a lesson's page to indented plain text, wrapped to the terminal.
 fn text(markdown: &str, indent: &str) -> String {
     wrapped(markdown, indent, columns())
 }

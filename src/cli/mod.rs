@@ -82,7 +82,7 @@ Exit codes:
   130  a sweep, or a run with --duration or --seeds, that was interrupted before
        its verdict";
 
-/// The version, with the commit if the build knew it: `0.1.1 (abcd1234)`.
+/// Returns the program's version, with the commit if the build knew it: `0.1.1 (abcd1234)`.
 fn version() -> String {
     let version = env!("CARGO_PKG_VERSION");
     rumormill_scenario::report::COMMIT
@@ -199,7 +199,7 @@ pub fn main() -> ExitCode {
     main_with(ProtocolFactories::default())
 }
 
-/// The same for a program with custom protocols, which run on every node.
+/// Parses the command line and runs the subcommand, with custom protocols on every node.
 ///
 /// All subcommands and options work, such as `cluster mesh-16`, except `cluster --processes`.
 pub fn main_with(protocols: ProtocolFactories) -> ExitCode {
@@ -210,7 +210,7 @@ pub fn main_with(protocols: ProtocolFactories) -> ExitCode {
     }
     let matches = (!playlist::starts_with_picker()).then(parse_or_exit);
 
-    // Commands that know what they need say so if that is too much.
+    // Commands that know how many files they need warn by themselves if the limit is too low.
     open_files::raise(open_files::USUAL);
     let shutdown = Shutdown::new();
     shutdown::install_panic_hook(shutdown.clone());
@@ -220,7 +220,7 @@ pub fn main_with(protocols: ProtocolFactories) -> ExitCode {
         None => playlist::start_with_picker(&protocols, &shutdown),
     };
 
-    // A thread that still waits for a program has not dropped it.
+    // A thread may still be waiting on a protocol's child process, which then hasn't been dropped.
     crate::program::end_all();
     crate::session::stop_request::finish();
     warn_of_dropped_lines();
@@ -247,7 +247,8 @@ fn parse() -> Result<ArgMatches, clap::Error> {
     Ok(matches)
 }
 
-/// Prints and exits on an invalid argument, `--help` and `--version`.
+/// Parses the command line. Prints a message and exits on an invalid argument, `--help` and
+/// `--version`.
 fn parse_or_exit() -> ArgMatches {
     let matches = parse();
     let is_only_help = matches.as_ref().is_err_and(|error| !error.use_stderr());

@@ -38,7 +38,8 @@ Examples, each in its own terminal (the later nodes dial the first):
   rumormill node 8081 127.0.0.1:8080
   rumormill node 8082 8080 --headless";
 
-/// The arguments that `-h` shows, so that it fits on a screen of 80x24.
+/// The arguments that `node -h` shows, each with a short help text, so that the page fits on an
+/// 80x24 screen.
 const SHORT_HELP: [(&str, &str); 8] = [
     ("port", "Port to listen on"),
     ("peers", "Peers to dial: host:port, or a local port or name"),
@@ -73,8 +74,8 @@ Configuration:
   (PEER, --dns-seed) replaces the one that it overrides. Every switch has an
   opposite, such as --mine or --no-ephemeral, for overriding a file.";
 
-/// Lets a PEER be a name. A file or a variable outlives the nodes that run now, so those take only
-/// addresses.
+/// Lets a PEER on the command line be the name of a running node. Configuration files and
+/// environment variables outlive such nodes, so they accept only addresses.
 fn accept_names(argument: Arg) -> Arg {
     if argument.get_id() == "peers" {
         argument.value_parser(lookup::peer_address)
@@ -114,8 +115,8 @@ pub(super) fn run(
     protocols.check().and(result)
 }
 
-/// The first data directory for a port. Nodes on any free port have several, and share the
-/// configuration in the first.
+/// Returns the default data directory for a port. Nodes on "any free port" have several, and share
+/// the configuration in the first.
 fn default_data_dir(network: Option<&NetworkName>, port: u16) -> Option<PathBuf> {
     data_directories(network, port).ok()?.into_iter().next()
 }

@@ -1,4 +1,4 @@
-//! What a bare `rumormill status` shows if several nodes answer: a row for each.
+//! The table that a bare `rumormill status` prints if several nodes answer, with a row for each.
 
 use super::other_nodes::OtherNodes;
 use super::status::health_phrase;
@@ -11,7 +11,8 @@ use std::process::ExitCode;
 
 const TITLES: [&str; 5] = ["node", "name", "height", "peers", "health"];
 
-/// `nodes` are named as the command line accepts them. Fails unless all are healthy.
+/// Prints a table with the status of each node, and returns a failing exit code unless all are
+/// healthy. `nodes` are named as the command line accepts them.
 pub(super) async fn print(nodes: &[String]) -> ExitCode {
     let mut rows = vec![TITLES.map(str::to_owned).to_vec()];
     let mut are_healthy = true;

@@ -1,5 +1,5 @@
-//! The user's nodes and clusters that a report of `rumormill status` isn't about, but that it
-//! mustn't leave out.
+//! The user's other nodes and clusters, which `rumormill status` mentions below its report so that
+//! they aren't overlooked.
 
 use super::stopped;
 use crate::lookup::roster::Stopped;
@@ -17,16 +17,16 @@ pub(super) struct OtherNodes {
 }
 
 impl OtherNodes {
-    /// For a user who has named a node. No other server is asked, because a frozen one would hold
-    /// up the report for seconds.
+    /// Finds the crashed and frozen nodes to mention when the user has named one node. No other
+    /// server is contacted, because a frozen one would hold up the report for seconds.
     pub(super) fn beside_named() -> Self {
         let found = lookup::find(&Query::Any);
         let frozen = found.all().iter().filter_map(Unreachable::if_frozen);
         Self { crashed: found.crashed(system_time()), running: frozen.collect() }
     }
 
-    /// For a user who has named none, so that all servers were asked. The report is about those
-    /// with these names.
+    /// Finds the other nodes and clusters to mention when the user has named none, so that all
+    /// servers have been tried. `reported` names those that the report already covers.
     pub(super) fn beside_all(reported: &[String]) -> Self {
         let found = lookup::find(&Query::Any);
 
@@ -55,7 +55,8 @@ impl OtherNodes {
         Self { crashed: found.crashed(system_time()), running }
     }
 
-    /// Titles, each with its lines. A section without lines isn't printed.
+    /// Returns the title and the text of each report section about other nodes. A section with
+    /// empty text isn't printed.
     pub(super) fn sections(&self) -> [(&'static str, String); 2] {
         let running = self.running.iter().map(|node| format!("{node}\n")).collect();
         [

@@ -4,13 +4,14 @@
 use clap::{ArgMatches, Command};
 use rumormill_scenario::values::format::exact;
 
-/// In bytes. No path on Linux or macOS is longer.
+/// The maximum length of an argument that names something, in bytes. No path on Linux or macOS is
+/// longer.
 const MAX_LENGTH: usize = 4_096;
-/// The values that name something. Others may be long for a reason, such as a list of seeds or the
-/// data of a call.
+/// The clap value names of the arguments whose length is limited, because they name something.
+/// Others may be long for a reason, such as a list of seeds or the data of a call.
 const NAMES: [&str; 9] =
     ["NODE", "PEER", "HOST", "HOST:PORT", "PRESET", "FILE", "DIR", "DIRECTORY", "DIR|PID"];
-/// Bytes that are kept at each end of a line that is cut.
+/// The number of bytes kept at each end of an error line that is abbreviated.
 const KEPT: usize = 160;
 
 /// Refuses a name that is too long to name anything, before a command looks or waits for it.
@@ -32,7 +33,8 @@ pub(super) fn check(command: &Command, matches: &ArgMatches) -> Result<(), Strin
     command.find_subcommand(name).map_or(Ok(()), |inner| check(inner, matches))
 }
 
-/// An error without the middle of the lines that repeat such an argument. `None` if it has none.
+/// Cuts the middle out of each line of an error message that repeats an oversized argument. Returns
+/// `None` if no line is too long.
 pub(super) fn abbreviated(error: &str) -> Option<String> {
     if error.lines().all(|line| line.len() <= MAX_LENGTH) {
         return None;

@@ -12,12 +12,14 @@ use rumormill_scenario::values::shell;
 use rumormill_ui::Switching;
 use std::process::ExitCode;
 
-/// Whether the program was started without arguments, by somebody who can see a dashboard.
+/// Returns whether the program should open the preset picker: it was started without arguments, on
+/// a terminal that can show a dashboard.
 pub(super) fn starts_with_picker() -> bool {
     std::env::args_os().len() == 1 && display::has_terminal(false)
 }
 
-/// What a bare `rumormill` ends with if it can't show the picker.
+/// Returns the message that a bare `rumormill` ends with if there is no terminal to show the
+/// picker.
 pub(super) fn without_terminal() -> String {
     format!(
         "Nothing was started, because the menu of demos, clusters and lessons needs a \
@@ -27,7 +29,7 @@ pub(super) fn without_terminal() -> String {
     )
 }
 
-/// A bare `rumormill`, which has no run until the user picks one.
+/// Runs a bare `rumormill`: shows the preset picker, and then runs whatever the user picks.
 pub(super) fn start_with_picker(
     protocols: &ProtocolFactories,
     shutdown: &Shutdown,
@@ -47,7 +49,8 @@ pub(super) fn start_with_cluster(
     go_on(exit_code, arguments, protocols, shutdown)
 }
 
-/// Returns the exit code of the last run.
+/// Runs each preset or lesson that the user picks next, until they quit. Returns the exit code of
+/// the last run.
 fn go_on(
     exit_code: ExitCode,
     first: &ClusterArguments,
@@ -74,8 +77,8 @@ fn go_on(
     result
 }
 
-/// Only its dashboard, because `rumormill lesson` asks for the prediction and prints its table
-/// outside of that.
+/// Shows the dashboard of a lesson that the user has picked. Only `rumormill lesson` also asks for
+/// a prediction and prints the table of results.
 fn play_lesson(
     number: usize,
     display: &DisplayArguments,

@@ -40,7 +40,7 @@ pub(super) struct PlotArguments {
     network: Option<NetworkName>,
 }
 
-/// Interval between two lines of progress without a terminal.
+/// The interval between progress lines while plotting, if the output isn't a terminal.
 const LINE_INTERVAL: Duration = Duration::from_secs(5);
 
 pub(super) fn run(arguments: &PlotArguments) -> Result<ExitCode, CliError> {
@@ -89,7 +89,8 @@ pub(super) fn run(arguments: &PlotArguments) -> Result<ExitCode, CliError> {
     Ok(ExitCode::SUCCESS)
 }
 
-/// Otherwise, a mistyped unit would take hours to fill the disk.
+/// Checks that the disk has room for a plot of `size` bytes. Otherwise, a mistyped unit would take
+/// hours to fill the disk.
 fn check_room(path: &Path, size: u64) -> Result<(), CliError> {
     let written = path.metadata().map_or(0, |file| file.len());
     let needed = size.saturating_sub(written);

@@ -133,7 +133,7 @@ fn export(
     Ok(())
 }
 
-/// The presets and the lessons as the picker has them, for a terminal of this width.
+/// Lists the presets and lessons in the picker's groups, wrapped to a terminal of this width.
 fn list_in_groups(columns: usize) -> String {
     const NAME: usize = 21;
     const MIN_SUMMARY: usize = 15;
@@ -160,7 +160,7 @@ fn list_in_groups(columns: usize) -> String {
     lines.join("\n") + "\n"
 }
 
-/// The built-in presets as a table, which scripts depend on.
+/// Lists the built-in presets as a plain table, whose layout scripts depend on.
 fn list() -> Result<String, PresetError> {
     let mut rows = vec![["NAME", "NODES", "ENGINE", "SHOWS"].map(str::to_owned).to_vec()];
     for ((name, _), summary) in BUILT_IN.iter().zip(SUMMARIES) {
@@ -185,7 +185,7 @@ fn list() -> Result<String, PresetError> {
     Ok(align(&rows, |column| column == 1))
 }
 
-/// Prints what the columns of its network have become, and the warnings of a preset.
+/// Prints how the columns of a preset's network file were interpreted, and the preset's warnings.
 pub(super) fn print_remarks(preset: &Preset) {
     if let Some(file) = preset.topology.file() {
         let name = file.without_directory();
@@ -196,7 +196,7 @@ pub(super) fn print_remarks(preset: &Preset) {
     preset.warnings.iter().for_each(|warning| write_stderr(format_args!("{warning}\n")));
 }
 
-/// Rejects stories that open a view which the dashboard does not have.
+/// Rejects a preset whose timeline opens a view that the dashboard doesn't have.
 pub(super) fn check_story(preset: &Preset) -> Result<(), String> {
     let names = rumormill_ui::view_names();
     let view = preset
@@ -233,7 +233,7 @@ fn check(presets: &[String]) -> ExitCode {
     if valid { ExitCode::SUCCESS } else { ExitCode::from(2) }
 }
 
-/// The number of nodes, links and so on, in one line.
+/// Summarizes a preset in one line: its title, the number of nodes and links, and so on.
 fn summary(preset: &Preset) -> String {
     let count = |number: usize, one, many| {
         (number > 0).then(|| format!("{number} {}", if number == 1 { one } else { many }))

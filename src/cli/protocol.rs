@@ -1,4 +1,4 @@
-//! `rumormill protocol new`: writes the files of a protocol that works, to change from there.
+//! `rumormill protocol new`: writes the files of a working example protocol, as a starting point.
 
 use crate::error::CliError;
 use crate::output::{write_stderr, write_stdout};
@@ -59,15 +59,15 @@ macro_rules! files {
 
 const MODULE: (&str, &str) =
     ("rumormill.py", include_str!("../../examples/protocols/rumormill.py"));
-/// Python imports these for the module or the examples, and would get a script of the same name
-/// instead.
+/// The Python modules that `rumormill.py` or the examples import. A new protocol can't have one of
+/// these names, because its script would shadow the module.
 const IMPORTED: &str = "rumormill annotationlib ast bisect collections contextlib copy copyreg \
                         dataclasses dis enum functools hashlib importlib inspect json keyword \
                         linecache math opcode operator random re reprlib textwrap token tokenize \
                         traceback types typing warnings weakref zlib";
 
 impl Example {
-    /// How the names of its files end, and their contents.
+    /// Returns the suffix of the name and the contents of each of this example's files.
     fn files(self) -> &'static [(&'static str, &'static str)] {
         match self {
             Self::Start => files!("start": ".py", ".toml"),
@@ -113,7 +113,7 @@ pub(super) fn run(
     for (path, text) in &files {
         let failed = |error| CliError::Runtime(format!("cannot write {path}: {error}"));
         let written = File::create_new(path).map_err(failed)?.write_all(text.as_bytes());
-        // The next attempt would take a part of a file for the user's work.
+        // Remove a partial file, or the next attempt would mistake it for the user's work.
         written.inspect_err(|_| drop(fs::remove_file(path))).map_err(failed)?;
         write_stdout(&format!("wrote {path}\n"));
     }

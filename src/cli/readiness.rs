@@ -16,9 +16,10 @@ use std::time::Duration;
 use tokio::time::{Instant, sleep, timeout};
 
 const POLL: Duration = Duration::from_millis(100);
-/// Time that a node without peers gets to find its first one, who may have blocks for it.
+/// How long `status --wait` gives a node without peers to find its first one, which may have blocks
+/// for it.
 const FIRST_PEER: Duration = Duration::from_secs(2);
-/// The number of nodes whose reasons a timeout lists.
+/// The maximum number of unready nodes that the timeout message of `status --wait` lists.
 const REASONS: usize = 3;
 
 /// Connects to a node or a cluster once it is usable.
@@ -53,7 +54,8 @@ pub(super) async fn wait(
     }
 }
 
-/// Keeps `reason` up to date while it waits.
+/// Polls until all nodes behind `client` are usable, and meanwhile keeps `reason` updated with what
+/// it is waiting for.
 async fn until_usable(client: &Client, reason: &mut String) -> Result<(), ClientError> {
     let mut wait = Wait { since: Instant::now(), goals: SmallMap::new() };
     loop {
@@ -80,7 +82,7 @@ struct Wait {
 }
 
 impl Wait {
-    /// Names each node that isn't usable, and says why.
+    /// Returns a phrase for each node that isn't usable yet, with its name and the reason.
     fn reasons(&mut self, mut nodes: Vec<Readiness>) -> Vec<String> {
         if nodes.is_empty() {
             return vec!["a node to run".to_owned()];

@@ -64,13 +64,13 @@ Examples:
 
 The exit code is 0 if the node and the network around it are healthy, and otherwise 1. With --wait, it is 1 only if the time runs out.";
 
-/// The number of events that are listed.
+/// The number of recent events that `rumormill status` lists.
 const EVENTS: usize = 10;
-/// A report of this many rows may scroll its first line away.
+/// The number of rows from which a status report may scroll its first line off a small screen.
 const SMALL_SCREEN: usize = 21;
 
 impl StatusArguments {
-    /// The node, and how long to wait for it.
+    /// Returns the node that the arguments name, and how long to wait for it.
     fn node_and_wait(&self) -> Result<(Option<&str>, Option<Duration>), CliError> {
         let mut words: Vec<&str> =
             self.node.iter().chain(&self.second_word).map(String::as_str).collect();
@@ -135,7 +135,7 @@ async fn list(nodes: Vec<String>) -> Result<ExitCode, CliError> {
     stopped::explain(ClientError::SeveralNodes(nodes), None, false)
 }
 
-/// A long report ends with its first line again, which may have scrolled away.
+/// Prints a status report. A long one ends with its first line again, which may have scrolled away.
 fn print_report(report: &str, status: &NodeStatus, node: Option<&str>) {
     write_stdout(report);
     if report.lines().count() < SMALL_SCREEN {
@@ -157,8 +157,8 @@ fn print_report(report: &str, status: &NodeStatus, node: Option<&str>) {
     }
 }
 
-/// The result of `node_status`, followed by that of `net_peers`, the user's other nodes, and the
-/// node's use of resources.
+/// Builds the JSON status report: the result of `node_status`, followed by that of `net_peers`, the
+/// user's other nodes, and the node's resource usage.
 async fn json_report(mut status: Value, client: &Client, others: &OtherNodes) -> String {
     if let Some(fields) = status.as_object_mut() {
         fields.insert("connections".to_owned(), client.net_peers_json().await.unwrap_or_default());
@@ -184,7 +184,8 @@ async fn json_report(mut status: Value, client: &Client, others: &OtherNodes) ->
     format!("{status:#}\n")
 }
 
-/// Nodes of earlier versions have no overview.
+/// Builds the text of the status report. The sections that need `node_overview` are omitted for
+/// nodes of earlier versions, which lack it.
 async fn report(status: &NodeStatus, client: &Client, others: &OtherNodes) -> String {
     let overview = client.node_overview().await.ok();
     let peers = client.net_peers().await.unwrap_or_default();
@@ -252,7 +253,7 @@ fn peer_table(peers: &[PeerInfo]) -> String {
     if rows.len() > 1 { align(&rows, |column| (2..8).contains(&column)) } else { String::new() }
 }
 
-/// Why a peer is missing, and when it is dialed again.
+/// Explains why a peer is missing, and when it will be dialed again.
 async fn absence(peer: &MissingPeer, own: &Overview, client: &Client) -> String {
     let state = match peer.state.as_str() {
         "left" => format!(
@@ -273,8 +274,8 @@ async fn absence(peer: &MissingPeer, own: &Overview, client: &Client) -> String 
     format!("{state}{reason}{next}")
 }
 
-/// Asks the user's node at an address, if the node of `client` is on this machine too. Peers do not
-/// tell the names of their networks.
+/// Fetches the overview of the user's node at `address`, if the node of `client` is on this machine
+/// too. Peers don't reveal the names of their networks, so this is the only way to learn them.
 async fn overview_at(address: &str, client: &Client) -> Option<Overview> {
     let servers = lookup::find(&Query::node(address)).servers();
     let is_own_node = servers.iter().any(|server| server.endpoint.node.as_deref() == Some(address));
@@ -284,7 +285,8 @@ async fn overview_at(address: &str, client: &Client) -> Option<Overview> {
     Client::connect(Some(address), None).await.ok()?.node_overview().await.ok()
 }
 
-/// `it has --network monday, this node no --network`
+/// Describes how another node's `--network` or `--chain` differs from this one's, as in
+/// `it has --network monday, this node no --network`.
 fn mismatch(own: &Overview, other: &Overview) -> Option<String> {
     let settings =
         [("--network", &other.network, &own.network), ("--chain", &other.chain, &own.chain)];
@@ -305,13 +307,14 @@ fn sync_line(sync: &SyncStatus) -> String {
     format!("{}{left}", sync.summary.as_deref().unwrap_or_default())
 }
 
-/// `alice · healthy`
+/// Formats the first line of a status report, with the node's name and health: `alice · healthy`.
 fn verdict(status: &NodeStatus) -> String {
     let name = status.label.as_ref().unwrap_or(&status.name);
     sanitize(&format!("{name} · {}", health_phrase(&status.health, &status.state)))
 }
 
-/// The health that scripts get, as a phrase: `healthy, syncing` in place of `HEALTHY 1 syncing`.
+/// Turns the machine-readable health string into a phrase: `healthy, syncing` in place of
+/// `HEALTHY 1 syncing`.
 pub(super) fn health_phrase(health: &str, node_state: &str) -> String {
     match health.strip_prefix("HEALTHY ") {
         Some(_) if node_state == "syncing" => "healthy, syncing".to_owned(),
@@ -320,7 +323,8 @@ pub(super) fn health_phrase(health: &str, node_state: &str) -> String {
     }
 }
 
-/// `rpc` is the address of the server that answered.
+/// Formats the top of a status report: the verdict, and a labeled line for each fact about the
+/// node. `rpc` is the address of the server that answered.
 fn describe(status: &NodeStatus, overview: Option<&Overview>, rpc: &str) -> String {
     let mut text = verdict(status) + "\n\n";
     let mut line = |label: &str, value: String| {

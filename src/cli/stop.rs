@@ -18,13 +18,14 @@ use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
 const POLL: Duration = Duration::from_millis(20);
-/// How long a process may take to notice the request.
+/// How long a process may take to notice a stop request.
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(10);
-/// How long it may then take to end.
+/// How long a process may take to exit after it has noticed a stop request.
 const END_TIMEOUT: Duration = Duration::from_secs(60);
-/// A process whose files have just been deleted can be found again after this time.
+/// How long to wait before looking for a node a second time. A process whose files have just been
+/// deleted has listed itself again by then.
 const RELISTING: Duration = DELETION_CHECK.saturating_mul(3);
-/// Bytes of an answer that are read. It is a sentence or two.
+/// The maximum number of bytes read from the answer to a stop request, which is a sentence or two.
 const MAX_ANSWER: u64 = 4_096;
 
 #[derive(Debug, clap::Args)]
@@ -88,12 +89,13 @@ pub(super) fn run(arguments: &StopArguments) -> Result<ExitCode, CliError> {
     Ok(ExitCode::SUCCESS)
 }
 
-/// A node or a cluster of the user's.
+/// One of the user's nodes or clusters that `rumormill stop` is asked to stop.
 struct Target {
     name: String,
-    /// The one that its process keeps locked.
+    /// The directory that the process keeps locked while it runs.
     directory: PathBuf,
-    /// See [`Local::lost_directory`].
+    /// The former path of the data directory, if it was deleted or moved while the process ran. See
+    /// [`Local::lost_directory`].
     lost: Option<PathBuf>,
 }
 
@@ -180,8 +182,8 @@ impl Target {
         Ok(running.pop())
     }
 
-    /// The steps are described in [`crate::session::stop_request`]. Returns why something isn't
-    /// saved, if that is so.
+    /// Asks the process to stop and waits for its answer, as described in
+    /// [`crate::session::stop_request`]. Returns the reason if it couldn't save everything.
     fn request_stop(&self) -> Result<Option<String>, CliError> {
         let path = self.directory.join(STOP_FILE);
         let request = match create_request(&path) {
@@ -199,8 +201,8 @@ impl Target {
 
         let is_answered =
             wait_until(ANSWER_TIMEOUT, &|| !path.exists() || !is_in_use(&self.directory));
-        // It is gone unless the process hasn't answered, or has ended first. That counts as having
-        // stopped already.
+        // The file is already gone, unless the process hasn't answered or has ended first. Ending
+        // first counts as having stopped.
         let _ = fs::remove_file(&path);
         if !is_answered {
             return Err(self.failure("it doesn't respond, so it's frozen or of an earlier release"));
@@ -239,7 +241,8 @@ impl Target {
     }
 }
 
-/// Opens it for reading, which NFS requires for a shared lock.
+/// Creates the stop request file, or opens an existing one. The handle is readable, which NFS
+/// requires for a shared lock.
 fn create_request(path: &Path) -> io::Result<File> {
     let request = match File::create_new(path) {
         // Another command is waiting for the same answer.
@@ -247,8 +250,8 @@ fn create_request(path: &Path) -> io::Result<File> {
         request => request?,
     };
 
-    // Root's request is for the node's user to lock and answer, whatever the umask. Some file
-    // systems have no permissions.
+    // If root makes the request, the node's user must still be able to lock and answer it, whatever
+    // the umask. Some file systems have no permissions, so errors are ignored.
     #[cfg(unix)]
     let _ = request.set_permissions(std::os::unix::fs::PermissionsExt::from_mode(0o666));
     Ok(request)
@@ -277,7 +280,7 @@ fn part_of_cluster(node: &str, cluster: &str) -> CliError {
     )))
 }
 
-/// Returns whether the condition has come true in time.
+/// Polls `condition` for up to `limit`, and returns whether it became true in time.
 fn wait_until(limit: Duration, condition: &dyn Fn() -> bool) -> bool {
     let deadline = Instant::now() + limit;
     while !condition() {

@@ -19,7 +19,7 @@ use serde_json::{Value, json};
 use std::path::Path;
 use std::process::ExitCode;
 
-/// The number of log lines that are listed.
+/// The number of log lines that `rumormill status` shows for a stopped node.
 const LOG_LINES: usize = 10;
 
 /// Reports on a node that couldn't be reached, if it has ended and is one of the user's or is named
@@ -99,8 +99,8 @@ pub(super) fn explain(
     Err(CliError::Usage(text))
 }
 
-/// What its directory tells about a node that isn't on the user's roster, such as a service. Only
-/// the roster has a name and an address.
+/// Builds a status report from the data directory of a stopped node that isn't on the user's
+/// roster, such as a system service. It lacks the name and the address, which only the roster has.
 fn unlisted(directory: &Path, is_json: bool) -> Result<Option<String>, CliError> {
     if journal::is_forbidden(directory) {
         let text = format!(
@@ -139,7 +139,8 @@ fn unlisted(directory: &Path, is_json: bool) -> Result<Option<String>, CliError>
     Ok(Some(lines.iter().map(|line| sanitize(line) + "\n").collect()))
 }
 
-/// What a cluster will resume with.
+/// Builds a status report for a stopped cluster, with the preset and the nodes that it will resume
+/// with.
 fn stopped_cluster(directory: &Path, is_json: bool) -> Result<String, CliError> {
     const HEALTH: &str = "not running";
 
@@ -183,7 +184,8 @@ fn stopped_cluster(directory: &Path, is_json: bool) -> Result<String, CliError> 
     Ok(lines.iter().map(|line| sanitize(line) + "\n").collect())
 }
 
-/// `status NODE --dismiss`
+/// Runs `status NODE --dismiss`: removes a stopped node from the roster, so that it is no longer
+/// listed.
 pub(super) fn dismiss(node: &str) -> Result<ExitCode, CliError> {
     let stopped = find(node).ok_or_else(|| {
         CliError::Runtime(format!("--dismiss: {node:?} is not one of your stopped nodes"))
@@ -200,14 +202,14 @@ fn find(node: &str) -> Option<Stopped> {
     lookup::find(&Query::node(node)).stopped()
 }
 
-/// A row for each of the user's nodes that has crashed lately.
+/// Formats a table of crashed nodes, with a row that says how and when each one ended.
 pub(super) fn table(nodes: &[Stopped]) -> String {
     let rows: Vec<_> =
         nodes.iter().map(|node| vec![sanitize(&node.entry.label()), ending(node)]).collect();
     align(&rows, |_| false)
 }
 
-/// `crashed or was killed at 14:32:07, 3m 02s ago`
+/// Appends the time and the age to a reason: `crashed or was killed at 14:32:07, 3m 02s ago`.
 fn dated(reason: &str, at: Time) -> String {
     let now = system_time();
     format!(
@@ -221,7 +223,8 @@ fn ending(node: &Stopped) -> String {
     dated(&node.reason, node.at)
 }
 
-/// With a gap and a title before them, if there are any.
+/// Returns the last lines of a node's log under a blank line and a title, or nothing if the log is
+/// empty.
 fn last_log_lines(directory: &Path) -> Vec<String> {
     let log = log::last_lines(directory);
     let mut lines =

@@ -95,13 +95,14 @@ Exit codes:
   2    a value is invalid, or the file has other results
   130  the sweep was interrupted, or a protocol's program was killed: the complete runs are in the file";
 
-/// The heading of a warning. The rest differs from setting to setting, and one example is enough.
+/// Returns the first line of a warning, by which duplicates are recognized. The rest differs from
+/// setting to setting, and one example is enough.
 fn gist(warning: &str) -> Option<&str> {
     warning.lines().next()
 }
 
-/// Names the cause if the preset is another kind of file, or if `--set` has the values that were
-/// meant for `--vary`.
+/// Replaces a sweep's error with a clearer one if the preset is another kind of file, or if `--set`
+/// has values that were meant for `--vary`.
 fn explain(arguments: &SweepArguments, error: CliError) -> CliError {
     let preset = &arguments.preset;
     if Preset::find_with(preset, &[]).is_err() {

@@ -10,12 +10,15 @@ use crate::lookup::{self, Query};
 use std::time::{Duration, Instant};
 
 const DEFAULT: Duration = Duration::from_secs(60);
-/// A number below this is more likely a time without its unit than a port.
+/// The lowest port that nodes usually have. A smaller number after `--wait` is more likely a time
+/// without its unit.
 const USUAL_PORTS: u16 = 1_024;
-/// How long a node on a lower port gets to appear.
+/// How long to wait for a node to appear on a port below 1024, before taking the number for a time
+/// without its unit.
 const LOW_PORT_PATIENCE: Duration = Duration::from_secs(3);
 
-/// Takes the time from among the words that follow no option, for a `--wait` without one.
+/// Removes the timeout from the positional arguments and returns it, for a `--wait` without a
+/// value. Returns the default if none of them is a time.
 pub(super) fn take(words: &mut Vec<&str>) -> Result<Duration, CliError> {
     for (position, word) in words.iter().enumerate().rev() {
         if let Ok(time) = values::duration(word)

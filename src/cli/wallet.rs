@@ -1,5 +1,5 @@
-//! `rumormill wallet`, `pay`, `faucet`, `bump` and `cancel`: payments of the user, apart from those
-//! of nodes.
+//! `rumormill wallet`, `pay`, `faucet`, `bump` and `cancel`: the user's own payments, as opposed to
+//! those that nodes make.
 
 use super::remote::{RemoteArguments, with_client};
 use crate::config::values::coins;
@@ -248,7 +248,7 @@ pub(super) fn pay(arguments: &PayArguments) -> Result<ExitCode, CliError> {
     })
 }
 
-/// Pays from the account whose key is public on lab chains.
+/// Runs `rumormill faucet`: pays from the account whose key is public on lab chains.
 pub(super) fn faucet(arguments: &FaucetArguments) -> Result<ExitCode, CliError> {
     let to = Receiver::or_wallet(arguments.to.as_ref(), &arguments.file)?;
     with_client(arguments.remote.node.as_deref(), &arguments.remote.token, async |client| {
@@ -267,12 +267,12 @@ pub(super) fn faucet(arguments: &FaucetArguments) -> Result<ExitCode, CliError> 
     })
 }
 
-/// What takes the place of a waiting payment.
+/// The kind of transaction that replaces a pending payment: a fee bump or a cancellation.
 #[derive(Clone, Copy)]
 pub(super) enum Replacement {
-    /// The same payment with a higher fee.
+    /// A fee bump: the same payment with a higher fee.
     Bump,
-    /// A payment of nothing to the payer.
+    /// A cancellation: a payment of zero coins back to the payer.
     Cancel,
 }
 
@@ -344,7 +344,8 @@ pub(super) fn replace(
     })
 }
 
-/// The payment with an id, and the version of it that holds its nonce.
+/// Looks up the payment with this id. Returns it, along with the version that currently holds its
+/// nonce, which may be the same.
 async fn versions(client: &Client, id: &TxId) -> Result<(PaymentInfo, PaymentInfo), CliError> {
     let named = client.chain_payment(&id.to_string()).await?.ok_or_else(|| {
         CliError::Runtime(format!(
@@ -357,7 +358,8 @@ async fn versions(client: &Client, id: &TxId) -> Result<(PaymentInfo, PaymentInf
     Ok((named, holder))
 }
 
-/// Replaces `old` by a transfer, unless it is that transfer. Returns the id of the transfer.
+/// Replaces the pending payment `old` with `transfer`, unless the two are identical. Returns the id
+/// of `transfer`.
 async fn submit_replacement(
     client: &Client,
     file: &WalletFile,

@@ -65,7 +65,8 @@ Examples:
   Open one node's own dashboard:
     rumormill watch 8081";
 
-/// The arguments that `-h` shows, so that it fits on a screen of 80x24.
+/// The arguments that `watch -h` shows, each with a short help text, so that the page fits on an
+/// 80x24 screen.
 const SHORT_HELP: [(&str, &str); 4] = [
     ("nodes", "Ports, HOST:PORT, directories or names [default: all yours]"),
     ("listen", "Start a class that others can join"),
@@ -85,7 +86,8 @@ fn topology(text: &str) -> Result<ClassTopology, String> {
     text.parse().map_err(|_| format!("choose one of {}", ClassTopology::NAMES.join(", ")))
 }
 
-/// An origin as browsers send it: without a path, and without the usual port of its scheme.
+/// Parses a web origin into the form that browsers send: without a path, and without the default
+/// port of its scheme.
 fn origin(text: &str) -> Result<String, &'static str> {
     let text = text.strip_suffix('/').unwrap_or(text);
     let (host, port) = (text.strip_prefix("https://").map(|host| (host, ":443")))
@@ -99,8 +101,8 @@ fn origin(text: &str) -> Result<String, &'static str> {
     Ok(text.strip_suffix(port).unwrap_or(text).to_owned())
 }
 
-/// Checks what the user calls a node. One that doesn't run has no server to ask for its name, so it
-/// is followed by its port.
+/// Validates a node argument of `watch`, and returns the name to connect by. A stopped node has no
+/// server to ask for its name, so it is identified by its port.
 fn source_of(node: &str) -> Result<String, CliError> {
     match lookup::check_name(node) {
         Ok(()) => Ok(node.to_owned()),

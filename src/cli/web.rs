@@ -54,7 +54,7 @@ pub(super) fn run(arguments: &WebArguments, shutdown: Shutdown) -> Result<ExitCo
     };
     let listener = listener.map_err(failed)?;
     let address = listener.local_addr().map_err(failed)?;
-    // No browser can open the address that stands for all.
+    // No browser can open a wildcard address.
     let elsewhere = if address.ip().is_unspecified() {
         ", or that port of this machine from another one"
     } else {

@@ -12,7 +12,7 @@ use rumormill_node::util::sanitize;
 use rumormill_scenario::values::shell;
 use serde_json::Value;
 
-/// Prints the page that Clap has for the command.
+/// Prints clap's help page for `rumormill rpc` itself.
 pub(super) fn print_for_command() {
     // Clap returns a page as an error.
     if let Err(page) =
@@ -22,7 +22,7 @@ pub(super) fn print_for_command() {
     }
 }
 
-/// The page of a method: what it does, an example, and its parameters.
+/// Renders the help page of an RPC method: what it does, an example, and its parameters.
 pub(super) fn of_method(methods: &[Value], name: &str) -> Result<String, CliError> {
     let method = methods
         .iter()
@@ -54,7 +54,8 @@ fn description(method: &Value) -> String {
     format!("{} It works on {}.", text(&method["description"]), works_on(method))
 }
 
-/// A parameter as Clap lists it: `<depth=INTEGER>`, or in square brackets if it is optional.
+/// Converts an RPC parameter to a clap argument for the help page: `<depth=INTEGER>`, or in square
+/// brackets if it is optional.
 fn argument(parameter: &Value) -> Arg {
     let name = format!("{}={}", text(&parameter["name"]), kinds(&parameter["schema"]).join("|"));
     Arg::new(name)
@@ -62,7 +63,8 @@ fn argument(parameter: &Value) -> Arg {
         .help(text(&parameter["description"]).to_owned())
 }
 
-/// The JSON types that a schema allows, in capitals. `null` is the same as omitting the parameter.
+/// Returns the JSON types that a schema allows, in capitals. `null` is left out, because it is the
+/// same as omitting the parameter.
 pub(super) fn kinds(schema: &Value) -> Vec<String> {
     let mut found = Vec::new();
     for kind in items(&schema["type"]).iter().chain([&schema["type"]]) {
@@ -77,7 +79,8 @@ pub(super) fn kinds(schema: &Value) -> Vec<String> {
     found
 }
 
-/// A command that calls a method with all parameters that have an example.
+/// Returns an example command line that calls a method with every parameter that has an example
+/// value.
 pub(super) fn example(method: &Value) -> String {
     let name = text(&method["name"]);
     if name == SUBSCRIBE {

@@ -74,8 +74,8 @@ pub(super) fn run(arguments: &CallArguments) -> Result<ExitCode, CliError> {
     let parameters = read_parameters(method, words)?;
 
     with_client(arguments.remote.node.as_deref(), &arguments.remote.token, async |client| {
-        // A node of a later version may know methods and parameters that this one doesn't, so it
-        // has the last word.
+        // A newer node may know methods and parameters that this version doesn't, so let the node
+        // validate the call.
         let error = match client.try_call::<Value>(name, parameters.into()).await {
             Ok(result) => {
                 write_stdout(&format!("{result:#}\n"));
@@ -123,7 +123,8 @@ fn read_parameters(method: &Value, words: &[String]) -> Result<Map<String, Value
     Ok(parameters)
 }
 
-/// A command that works, for a user who has left out a parameter or made one up.
+/// Returns a working example command to append to the error if the user has omitted a required
+/// parameter or made one up, and otherwise an empty string.
 fn tip(method: &Value, words: &[String]) -> String {
     let known = parameter_names(method);
     let given: Vec<&str> = words.iter().filter_map(|word| Some(parameter(word)?.0)).collect();
@@ -154,7 +155,7 @@ fn example(method: &Value) -> String {
     }
 }
 
-/// A line for each method, with the first sentence of its description.
+/// Lists the RPC methods, one per line, each with the first sentence of its description.
 fn list(methods: &[Value]) -> String {
     let row = |method: &Value| {
         let description = method["description"].as_str().unwrap_or_default();
@@ -166,7 +167,8 @@ fn list(methods: &[Value]) -> String {
     align(&rows, |_| false).lines().map(|line| format!("{}\n", line.trim_end())).collect()
 }
 
-/// The schema of a method's parameter; null if either is unknown to this version.
+/// Returns the JSON schema of a method's parameter, or null if this version doesn't know the method
+/// or the parameter.
 fn schema<'a>(method: &'a Value, name: &str) -> &'a Value {
     let mut parameters = method["params"].as_array().into_iter().flatten();
     parameters
@@ -174,7 +176,8 @@ fn schema<'a>(method: &'a Value, name: &str) -> &'a Value {
         .map_or(&Value::Null, |parameter| &parameter["schema"])
 }
 
-/// What a text means. It stays text if the parameter wants that, or if it is no JSON.
+/// Converts a parameter from the command line to a JSON value. It stays a string if the schema
+/// expects one, or if it isn't valid JSON.
 fn value(text: &str, schema: &Value) -> Value {
     let kinds = help::kinds(schema);
     // An id can consist of decimal digits, or look like 12e34.

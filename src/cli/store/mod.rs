@@ -107,7 +107,7 @@ pub(super) fn run(command: &StoreCommand) -> Result<ExitCode, CliError> {
     }
 }
 
-/// Does something to the store in a directory, and returns the text for the user.
+/// An operation on the chain store in a data directory, which returns the text to print.
 type Action<'a> = &'a dyn Fn(&DataDirectory) -> Result<String, ActionError>;
 
 #[derive(Debug, thiserror::Error)]
@@ -121,7 +121,8 @@ enum ActionError {
     Holes(u64),
 }
 
-/// Acts on each store. One that fails doesn't keep the others from their turn.
+/// Locks each store and runs `action` on it. A failure is reported, and doesn't stop the remaining
+/// stores from being processed.
 fn for_each_store(stores: &Stores, action: Action<'_>) -> Result<ExitCode, CliError> {
     // A running cluster may start any of its nodes, even one whose directory is free now.
     let _cluster = match &stores.cluster {
@@ -160,9 +161,9 @@ fn reset_all(stores: &Stores) -> Result<ExitCode, CliError> {
     Ok(exit_code)
 }
 
-/// The stores that a path stands for.
+/// The chain stores that a path refers to: that of one node, or those of a cluster's nodes.
 struct Stores {
-    /// The directory of the cluster that they belong to.
+    /// The data directory of the cluster that the stores belong to, if any.
     cluster: Option<PathBuf>,
     directories: Vec<PathBuf>,
 }
@@ -188,7 +189,8 @@ impl Stores {
         Ok(stores)
     }
 
-    /// `n2: `, if there are several.
+    /// Returns the prefix for output about one store, such as `n2: `, or nothing if there is only
+    /// one store.
     fn label(&self, directory: &Path) -> String {
         match directory.file_name() {
             Some(name) if self.directories.len() > 1 => format!("{}: ", name.display()),
@@ -197,13 +199,14 @@ impl Stores {
     }
 }
 
-/// Whatever has its name counts, so that a reset can move it out of the way.
+/// Returns whether a directory has a chain store. Any entry with that name counts, so that a reset
+/// can move it out of the way.
 fn has_store(directory: &Path) -> bool {
     directory.join(CHAIN_FILE).symlink_metadata().is_ok()
 }
 
-/// The message for an error with a directory. Those of the library advise `--data-dir`, which only
-/// a node and a cluster have.
+/// Words a store error for the `store` command. The library's own messages recommend `--data-dir`,
+/// which only `node` and `cluster` accept.
 fn explain(error: &StoreError, directory: &Path) -> String {
     match error {
         StoreError::Locked { path, .. } => {
@@ -242,7 +245,8 @@ fn explain(error: &StoreError, directory: &Path) -> String {
 }
 
 fn check(mut store: DiskStore) -> Result<String, ActionError> {
-    /// A shorter chain is checked too quickly to need a display of its progress.
+    /// The number of blocks from which a check prints its progress. A shorter chain is checked too
+    /// quickly to need that.
     const LONG_CHAIN: usize = 1_000;
 
     let mut shown = 0;

@@ -19,11 +19,11 @@ use std::process::{Command, Stdio};
 use std::sync::mpsc::channel;
 use std::time::Duration;
 
-/// The hidden subcommand of `store` that the child runs.
+/// The hidden subcommand of `store` that a child process runs to list a store's contents.
 pub(super) const CONTENTS_COMMAND: &str = "_contents";
 const CHILD_TIMEOUT: Duration = Duration::from_secs(20);
 
-/// Returns the text for the user.
+/// Moves a node's chain store aside, and returns a message that lists what the node forgets.
 pub(super) fn reset(directory: &DataDirectory) -> Result<String, StoreError> {
     let forgotten = ask_child(directory.path()).unwrap_or_else(|| {
         as_list(&[
@@ -41,8 +41,8 @@ pub(super) fn reset(directory: &DataDirectory) -> Result<String, StoreError> {
     ))
 }
 
-/// How to keep the old chain from coming back after a reset. `cluster` is the directory of the one
-/// that the stores belonged to.
+/// Returns advice on how to keep peers from bringing the old chain back after a reset. `cluster` is
+/// the directory of the cluster that the stores belonged to, if any.
 pub(super) fn advice(cluster: Option<&Path>) -> String {
     let Some(cluster) = cluster else {
         return "\nPeers will bring the old chain back. To start over, do one of these:\n"
@@ -62,7 +62,7 @@ pub(super) fn advice(cluster: Option<&Path>) -> String {
     )
 }
 
-/// `None` if the store can't be read.
+/// Has a child process list the contents of a store. Returns `None` if the store can't be read.
 fn ask_child(directory: &Path) -> Option<String> {
     let mut command = Command::new(own_path().ok()?);
     command.args(["store", CONTENTS_COMMAND, "--"]).arg(directory);
@@ -75,13 +75,13 @@ fn ask_child(directory: &Path) -> Option<String> {
     let _ = std::thread::Builder::new().spawn(move || sender.send(io::read_to_string(output)));
     let answer = receiver.recv_timeout(CHILD_TIMEOUT);
 
-    // It must have let go of the file before that is moved.
+    // The child must have closed the file before it is moved.
     let _ = child.kill();
     let _ = child.wait();
     answer.ok()?.ok().filter(|list| !list.is_empty())
 }
 
-/// What the child does.
+/// Prints a list of what a store contains. The child process of `store reset` runs this.
 pub(super) fn print_contents(directory: &Path) -> Result<(), StoreError> {
     let parts = match DiskStore::open_existing(directory)?.load()? {
         Some(stored) => contents(&stored),

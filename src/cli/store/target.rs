@@ -12,7 +12,7 @@ use crate::rpc::Fingerprint;
 use std::num::NonZeroU16;
 use std::path::{Path, PathBuf};
 
-/// What may stand before the port of a node on this machine.
+/// The hosts that mean this machine in a `HOST:PORT` argument.
 const OWN_HOSTS: [&str; 4] = ["", "localhost", "127.0.0.1", "0.0.0.0"];
 
 impl StoreArguments {
@@ -37,7 +37,8 @@ impl StoreArguments {
         }
     }
 
-    /// That of the node that `status` finds on a port, or else the port's default one.
+    /// Returns the data directory of the node that `status` finds on a port, or else the port's
+    /// default directory.
     fn directory_of_node(&self, port: u16) -> Result<PathBuf, CliError> {
         let default = self.default_directory(port)?;
         if self.network.is_some() {
@@ -74,7 +75,7 @@ impl StoreArguments {
     }
 }
 
-/// `8080`, `:8080` or `localhost:8080`.
+/// Parses a path as a local port: `8080`, `:8080` or `localhost:8080`.
 fn as_port(path: &Path) -> Option<u16> {
     let text = path.to_str()?;
     let (host, port) = text.rsplit_once(':').unwrap_or(("", text));
