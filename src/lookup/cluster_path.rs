@@ -8,12 +8,13 @@ use rumormill_scenario::Preset;
 use rumormill_scenario::values::shell;
 use std::path::{Path, PathBuf};
 
-/// `lab`, `lab/n2` or `lab/alice`.
+/// A path to a cluster's data directory or to one of its nodes: `lab`, `lab/n2` or `lab/alice`.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct ClusterPath {
     /// The cluster's own directory.
     pub directory: PathBuf,
-    /// One of its nodes, by its name or by that of its directory. There may be no such node.
+    /// The node that the path names, by its name or by that of its directory. The cluster may have
+    /// no such node.
     pub member: Option<String>,
 }
 
@@ -37,13 +38,13 @@ impl ClusterPath {
             .then(|| Self { directory: parent.to_owned(), member: Some(name.to_owned()) })
     }
 
-    /// Whether the cluster keeps files of its own at this path, or may come to.
+    /// Returns whether the cluster keeps its own files at this path, or may do so later.
     pub(crate) fn is_reserved(&self) -> bool {
         self.member.as_deref().is_none_or(|name| node_index(name).is_some())
     }
 
-    /// What the cluster calls the member. That differs from the name of its directory if the preset
-    /// names its nodes.
+    /// Returns the cluster's name for the node in this path. It differs from the directory's name
+    /// if the preset names its nodes.
     #[cfg(feature = "rpc")]
     pub(super) fn member_name(&self) -> Option<String> {
         let member = self.member.as_ref()?;
@@ -51,7 +52,8 @@ impl ClusterPath {
         Some(by_index.unwrap_or_else(|| member.clone()))
     }
 
-    /// The directory of the member, or else those of all nodes.
+    /// Returns the directory of the node in this path, or those of all nodes if the path names the
+    /// whole cluster.
     pub(crate) fn node_directories(&self) -> Vec<PathBuf> {
         let Some(member) = &self.member else { return node_directories(&self.directory) };
         let index = node_index(member).or_else(|| {
@@ -71,7 +73,7 @@ pub(crate) fn resume_command(directory: &Path) -> String {
     shell::join(&["rumormill", "cluster", "--data-dir", &directory.to_string_lossy()])
 }
 
-/// The directories that the nodes of a cluster have, in the order of the nodes.
+/// Returns the data directories of a cluster's nodes, ordered by node index.
 pub(crate) fn node_directories(cluster: &Path) -> Vec<PathBuf> {
     let mut found = Vec::new();
     for entry in std::fs::read_dir(cluster).into_iter().flatten().flatten() {
@@ -83,8 +85,8 @@ pub(crate) fn node_directories(cluster: &Path) -> Vec<PathBuf> {
     found.into_iter().map(|(_, path)| path).collect()
 }
 
-/// Any file can have the name of a description. One that can't be read counts only beside nodes
-/// without keys, which only a cluster has.
+/// Returns whether a directory holds a cluster. Any file can be named `cluster.json`, so an
+/// unreadable one counts only beside node directories without keys, which only a cluster has.
 fn has_cluster(directory: &Path) -> bool {
     if directory.as_os_str().is_empty() || !directory.join(DESCRIPTION_FILE).is_file() {
         return false;
@@ -93,7 +95,7 @@ fn has_cluster(directory: &Path) -> bool {
         || node_directories(directory).iter().any(|node| !node.join(KEY_FILE).exists())
 }
 
-/// 2 for `n2`.
+/// Parses the index of a node from the name of its directory: 2 for `n2`.
 fn node_index(directory: &str) -> Option<u32> {
     let index: u32 = directory.strip_prefix('n')?.parse().ok()?;
     (directory == format!("n{index}")).then_some(index)

@@ -1,13 +1,15 @@
 //! Connects to the RPC server of the node that a user names.
 //!
-//! | The user gave | Tried in this order |
-//! |---|---|
-//! | Nothing | The only one of the user's servers that answers |
-//! | A URL | The server on exactly that port |
-//! | A port or an address | The user's node or server there; a node of one of the user's clusters; the ports that its server may have |
-//! | A cluster's directory, or a node within it | That cluster's server, and no other |
-//! | Another directory | The server of its address file |
-//! | A name | A node of one of the user's clusters; the user's single node with that name or id |
+//! What is tried, and in which order, depends on what the user gave:
+//!
+//! - Nothing: the only one of the user's servers that answers.
+//! - A URL: the server on exactly that port.
+//! - A port or an address: the user's node or server there, then a node of one of the user's
+//!   clusters, then the ports that its server may have.
+//! - A cluster's directory, or a node within it: that cluster's server, and no other.
+//! - Another directory: the server in its address file.
+//! - A name: a node of one of the user's clusters, then the user's single node with that name or
+//!   id.
 
 use super::query::Address;
 use super::{InvitationFile, Query, find, members, owner, prefer_requested};
@@ -69,7 +71,7 @@ impl Client {
 pub(crate) fn check_name(node: &str) -> Result<(), ClientError> {
     let query = Query::node(node);
     let is_path = Path::new(node).is_dir() || Query::cluster(node).is_some();
-    // Only its server can tell the names in a cluster.
+    // Only a cluster's server knows the names of its nodes.
     let may_be_member =
         Path::new(node).components().count() == 1 && !members::clusters().is_empty();
     if matches!(query, Query::Address(_)) || is_path || may_be_member {
@@ -128,8 +130,9 @@ pub(super) async fn first_to_answer(
     Err(reason)
 }
 
-/// A node that has crashed leaves its files behind, and an RPC server may have taken its port for
-/// peers since.
+/// Connects to the server that a URL names. If the URL matched a node's peer port and that node
+/// doesn't answer, tries the port itself: a crashed node leaves its files behind, and an RPC server
+/// may have taken its port since.
 async fn open_url(
     url: Address<'_>,
     servers: Vec<AddressFile>,
@@ -142,8 +145,8 @@ async fn open_url(
     }
 }
 
-/// A connection that is being opened. Attempts run side by side, so that several servers that hang
-/// take no longer than one.
+/// A connection attempt that runs in its own task. Attempts run concurrently, so that several
+/// servers that hang take no longer than one.
 pub(super) struct Attempt(JoinHandle<Result<Client, ConnectError>>);
 
 impl Attempt {
@@ -156,7 +159,8 @@ pub(super) fn open_all(servers: Vec<AddressFile>) -> Vec<Attempt> {
     servers.into_iter().map(|server| Attempt(tokio::spawn(open(server)))).collect()
 }
 
-/// Connects to the address in a file, if the server there has written that file.
+/// Connects to the address in an address file, and checks that the server there is the one that
+/// wrote the file.
 async fn open(file: AddressFile) -> Result<Client, ConnectError> {
     let greeting = greet(file.endpoint.clone()).await?;
     // This comes first, because a wrong server is also the reason for a wrong token.
@@ -164,12 +168,12 @@ async fn open(file: AddressFile) -> Result<Client, ConnectError> {
     greeting.client
 }
 
-/// Looks for the server of a node that no file describes, as one of another user or on another
-/// machine.
+/// Probes for the RPC server of a node that no file describes, such as another user's or one on
+/// another machine.
 ///
-/// A server whose node has the port is the right one. Failing that, one on the port itself or else
-/// at the usual distance will do, because ports can be mapped and a cluster has many nodes, unless
-/// it is known to be the server of another node.
+/// A server whose node has the given port is the right one. Failing that, a server on the port
+/// itself or else at the usual offset will do, because ports can be mapped and a cluster has many
+/// nodes, unless it is known to belong to another node.
 async fn guess(node: Address<'_>, token: Option<String>) -> Result<Client, ConnectError> {
     let mut ports = if node.is_url { Vec::new() } else { ports_of(node.port).collect() };
     ports.push(node.port);
@@ -192,8 +196,8 @@ async fn guess(node: Address<'_>, token: Option<String>) -> Result<Client, Conne
         };
         match owner::check_guess(&node.with_port(port), node.port).and(other) {
             Ok((client, _)) => likely = Some(client),
-            // A port with an RPC server is no node's port for peers, so the server at the usual
-            // distance is unrelated.
+            // A port with an RPC server can't be a node's peer port, so the server at the usual
+            // offset is unrelated.
             Err(error @ ConnectError::Token { .. }) if port == node.port => return Err(error),
             Err(error) => reason = reason.max(error),
         }
@@ -201,7 +205,8 @@ async fn guess(node: Address<'_>, token: Option<String>) -> Result<Client, Conne
     likely.ok_or(reason)
 }
 
-/// The client of an attempt, and the port of the server's node if it names one.
+/// Awaits a connection attempt. Returns the client, and the peer port of the server's node if it
+/// reports one.
 async fn with_node_port(attempt: Attempt) -> Result<(Client, Option<u16>), ConnectError> {
     let client = attempt.result().await?;
     let address = match client.node_status().await {

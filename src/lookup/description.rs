@@ -13,12 +13,13 @@ use serde_json::Value;
 use std::io::ErrorKind;
 use std::path::Path;
 
-/// A new field that may be missing keeps the format. Any other change needs a new one, and a
-/// migration.
+/// The format version of `cluster.json`. Adding an optional field keeps the version. Any other
+/// change needs a new one, and a migration.
 const FORMAT: u64 = 1;
 pub(crate) const DESCRIPTION_FILE: &str = "cluster.json";
 
-/// The content of [`DESCRIPTION_FILE`]. It has no paths, so that the directory can be moved.
+/// The saved description of a cluster: the content of [`DESCRIPTION_FILE`]. It has no paths, so
+/// that the directory can be moved.
 #[derive(Clone, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Description {
     format: u64,
@@ -29,18 +30,21 @@ pub(crate) struct Description {
     pub start_ms: u64,
     /// The value of `--port`.
     pub first_port: Option<u16>,
-    /// `None` until the nodes have started for the first time.
+    /// The cluster's nodes, ports and links, or `None` until the nodes have started for the first
+    /// time.
     pub network: Option<SavedNetwork>,
-    /// As TOML, with all changes from the command line.
+    /// The cluster's preset as TOML, with all overrides from the command line.
     preset: String,
-    /// The directory in which the cluster was created. Earlier releases don't write it.
+    /// The fingerprint of the directory in which the cluster was created. Earlier releases don't
+    /// write it.
     #[serde(default)]
     origin: Option<Fingerprint>,
     /// The values of `--protocol`. They only remind the user: a directory may come from anyone, so
     /// nothing in it is ever run.
     #[serde(default)]
     pub protocols: Vec<String>,
-    /// What the command that created the cluster asked for. Releases up to 0.1.6 don't write it.
+    /// The preset arguments of the command that created the cluster. Releases up to 0.1.6 don't
+    /// write them.
     #[serde(default)]
     pub command: Option<PresetArguments>,
     /// Whether the file was last written by 0.1.3, which runs every cluster without a realm.
@@ -48,8 +52,8 @@ pub(crate) struct Description {
     pub(super) predates_realms: bool,
 }
 
-/// How a command arrives at its preset. Unlike that preset, it stays the same when a release
-/// changes a built-in one.
+/// The command-line arguments that select and modify a cluster's preset. Unlike the resulting
+/// preset, they stay the same when a release changes a built-in one.
 #[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct PresetArguments {
     pub is_built_in: bool,
@@ -60,7 +64,7 @@ pub(crate) struct PresetArguments {
 }
 
 impl Description {
-    /// That of a cluster whose nodes have yet to start. `preset` is TOML.
+    /// Creates the description of a new cluster whose nodes haven't started yet. `preset` is TOML.
     pub(crate) fn new(
         directory: &Path,
         name: String,
@@ -83,19 +87,19 @@ impl Description {
         }
     }
 
-    /// What keeps the nodes in this directory apart from those in its copies, which have the same
-    /// chain, keys and address books.
+    /// Returns the realm of the cluster in `directory`: the tag that keeps its nodes from
+    /// connecting to those of its copies, which have the same chain, keys and address books.
     ///
-    /// No two directories have the same fingerprint, so that is the realm. Only the original needs
-    /// none, and so it stays open to nodes that know no realms. A directory of an earlier release
-    /// can't prove that it is the original.
+    /// No two directories have the same fingerprint, so that serves as the realm. Only the original
+    /// directory needs none, so it stays open to nodes that don't support realms. A directory from
+    /// an earlier release can't prove that it is the original.
     pub(crate) fn realm(&self, directory: &Path) -> Option<String> {
         let own = Fingerprint::of(directory)?;
         (self.origin.as_ref() != Some(&own)).then(|| own.as_str().to_owned())
     }
 
-    /// Whether guests may join without the realm. A directory of 0.1.3 may well be the original,
-    /// whose guests know no realms.
+    /// Returns whether outside nodes may join the cluster without presenting its realm. A directory
+    /// from 0.1.3 may well be the original, whose guests don't support realms.
     pub(crate) fn is_realm_open(&self) -> bool {
         self.origin.is_none()
     }
@@ -127,7 +131,7 @@ impl Description {
         Ok(Some(Self { predates_realms, ..description }))
     }
 
-    /// The stored preset, with the changes of `--set`.
+    /// Parses the stored preset, and applies the overrides of `--set`.
     pub(crate) fn preset(&self, directory: &Path, changes: &[String]) -> Result<Preset, CliError> {
         // The network file is found next to this path.
         let path = directory.join(DESCRIPTION_FILE).display().to_string();

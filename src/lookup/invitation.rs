@@ -14,34 +14,37 @@ use std::collections::BTreeSet;
 use std::io;
 use std::path::{Path, PathBuf};
 
-/// Earlier releases look for this name. The file of a [`Description`](super::Description) has it
-/// too, with another content.
+/// The name of the file that tells other nodes how to join a running cluster. Earlier releases look
+/// for this name. The file of a [`Description`](super::Description) has it too, with different
+/// content.
 const INVITATION_FILE: &str = "cluster.json";
 
 #[derive(Clone, Serialize, Deserialize)]
 pub(crate) struct InvitationFile {
-    /// As TOML.
+    /// The cluster's preset, as TOML.
     pub(super) preset: String,
     pub(super) start_ms: u64,
-    /// Where the first node listens, on loopback.
+    /// The loopback port of the cluster's first node.
     pub(super) port: u16,
-    /// Where all nodes listen.
+    /// The ports of all of the cluster's nodes.
     #[serde(default)]
     pub(super) ports: BTreeSet<u16>,
-    /// The value of `--cluster` that joins it, quoted for a shell: its data directory, or else its
-    /// process.
+    /// The value of `--cluster` that joins this cluster, quoted for a shell: its data directory, or
+    /// else its process id.
     #[serde(default)]
     argument: String,
-    /// That of its data directory. Earlier releases don't write it.
+    /// The fingerprint of the cluster's data directory. Earlier releases don't write it.
     #[serde(default)]
     fingerprint: Option<Fingerprint>,
-    /// See [`Description::realm`](super::Description::realm).
+    /// The realm that keeps this cluster apart from its copies. See
+    /// [`Description::realm`](super::Description::realm).
     #[serde(default)]
     pub(super) realm: Option<String>,
 }
 
 impl InvitationFile {
-    /// That of this process, before any of its nodes listens. `directory` is absolute.
+    /// Creates the invitation for this process's cluster, before any of its nodes listens.
+    /// `directory` is absolute.
     pub(crate) fn new(
         preset: &Preset,
         start_ms: u64,
@@ -89,7 +92,7 @@ impl InvitationFile {
         path.is_absolute().then_some(path)
     }
 
-    /// Whether this can be the cluster of a data directory.
+    /// Returns whether this invitation may belong to the cluster in the given data directory.
     pub(super) fn may_be_in(&self, directory: &Path) -> bool {
         let Some(own) = self.directory() else { return false };
         // If an earlier release's directory is gone, it may have been renamed to this one.
@@ -118,7 +121,8 @@ impl InvitationFile {
         invitations
     }
 
-    /// Reads those in the wanted directories, without those that killed clusters have left.
+    /// Reads the invitations in the run directories that `is_wanted` accepts, skipping those left
+    /// behind by killed clusters.
     fn running(is_wanted: &dyn Fn(&Path) -> bool) -> Vec<Self> {
         let temporary = std::env::temp_dir();
         let directories = RunDirectory::in_use(&temporary).filter(|directory| is_wanted(directory));

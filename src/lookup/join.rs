@@ -5,17 +5,18 @@ use crate::error::CliError;
 use rumormill_scenario::Preset;
 use std::path::Path;
 
-/// What the genesis block of a cluster follows from, and where to dial it.
+/// What a node needs to join a cluster: the inputs of its genesis block, and a port to dial.
 pub(crate) struct JoinPoint {
     pub preset: Preset,
     pub start_ms: u64,
-    /// The realm in which the cluster runs.
+    /// The realm in which the cluster runs: the tag that keeps it apart from copies of its
+    /// directory.
     pub realm: Option<String>,
-    /// The realm of its directory. It differs only while 0.1.3 runs the cluster, so it still names
-    /// this copy after an upgrade.
+    /// The realm that belongs to the cluster's directory. It differs from `realm` only while 0.1.3
+    /// runs the cluster, so it still identifies this copy after an upgrade.
     pub directory_realm: Option<String>,
     pub is_realm_open: bool,
-    /// Where one of its nodes listens, on loopback.
+    /// The loopback port of one of the cluster's nodes.
     pub port: u16,
 }
 
@@ -56,7 +57,8 @@ fn of_process(process: u32) -> Result<JoinPoint, CliError> {
     Ok(point)
 }
 
-/// The cluster need not run at the moment, because it returns to its ports.
+/// Returns how to join the cluster in a data directory. The cluster needn't be running, because it
+/// returns to the same ports.
 fn in_directory(path: &Path) -> Result<JoinPoint, CliError> {
     let never_ran = || {
         let start = resume_command(path);
@@ -68,7 +70,7 @@ fn in_directory(path: &Path) -> Result<JoinPoint, CliError> {
     let description = Description::read(path)?.ok_or_else(never_ran)?;
     let mut stored = description.network.iter().flat_map(|network| network.ports()).flatten();
     let port = match find(&Query::ClusterIn(path)).invitations().pop() {
-        // It saves its ports a moment after its nodes have started.
+        // A cluster saves its ports a moment after its nodes have started.
         Some(running) => stored.find(|port| running.ports.contains(port)).unwrap_or(running.port),
         None => stored.next().ok_or_else(never_ran)?,
     };
@@ -91,8 +93,8 @@ fn in_directory(path: &Path) -> Result<JoinPoint, CliError> {
     })
 }
 
-/// The invitation of the directory's cluster, if it runs. Refuses a port of another cluster, whose
-/// nodes would turn this one away.
+/// Returns the invitation of the directory's cluster, if it is running. Fails if `port` belongs to
+/// another cluster, whose nodes would reject this one.
 fn running_at(directory: &Path, port: u16) -> Result<Option<InvitationFile>, CliError> {
     let clusters = find(&Query::ClusterPort(port)).invitations();
     if let Some(own) = clusters.iter().find(|cluster| cluster.may_be_in(directory)) {

@@ -1,8 +1,9 @@
-//! The journal on disk, and an empty file that exists only while the node runs.
+//! A node's journal of incidents on disk, and an empty marker file that exists only while the node
+//! runs.
 //!
-//! If a run finds that file, the previous one did not end cleanly, and was last alive when the file
-//! was modified. Neither setting that time nor removing the file needs free space. The node holds a
-//! lock on it, by which others tell a frozen node from a dead one.
+//! If a run finds the marker, the previous one did not end cleanly, and was last alive when the
+//! marker was modified. Neither setting that time nor removing the file needs free space. The node
+//! holds a lock on it, by which others tell a frozen node from a dead one.
 //!
 //! An incident is saved with the time that the system clock showed, and that never changes: nobody
 //! can tell whether the clock was wrong then, or is wrong now.
@@ -18,19 +19,20 @@ use std::io::{ErrorKind, Read};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
 
-/// An [`Incident`] in each line.
+/// The name of the journal file, which has one JSON [`Incident`] per line.
 const JOURNAL_FILE: &str = "journal.jsonl";
-/// The last journal that could not be read to its end.
+/// The name under which a journal is kept if it could not be read to its end.
 const BROKEN_FILE: &str = "journal.jsonl.broken";
 const RUNNING_FILE: &str = "running";
 /// Largest journal that is read, in bytes: many times a full one.
 const MAX_FILE: usize = 1 << 20;
 
-/// If they cannot be written, the node runs all the same. Its store reports a full disk.
+/// The writer of a node's journal and of its `running` marker file. If they cannot be written, the
+/// node runs all the same, and its store reports the full disk.
 pub(crate) struct JournalFiles {
     directory: PathBuf,
     saved: Vec<Incident>,
-    /// The time of each incident in the file, by its time in this run.
+    /// Maps each incident's time in this run to the time that is saved for it in the file.
     times: SmallMap<Time, Time>,
     running: Option<File>,
 }
@@ -45,7 +47,8 @@ impl JournalFiles {
         }
     }
 
-    /// The saved journal, and the crash with which it ends. All of its times are before `start`.
+    /// Loads the incidents of earlier runs, and appends a crash if the last one didn't end cleanly.
+    /// All returned times are before `start`.
     pub(crate) fn earlier_runs(&mut self, start: Time) -> Vec<Incident> {
         let (mut incidents, is_complete) = read(&self.directory);
         if !is_complete {
@@ -67,15 +70,16 @@ impl JournalFiles {
         incidents
     }
 
-    /// `lead` is how far the times of this run are ahead of the system clock.
+    /// Saves the journal if it has changed, and touches the `running` marker as a heartbeat. `lead`
+    /// is how far the times of this run are ahead of the system clock.
     pub(crate) fn update(&mut self, journal: Vec<Incident>, lead: Duration) {
         self.save(journal, lead);
         self.running = self.running.take().or_else(|| self.create_running_file());
         self.running.take_if(|file| file.set_modified(SystemTime::now()).is_err());
     }
 
-    /// Whether the path now leads to the directory of another node, because this one's was deleted
-    /// or moved.
+    /// Returns whether another node has taken over the directory's path, because this node's
+    /// directory was deleted or moved.
     fn has_successor(&self) -> bool {
         lock_holder(&self.directory).is_some_and(|process| process != std::process::id())
     }
@@ -88,7 +92,7 @@ impl JournalFiles {
         Some(file)
     }
 
-    /// Returns whether the file is up to date.
+    /// Writes the journal if it has changed, and returns whether the file is up to date.
     fn save(&mut self, journal: Vec<Incident>, lead: Duration) -> bool {
         if self.has_successor() {
             return false;
@@ -120,7 +124,7 @@ impl JournalFiles {
         // A failure that cannot be saved is at least reported as a crash.
         let is_finished = self.save(journal, lead) || is_clean;
         if is_finished && !self.has_successor() {
-            // Windows removes no open files.
+            // Windows can't remove an open file.
             self.running = None;
             let _ = fs::remove_file(self.directory.join(RUNNING_FILE));
         }
@@ -130,14 +134,14 @@ impl JournalFiles {
 /// How the last run of a node has ended.
 pub(crate) struct Ending {
     pub at: Time,
-    /// `crashed or was killed`
+    /// How the run ended, as a phrase such as `crashed or was killed`.
     pub reason: String,
     pub is_clean: bool,
 }
 
 impl Ending {
-    /// Reads it from a data directory, whoever has run the node. `None` while its process exists,
-    /// and without a journal.
+    /// Reads how the node in a data directory last ended, whichever user ran it. Returns `None`
+    /// while its process exists, or if there is no journal.
     pub(crate) fn in_directory(directory: &Path) -> Option<Self> {
         Self::of(&inspect(directory))
     }
@@ -162,8 +166,8 @@ pub(crate) fn is_forbidden(directory: &Path) -> bool {
         .is_err_and(|error| error.kind() == ErrorKind::PermissionDenied)
 }
 
-/// The journal of a node that doesn't answer. It ends with a silence if the node's process still
-/// exists, and otherwise with the end of its last run. Nothing in the directory changes.
+/// Reads the journal of a node that doesn't answer, without changing its directory. The last
+/// incident is `Silent` if the node's process still exists, and otherwise the end of its last run.
 pub(super) fn inspect(directory: &Path) -> Vec<Incident> {
     let running = File::open(directory.join(RUNNING_FILE));
     let is_alive =
@@ -178,7 +182,8 @@ pub(super) fn inspect(directory: &Path) -> Vec<Incident> {
     incidents
 }
 
-/// The saved incidents without damaged lines, and whether the file was read to its end.
+/// Reads the saved incidents, skipping damaged lines. Also returns whether the file was read to its
+/// end.
 fn read(directory: &Path) -> (Vec<Incident>, bool) {
     let mut bytes = Vec::new();
     let file = File::open(directory.join(JOURNAL_FILE)).and_then(TextReader::new);
@@ -196,7 +201,7 @@ fn read(directory: &Path) -> (Vec<Incident>, bool) {
     )
 }
 
-/// Adds an incident at the last sign of life, unless the run has ended cleanly.
+/// Appends an incident at the time of the node's last heartbeat, unless its run has ended cleanly.
 fn add_last_beat(incidents: &mut Vec<Incident>, directory: &Path, what: Happening) {
     if let Ok(alive) = fs::metadata(directory.join(RUNNING_FILE)).and_then(|file| file.modified()) {
         let alive = Time(0) + alive.duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();

@@ -8,7 +8,7 @@ use crate::rpc::{AddressFile, NodeIdentity, NodeSummary};
 use std::path::Path;
 
 impl NodeSummary {
-    /// Whether the text is its name, its id or its local port.
+    /// Returns whether `text` is this node's name, id or local port.
     fn is_called(&self, text: &str) -> bool {
         if let Query::Address(address) = Query::node(text) {
             return self.name == text || address.is(&self.address);
@@ -18,7 +18,7 @@ impl NodeSummary {
     }
 }
 
-/// The servers of the user's running clusters.
+/// Returns the address files of the RPC servers of the user's running clusters.
 pub(super) fn clusters() -> Vec<AddressFile> {
     let mut servers = find(&Query::Any).servers();
     servers.retain(|server| server.endpoint.node.is_none());
@@ -49,7 +49,8 @@ pub(super) async fn connect_by_path(
     Ok(client)
 }
 
-/// Adds what the directory of a cluster tells about why it can't be reached.
+/// Improves a connection error with what the cluster's directory reveals, such as that it isn't
+/// running.
 fn explain(error: ConnectError, directory: &Path) -> ConnectError {
     let resume = || format!("Resume it with `{}`", resume_command(directory));
     let is_running = is_in_use(directory);
@@ -72,7 +73,7 @@ fn explain(error: ConnectError, directory: &Path) -> ConnectError {
 }
 
 /// Connects to the node of a running cluster that has this name, or listens on this local port.
-/// `token` is for clusters whose own one can't be read.
+/// `token` is used for clusters whose token file can't be read.
 pub(super) async fn connect(
     node: &str,
     token: Option<&str>,
@@ -100,7 +101,8 @@ pub(super) async fn connect(
     Ok(found.pop().map(|(client, _)| client))
 }
 
-/// What tells a member from its namesakes: its port, or else its cluster.
+/// Returns a name that distinguishes a cluster's node from others with the same name: its port, or
+/// else the name of its cluster.
 fn unique_name(cluster: &Client, address: &str) -> String {
     address.strip_prefix("127.0.0.1:").map_or_else(|| cluster.endpoint.name(), str::to_owned)
 }

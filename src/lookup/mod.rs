@@ -3,13 +3,16 @@
 //! A [`Query`] is what the user gave, and [`find`] answers it from the files that processes leave.
 //! Other releases read and write the same files, so their names and formats stay:
 //!
-//! | What | Where | Tells | Lasts |
-//! |---|---|---|---|
-//! | [`AddressFile`] | The data directory, and `rumormill/runs` | Where an RPC server listens | While the server runs |
-//! | [`ServerlessCluster`](crate::rpc::ServerlessCluster) | `rumormill/runs` | That a cluster on sockets has no server | While the cluster runs |
-//! | [`roster`] | `rumormill/nodes` | Which node last ran in a directory, whose [`journal`] says how it ended | A day longer |
-//! | [`InvitationFile`] | The temporary directory | The chain and the ports of a cluster on sockets | While the cluster runs |
-//! | [`Description`] | A cluster's data directory | The same, and its nodes and links | For good |
+//! - [`AddressFile`], in the data directory and in `rumormill/runs`, says where an RPC server
+//!   listens. It lasts while the server runs.
+//! - [`ServerlessCluster`](crate::rpc::ServerlessCluster), in `rumormill/runs`, says that a cluster
+//!   on sockets has no server. It lasts while the cluster runs.
+//! - The [`roster`], in `rumormill/nodes`, says which node last ran in a directory, whose
+//!   [`journal`] says how it ended. An entry outlasts its node by a day.
+//! - [`InvitationFile`], in the temporary directory, has the chain and the ports of a cluster on
+//!   sockets. It lasts while the cluster runs.
+//! - [`Description`], in a cluster's data directory, has the chain and the ports too, along with
+//!   the nodes and links. It is permanent.
 //!
 //! Files outlive a killed process and can be copied, so an address in them is only a claim.
 //! `connect` reaches a server and has `owner` check that claim, and `join` checks the port of a
@@ -52,19 +55,20 @@ use std::path::{Path, PathBuf};
 /// One of the user's nodes or clusters, as far as files describe it.
 #[derive(Default)]
 pub(crate) struct Local {
-    /// Its data directory.
+    /// The data directory of the node or cluster, if it has one.
     pub directory: Option<PathBuf>,
-    /// Where its RPC server is said to be.
+    /// The file that says where the RPC server listens. It may be stale.
     pub server: Option<AddressFile>,
-    /// Its server is on the list of those that run.
+    /// Whether the RPC server is on the user's list of running servers.
     pub is_listed: bool,
-    /// What the roster has about a single node.
+    /// The roster entry, which only a single node has.
     pub entry: Option<roster::Entry>,
-    /// Only for the queries that ask for clusters on sockets.
+    /// The invitation of a cluster on sockets. Only queries for such clusters fill it in.
     pub invitation: Option<InvitationFile>,
 }
 
-/// What a query has found: first those whose servers run, and then the others by port.
+/// The nodes and clusters that match a query: first those whose servers run, and then the others by
+/// port.
 pub(crate) struct Found(Vec<Local>);
 
 /// Finds the nodes and clusters that a query names. It reads files, and connects to nothing.
@@ -85,8 +89,8 @@ pub(crate) fn find(query: &Query) -> Found {
     })
 }
 
-/// Those on the list of running servers or on the roster. A data directory that is on both is one
-/// node.
+/// Returns the matching nodes and clusters from the list of running servers and from the roster. A
+/// data directory that is on both counts as one node.
 fn known(query: &Query) -> Vec<Local> {
     let mut all = Vec::new();
     for server in AddressFile::listed() {
@@ -113,7 +117,8 @@ fn known(query: &Query) -> Vec<Local> {
     all
 }
 
-/// The files have only one address for each node, while a URL can name this machine in other ways.
+/// Returns the nodes at a URL. The files have only one address for each node, while a URL can name
+/// this machine in other ways.
 fn at_url(url: query::Address) -> Vec<Local> {
     let exact = known(&Query::Address(url));
     if !exact.is_empty() {
@@ -126,7 +131,8 @@ fn at_url(url: query::Address) -> Vec<Local> {
     nodes
 }
 
-/// Whoever has the directory, or else still runs after it was deleted.
+/// Returns the node or cluster that owns the directory at `path`, or else any that still runs after
+/// its directory was deleted from there.
 fn at_path(path: &Path) -> Vec<Local> {
     let mut found = if path.join(LOCK_FILE).exists() { Vec::new() } else { deleted_from(path) };
     if found.is_empty() && path.is_dir() {
@@ -135,7 +141,7 @@ fn at_path(path: &Path) -> Vec<Local> {
     found
 }
 
-/// The running servers whose data directory was deleted from this path.
+/// Returns the running servers whose data directory was deleted from this path.
 fn deleted_from(path: &Path) -> Vec<Local> {
     let Some(wanted) = std::path::absolute(path).ok().as_deref().map(resolve) else {
         return Vec::new();
@@ -148,7 +154,7 @@ fn deleted_from(path: &Path) -> Vec<Local> {
     found
 }
 
-/// An absolute path without links and `..`, as far as it exists.
+/// Resolves the symbolic links and `..` in an absolute path, as far as the path exists.
 fn resolve(path: &Path) -> PathBuf {
     let real = path
         .ancestors()
@@ -156,8 +162,9 @@ fn resolve(path: &Path) -> PathBuf {
     real.unwrap_or_else(|| path.to_owned())
 }
 
-/// The server comes from the directory itself: it may be another user's, and the lists know only
-/// its path, which may have been reused.
+/// Describes the node or cluster in a data directory. The server's address is read from the
+/// directory itself: it may be another user's, and the lists know only its path, which may have
+/// been reused.
 fn in_directory(path: &Path) -> Local {
     let listed = known(&Query::Any).into_iter().find(|local| local.is_in(path));
     Local {
@@ -176,25 +183,28 @@ fn invited(invitations: Vec<InvitationFile>) -> Vec<Local> {
     invitations.into_iter().map(to_local).collect()
 }
 
-/// The files of the user's running servers at this address. There are several only if containers or
-/// machines share the list.
+/// Returns the address files of the user's running servers at this address. There are several only
+/// if containers or machines share the list.
 fn servers_at(address: &str) -> Vec<AddressFile> {
     let mut servers = find(&Query::Any).servers();
     servers.retain(|server| server.endpoint.address == address);
     servers
 }
 
-/// The id of the process that has last locked a data directory, if it could write that.
+/// Returns the id of the process that last locked a data directory, if it could write it to the
+/// lock file.
 fn lock_holder(directory: &Path) -> Option<u32> {
     read_line(&directory.join(LOCK_FILE)).ok()?.parse().ok()
 }
 
-/// Whether a server is one of this user's on this machine. A port on loopback can also be a tunnel.
+/// Returns whether an RPC server is one of this user's on this machine. A loopback address alone
+/// doesn't prove that, because it can be a tunnel.
 pub(crate) fn is_own(server: &Endpoint) -> bool {
     !servers_at(&server.address).is_empty()
 }
 
-/// Leaves out the servers that clusters have by default, unless there are no others.
+/// Removes the RPC servers that clusters start by default from the list, unless there are no
+/// others.
 pub(crate) fn prefer_requested<T>(servers: &mut Vec<T>, endpoint: impl Fn(&T) -> &Endpoint) {
     if servers.iter().any(|server| !endpoint(server).is_unrequested) {
         servers.retain(|server| !endpoint(server).is_unrequested);
@@ -207,7 +217,7 @@ impl Local {
         own.is_some() && own == Fingerprint::of(directory)
     }
 
-    /// What commands call it.
+    /// Returns the name by which commands refer to this node or cluster.
     pub(crate) fn name(&self) -> Option<String> {
         match (&self.server, &self.entry) {
             (Some(server), _) => Some(server.endpoint.name()),
@@ -216,15 +226,15 @@ impl Local {
         }
     }
 
-    /// The directory that its process locks: its data directory while it has that, or else that on
-    /// the list of running servers.
+    /// Returns the directory that the process keeps locked: its data directory while it has that,
+    /// or else its folder on the list of running servers.
     pub(crate) fn locked_directory(&self) -> Option<&Path> {
         let folder = self.server.as_ref().map(|server| server.folder.as_path());
         if self.lost_directory().is_some() { folder } else { self.directory.as_deref().or(folder) }
     }
 
-    /// Where the data directory of a running server was, if it has been deleted, moved or replaced
-    /// since.
+    /// Returns the former path of a running server's data directory, if it has been deleted, moved
+    /// or replaced since.
     pub(crate) fn lost_directory(&self) -> Option<PathBuf> {
         let server = self.server.as_ref()?;
         let Some(directory) = &self.directory else { return server.deleted_directory() };
@@ -239,7 +249,8 @@ impl Local {
         is_lost.then(|| directory.clone())
     }
 
-    /// How a single node has ended. `None` while its process exists, and if its journal is gone.
+    /// Returns how a single node has ended, or `None` while its process exists or if its journal is
+    /// gone.
     pub(crate) fn stopped(&self) -> Option<Stopped> {
         // The journal alone won't do, because an earlier release doesn't lock it.
         if self.is_listed {
@@ -262,12 +273,12 @@ impl Found {
         self.0.into_iter().filter_map(|local| local.invitation).collect()
     }
 
-    /// The first node that is on the roster.
+    /// Returns the first match that is on the roster of single nodes.
     pub(crate) fn on_roster(self) -> Option<Local> {
         self.0.into_iter().find(|local| local.entry.is_some())
     }
 
-    /// The first node whose process has ended.
+    /// Returns the first matching node whose process has ended.
     pub(crate) fn stopped(&self) -> Option<Stopped> {
         self.0.iter().find_map(Local::stopped)
     }

@@ -18,8 +18,8 @@ use std::io::ErrorKind;
 use std::net::{SocketAddr, UdpSocket};
 use std::path::Path;
 
-/// Checks the server that has answered at the address in a file, with these directories in its
-/// greeting.
+/// Checks that the server which answered at the address in `file` is the one that wrote the file.
+/// `directories` are the fingerprints from its handshake.
 pub(super) fn check(
     file: &AddressFile,
     directories: Option<&[Fingerprint]>,
@@ -48,8 +48,8 @@ pub(super) fn check(
     }))
 }
 
-/// Checks that an address at which the server of the node on `port` is only presumed isn't that of
-/// another one of the user's.
+/// Fails if `address`, where the RPC server of the node on `port` is only guessed to be, is known
+/// to belong to another of the user's nodes or clusters.
 pub(super) fn check_guess(address: &str, port: u16) -> Result<(), ConnectError> {
     let query = Query::node(address);
     let Query::Address(guessed) = query else { return Ok(()) };
@@ -67,7 +67,8 @@ fn by_greeting(file: &AddressFile, directories: Option<&[Fingerprint]>) -> Optio
     (is_named || is_on_this_machine(&file.endpoint.address)).then_some(is_named)
 }
 
-/// `listed` are the user's running servers at the address in the file.
+/// Returns whether the server that wrote `file` is among `listed`, the user's running servers at
+/// that address, or `None` if the list can't tell.
 fn by_list(file: &AddressFile, listed: &[AddressFile]) -> Option<bool> {
     let mut verdict = None;
     for server in listed {
@@ -86,8 +87,8 @@ fn by_list(file: &AddressFile, listed: &[AddressFile]) -> Option<bool> {
     verdict
 }
 
-/// Whether a process may be using a data directory. Use it sparingly: a single node can't start
-/// during the moment of the test.
+/// Returns whether a process may hold the lock of a data directory. Use it sparingly: the check
+/// takes the lock for a moment, during which a single node can't start.
 pub(crate) fn is_in_use(directory: &Path) -> bool {
     match File::open(directory.join(LOCK_FILE)) {
         Ok(lock) => lock.try_lock_shared().is_err(),
@@ -102,7 +103,7 @@ fn is_on_this_machine(address: &str) -> bool {
     address.ip().is_loopback() || UdpSocket::bind(address).is_ok()
 }
 
-/// `the cluster in /home/ann/lab`
+/// Describes the owner of an RPC server for a message, as in `the cluster in /home/ann/lab`.
 fn describe(server: &Endpoint) -> String {
     match (&server.node, &server.directory) {
         (Some(_), Some(directory)) => format!("the node in {}", directory.display()),

@@ -3,7 +3,8 @@
 use super::{Local, Query, find};
 use rumormill_scenario::{PEER_FORMAT, PeerAddress};
 
-/// Reads a PEER argument: an address, or what else names one of the user's single nodes.
+/// Parses a PEER argument: an address, or the name, id or directory of one of the user's single
+/// nodes.
 pub(crate) fn peer_address(text: &str) -> Result<PeerAddress, String> {
     let error = match text.parse() {
         Ok(address) => return Ok(address),

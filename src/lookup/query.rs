@@ -1,4 +1,4 @@
-//! What a user gives to name a node or a cluster, and whom that fits.
+//! Parses what a user gives to name a node or a cluster, and matches it against the known ones.
 
 use super::{ClusterPath, Local};
 use crate::rpc::{AddressFile, NodeIdentity, node_name};
@@ -7,20 +7,21 @@ use std::net::{SocketAddr, ToSocketAddrs, UdpSocket};
 use std::path::Path;
 
 const LOOPBACK: &str = "127.0.0.1";
-/// The dashboard calls a local node `:8081`, and one that accepts other machines prints its address
-/// as `0.0.0.0:8081`.
+/// The host names that mean this machine. The dashboard calls a local node `:8081`, and one that
+/// accepts other machines prints its address as `0.0.0.0:8081`.
 const THIS_MACHINE: [&str; 3] = ["", "0.0.0.0", "[::]"];
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Query<'a> {
-    /// The user has named nothing.
+    /// All of the user's nodes and clusters, because none was named.
     Any,
-    /// That of a single node, or that of an RPC server.
+    /// The node or cluster with this address, which is that of a single node or of an RPC server.
     Address(Address<'a>),
     /// The name or the id of a single node, or else a directory without an address file.
     Name(&'a str),
     Directory(&'a Path),
-    /// Those that still run, although their data directory at this path has been deleted.
+    /// The nodes and clusters that still run, although their data directory at this path has been
+    /// deleted.
     DeletedFrom(&'a Path),
     /// The cluster on sockets that this process runs.
     ClusterProcess(u32),
@@ -32,11 +33,11 @@ pub(crate) enum Query<'a> {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Address<'a> {
-    /// `None`: any address of this machine.
+    /// The host name or IP address, or `None` for any address of this machine.
     host: Option<&'a str>,
     pub port: u16,
-    /// A URL means the RPC server on exactly that port, unless a known node on this machine listens
-    /// for peers there.
+    /// Whether the address was written as a URL. That means the RPC server on exactly this port,
+    /// unless a known node on this machine listens for peers there.
     pub is_url: bool,
 }
 
@@ -53,8 +54,8 @@ impl<'a> Query<'a> {
         }
     }
 
-    /// The cluster that a NODE argument leads into, if it is a path. That goes before any node with
-    /// the same name.
+    /// Returns the cluster directory that a NODE argument points into, if it is such a path. That
+    /// takes precedence over any node with the same name.
     pub(crate) fn cluster(text: &str) -> Option<ClusterPath> {
         if Address::parse(text).is_some() { None } else { ClusterPath::of(Path::new(text)) }
     }
@@ -63,8 +64,8 @@ impl<'a> Query<'a> {
         Self::Address(Address { host: None, port, is_url: false })
     }
 
-    /// Whether it names one of those on the lists. A running server knows better than the roster,
-    /// which may describe an earlier run.
+    /// Returns whether this query matches a known node or cluster. A running server's file takes
+    /// precedence over the roster, which may describe an earlier run.
     pub(super) fn matches(&self, local: &Local) -> bool {
         match (self, &local.server, &local.entry) {
             (Self::Any, ..) => true,
@@ -97,7 +98,7 @@ impl<'a> Address<'a> {
         })
     }
 
-    /// Whether it means an address that a file has.
+    /// Returns whether this address matches one that is written in a file.
     pub(super) fn is(&self, written: &str) -> bool {
         let Some(written) = Address::parse(written) else { return false };
         let is_same_host = match self.host {
@@ -108,20 +109,20 @@ impl<'a> Address<'a> {
         is_same_host && written.port == self.port
     }
 
-    /// Whether its host is an address or a name of this machine.
+    /// Returns whether the host is an address or a name of this machine.
     pub(super) fn is_on_this_machine(&self) -> bool {
         let mut addresses = self.with_port(self.port).to_socket_addrs().unwrap_or_default();
         addresses
             .any(|address| address.ip().is_loopback() || is_own_source(address).unwrap_or(false))
     }
 
-    /// Whether a node listens for peers on its port, at whichever address.
+    /// Returns whether `local` listens for peers on this address's port, whatever the host.
     pub(super) fn has_peer_port_of(&self, local: &Local) -> bool {
         let any_host = Address { host: None, ..*self };
         any_host.is_node(local)
     }
 
-    /// Whether a node listens for peers here.
+    /// Returns whether `local` listens for peers at this address.
     fn is_node(&self, local: &Local) -> bool {
         match (&local.server, &local.entry) {
             (Some(server), _) => server.endpoint.node.as_deref().is_some_and(|node| self.is(node)),
@@ -130,14 +131,15 @@ impl<'a> Address<'a> {
         }
     }
 
-    /// Another port of the same host, as HOST:PORT.
+    /// Formats this address's host with another port, as HOST:PORT.
     pub(super) fn with_port(&self, port: u16) -> String {
         format!("{}:{port}", self.host.unwrap_or(LOOPBACK))
     }
 }
 
-/// Whether the system would send to an address from that same address. No packet is sent. That it
-/// can be bound isn't enough, because some machines allow that for any address.
+/// Returns whether an address belongs to this machine, by checking whether the system would use it
+/// as the source for sending to it. No packet is sent. That it can be bound isn't enough, because
+/// some machines allow that for any address.
 fn is_own_source(address: SocketAddr) -> io::Result<bool> {
     let socket = UdpSocket::bind(if address.is_ipv4() { "0.0.0.0:0" } else { "[::]:0" })?;
     socket.connect(address)?;
@@ -148,7 +150,8 @@ pub(super) fn is_called(node: &NodeIdentity, text: &str, port: &str) -> bool {
     node_name::is_called(node.name.as_deref(), &node.id, text, |suffix| suffix == port)
 }
 
-/// The port of an address on loopback, in any way that it is written. Other texts stay as they are.
+/// Shortens a loopback address to its port, however it is written. Other text is returned
+/// unchanged.
 pub(super) fn local_name(address: &str) -> &str {
     ["127.0.0.1:", "localhost:", ":"]
         .into_iter()

@@ -20,38 +20,38 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 use std::{fs, io};
 
-/// How long a node is listed after its end.
+/// How long a node stays on the roster after it has ended.
 const KEPT: Duration = Duration::from_secs(24 * 3_600);
 /// Largest entry that is read, in bytes.
 const MAX_FILE: u64 = 64 * 1_024;
 
-/// A node as it was when it last started.
+/// A roster entry: one of the user's nodes, as it was when it last started.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Entry {
     pub name: Option<String>,
     pub id: NodeId,
-    /// Where programs on this machine reach it.
+    /// The address at which programs on this machine reach the node.
     pub address: SocketAddr,
-    /// An absolute path.
+    /// The absolute path of the node's data directory.
     pub directory: PathBuf,
     pub chain: Option<String>,
     pub network: Option<String>,
 }
 
-/// A listed node whose process has ended.
+/// A node on the user's roster whose process has ended.
 pub(crate) struct Stopped {
     pub entry: Entry,
-    /// Oldest first.
+    /// The incidents in the node's journal, oldest first.
     pub journal: Vec<Incident>,
     pub at: Time,
-    /// `crashed or was killed`
+    /// How the node ended, as a phrase such as `crashed or was killed`.
     pub reason: String,
     pub is_clean: bool,
 }
 
 impl Entry {
-    /// Lists the node in place of those that had its port or its directory, and removes the entries
-    /// that have expired.
+    /// Adds this node to the roster in place of any that had its port or its directory, and removes
+    /// expired entries.
     pub(crate) fn add(&self, now: Time) -> io::Result<()> {
         let list = list()?;
         create_private(&list)?;
@@ -66,7 +66,7 @@ impl Entry {
         replace_file(&list.join(self.file_name()), &serde_json::to_vec(self)?)
     }
 
-    /// Takes the node off the list, until it starts again. Its data stays.
+    /// Removes this node from the roster until it starts again. Its data stays.
     pub(crate) fn remove(&self) -> io::Result<()> {
         match fs::remove_file(list()?.join(self.file_name())) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
@@ -79,12 +79,13 @@ impl Entry {
         format!("{}.json", &hash.to_string()[..16])
     }
 
-    /// What commands call it: its port, or its address unless that is on loopback.
+    /// Returns the name by which commands refer to this node: its port if it is on loopback, or
+    /// else its address.
     pub(crate) fn source(&self) -> String {
         local_name(&self.address.to_string()).to_owned()
     }
 
-    /// `carol (8082)`
+    /// Returns the node's name and port for display, as in `carol (8082)`.
     pub(crate) fn label(&self) -> String {
         self.name
             .as_ref()
@@ -95,7 +96,7 @@ impl Entry {
         NodeIdentity { name: self.name.clone(), id: self.id.to_string() }
     }
 
-    /// What its server would say about its run.
+    /// Returns the `RunInfo` that this node's RPC server would send if it were running.
     pub(crate) fn run_info(&self) -> RunInfo {
         let name = self.name.clone().unwrap_or_else(|| default_name(&self.id));
         RunInfo {
@@ -106,12 +107,12 @@ impl Entry {
         }
     }
 
-    /// Its journal, which ends with a silence while its process exists.
+    /// Reads the node's journal. While its process exists, the last incident is `Silent`.
     pub(crate) fn journal(&self) -> Vec<Incident> {
         journal::inspect(&self.directory)
     }
 
-    /// How its last run has ended, if its journal says so.
+    /// Returns how the node's last run ended, if its journal shows that it has.
     pub(super) fn stopped(&self) -> Option<Stopped> {
         let journal = self.journal();
         let Ending { at, reason, is_clean } = Ending::of(&journal)?;
@@ -125,7 +126,7 @@ impl Stopped {
     }
 }
 
-/// All entries that can be read, by port.
+/// Returns all readable roster entries, sorted by address.
 pub(super) fn entries() -> Vec<Entry> {
     let files = list().and_then(fs::read_dir).into_iter().flatten().flatten();
     let mut entries: Vec<Entry> = files.filter_map(|file| read(&file.path())).collect();

@@ -12,13 +12,15 @@ use rumormill_scenario::values::format;
 use std::fmt;
 use std::time::Duration;
 
-/// A running node leaves a sign of life every second.
+/// How long a node can go without a heartbeat before it counts as frozen. A running node leaves one
+/// every second.
 const FROZEN: Duration = Duration::from_secs(2);
 
 pub(crate) struct Unreachable {
-    /// `carol (8082)`
+    /// The display name of the node or cluster, such as `carol (8082)`.
     pub name: String,
-    /// Continues the sentence that begins with the name, and says what helps, if anything does.
+    /// Why it can't be reached, and what helps if anything does. The text continues a sentence that
+    /// begins with the name.
     pub reason: String,
 }
 
@@ -29,7 +31,8 @@ impl fmt::Display for Unreachable {
 }
 
 impl Unreachable {
-    /// `None` unless the node's journal shows that its process stands still.
+    /// Describes a node as frozen if its journal shows that its process has stalled, or else
+    /// returns `None`.
     pub(crate) fn if_frozen(node: &Local) -> Option<Self> {
         let entry = node.entry.as_ref()?;
         Some(Self {
@@ -38,7 +41,7 @@ impl Unreachable {
         })
     }
 
-    /// For a node or a cluster whose server hasn't answered.
+    /// Describes a running node or cluster whose RPC server hasn't answered.
     pub(crate) fn silent(local: &Local) -> Self {
         Self::if_frozen(local).unwrap_or_else(|| Self {
             name: sanitize(&local.name().unwrap_or_default()),
@@ -63,8 +66,8 @@ impl Unreachable {
     }
 }
 
-/// How long a node has been frozen: `since 14:32:07, 3m 02s ago`. `None` if it runs, and only its
-/// server doesn't answer.
+/// Returns how long a node has been frozen, as in `since 14:32:07, 3m 02s ago`. Returns `None` if
+/// it runs, and only its server doesn't answer.
 pub(crate) fn silence(node: &Local) -> Option<String> {
     let last = node.entry.as_ref()?.journal().pop()?;
     let now = system_time();
@@ -80,7 +83,7 @@ pub(crate) fn silence(node: &Local) -> Option<String> {
     ))
 }
 
-/// The text of an error, corrected for whatever is running out of reach.
+/// Formats a client error, and mentions any nodes or clusters that are running but unreachable.
 pub(crate) fn explain(error: &ClientError) -> String {
     let mut sentences = Vec::new();
     match error {
