@@ -1,5 +1,5 @@
-//! Files that replace earlier ones. If that fails, as on a full disk, the earlier one stays as it
-//! was.
+//! Writes output files by atomic replacement. If a write fails, as on a full disk, the earlier file
+//! stays as it was.
 
 use super::stream::Stream;
 use rumormill_node::util::escape_unprintable;
@@ -21,7 +21,8 @@ pub(crate) fn write(path: &Path, text: impl AsRef<str>) -> io::Result<()> {
     .map(drop)
 }
 
-/// The same with a function that writes. Returns the file, to which more can be added.
+/// Writes a file, a device or a pipe through the callback `write`. Returns the open output, to
+/// which more can be appended.
 pub(crate) fn write_with(
     path: &Path,
     write: impl FnOnce(&mut dyn Write) -> io::Result<()>,
@@ -45,18 +46,18 @@ fn write_file(path: &Path, write: impl FnOnce(&mut File) -> io::Result<()>) -> i
     let is_new = !path.exists();
     let written = File::create(path).and_then(|mut file| write(&mut file).map(|()| file));
     if written.is_err() && is_new {
-        // A part of a report is of no use.
+        // A partial report is of no use.
         let _ = std::fs::remove_file(path);
     }
     written
 }
 
-/// Ignores the error of a pipe whose reader needs no more.
+/// Turns a broken pipe error into success, because the reader wants no more.
 pub(crate) fn unless_closed(written: io::Result<()>) -> io::Result<()> {
     written.or_else(|error| if super::is_lost(&error) { Err(error) } else { Ok(()) })
 }
 
-/// Replaces an existing file. Returns the new one.
+/// Atomically replaces an existing file with what `write` writes, and returns the new file.
 pub(crate) fn replace(
     path: &Path,
     write: impl FnOnce(&mut File) -> io::Result<()>,
@@ -64,7 +65,7 @@ pub(crate) fn replace(
     Replacement::new(path)?.finish(write)
 }
 
-/// A new file that gets its name once it is complete.
+/// A temporary file that is renamed over an existing one once it is complete.
 struct Replacement {
     path: PathBuf,
     file: NamedTempFile,
@@ -72,7 +73,7 @@ struct Replacement {
 
 impl Replacement {
     fn new(path: &Path) -> io::Result<Self> {
-        // A link stays one.
+        // Replace the target of a symbolic link, not the link.
         let path = path.canonicalize()?;
         let file = NamedTempFile::new_in(path.parent().unwrap_or(&path))?;
         file.as_file().set_permissions(path.metadata()?.permissions())?;

@@ -30,7 +30,8 @@ pub(crate) struct Files<'a> {
 struct Output<'a> {
     option: &'static str,
     path: &'a Path,
-    /// Otherwise its writer continues or refuses an existing file.
+    /// Whether the output overwrites an existing file. Otherwise its writer appends to one, or
+    /// refuses it.
     replaces: bool,
 }
 
@@ -40,34 +41,37 @@ impl<'a> Files<'a> {
         self
     }
 
-    /// The file of a preset with this name or path, and that of its network.
+    /// Adds a preset's file as an input, unless the preset is built in, along with its network
+    /// file.
     pub(crate) fn reads_preset(self, name: &str, preset: &Preset) -> Self {
         let is_built_in = rumormill_scenario::BUILT_IN.iter().any(|(known, _)| *known == name);
         self.reads((!is_built_in).then_some(Path::new(name)))
             .reads(preset.topology.file().map(|file| file.path()))
     }
 
-    /// An output that replaces an existing file.
+    /// Adds an output that overwrites an existing file.
     pub(crate) fn replaces(mut self, option: &'static str, path: Option<&'a Path>) -> Self {
         self.outputs.extend(path.map(|path| Output { option, path, replaces: true }));
         self
     }
 
-    /// An output whose writer continues or refuses an existing file.
+    /// Adds an output whose writer appends to an existing file, or refuses it.
     pub(crate) fn writes(mut self, option: &'static str, path: Option<&'a Path>) -> Self {
         self.outputs.extend(path.map(|path| Output { option, path, replaces: false }));
         self
     }
 
+    /// Checks that the command's outputs can be written without destroying anything.
+    ///
     /// # Errors
-    /// An output would destroy something, or cannot be written.
+    /// An output would overwrite an input, another output or a valuable file, or cannot be written.
     pub(crate) fn check(&self, Force { force }: Force) -> Result<(), CliError> {
         for (position, &Output { option, path, replaces }) in self.outputs.iter().enumerate() {
             let refusal = |reason: String| {
                 Err(CliError::Usage(format!("{option} {}: {reason}", path.display())))
             };
             if is_stream(path) {
-                // Outputs can share a stream, and destroy nothing in it. A trial would end the
+                // Outputs can share a stream, and destroy nothing in it. A trial open would end the
                 // reader of a named pipe.
                 path.metadata().map_err(|error| write_error(option, path, &error))?;
                 continue;
@@ -102,7 +106,7 @@ impl<'a> Files<'a> {
     }
 }
 
-/// The same for all names of a file, also before it exists.
+/// The identity of a file, which is equal for all paths that lead to it, even before it exists.
 #[derive(PartialEq, Eq)]
 enum Place {
     Path(PathBuf),
@@ -112,7 +116,8 @@ enum Place {
 }
 
 impl Place {
-    /// `None` for what is no regular file.
+    /// Returns the identity of the file at `path`, or `None` if something other than a regular file
+    /// is there.
     fn of(path: &Path) -> Option<Self> {
         match path.metadata() {
             Ok(metadata) if !metadata.is_file() => None,
@@ -126,7 +131,7 @@ impl Place {
             Err(_) => {
                 let path = std::path::absolute(path).ok()?;
                 let mut name = path.file_name()?.to_owned();
-                // Their usual file systems ignore case.
+                // The usual file systems of macOS and Windows ignore case.
                 if cfg!(any(target_os = "macos", windows)) {
                     name.make_ascii_lowercase();
                 }
@@ -139,7 +144,7 @@ impl Place {
 fn check_writable(option: &str, path: &Path) -> Result<(), CliError> {
     let is_new = path.symlink_metadata().is_err();
     let opened = File::options().create(true).append(true).open(path);
-    // A run that is killed leaves no empty report.
+    // Remove the trial file, so that a killed run leaves no empty report.
     let checked = opened.and_then(|_| if is_new { std::fs::remove_file(path) } else { Ok(()) });
     checked.map_err(|error| write_error(option, path, &error))
 }

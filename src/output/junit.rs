@@ -7,11 +7,11 @@ use std::fs::{self, File};
 use std::io::Read;
 use std::path::Path;
 
-/// How much of a file is read to recognize it.
+/// The number of bytes read from the start of a file to recognize it as a JUnit result.
 const BEGINNING: u64 = 64 << 10;
 
-/// Replaces an earlier result with an error, which stays unless this run gets as far as its own.
-/// Other files are left alone.
+/// Replaces an earlier run's JUnit file with one that reports an error, which stays unless this run
+/// writes its own result. Other files are left alone.
 pub(crate) fn void(path: &Path) {
     if !is_earlier_result(path) {
         return;
@@ -21,7 +21,8 @@ pub(crate) fn void(path: &Path) {
         "the run couldn't start, or hasn't finished: see its output",
     );
     if file::write(path, junit_of_suites(&[suite])).is_err() {
-        // That works on a full disk too. If it doesn't, the run says that it can't write the file.
+        // Removing works on a full disk too. If it fails, the run will report that it can't write
+        // the file.
         let _ = fs::remove_file(path);
     }
 }

@@ -11,7 +11,7 @@ use std::fs::File;
 use std::io::Read;
 use std::path::Path;
 
-/// How much of a file is read to recognize it.
+/// The number of bytes read from the start of a file to detect its type.
 const BEGINNING: u64 = 64 << 10;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -63,7 +63,8 @@ impl Content {
         })
     }
 
-    /// Whether it is more than an output that a run can write again.
+    /// Returns whether this kind of file is worth protecting from being overwritten, unlike an
+    /// output that a run can write again.
     pub(super) const fn is_valuable(self) -> bool {
         !matches!(self, Self::JsonReport | Self::CsvReport | Self::Page | Self::PrintedEvents)
     }
@@ -84,7 +85,7 @@ impl Content {
         }
     }
 
-    /// How to look at it instead.
+    /// Returns a sentence that tells the user how to open this kind of file, or an empty string.
     const fn advice(self) -> &'static str {
         match self {
             Self::Recording => "`rumormill replay` plays it. ",
@@ -102,7 +103,7 @@ fn is_preset_line(line: &str) -> bool {
     line.split_once('=').is_some_and(|(key, _)| matches!(key.trim(), "title" | "topology"))
 }
 
-/// The file that a command needs.
+/// The kind of input file that a command expects.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Wanted {
     Recording,
@@ -127,7 +128,8 @@ impl Wanted {
         }
     }
 
-    /// How to get such a file. `preset` is what the suggested command runs.
+    /// Returns a sentence that tells the user how to get this kind of file. `preset` is what the
+    /// suggested command runs.
     fn remedy(self, preset: &str) -> String {
         let option = match self {
             Self::Recording => "--record",
@@ -142,8 +144,8 @@ impl Wanted {
     }
 }
 
-/// Says what a path names instead of the wanted file, and how to get that one. `None` if nothing
-/// better is known than the reader's error.
+/// Explains what `path` is instead of the expected kind of file, and how to get the right one.
+/// Returns `None` if nothing better is known than the reader's error.
 pub(crate) fn explain(path: &Path, wanted: Wanted) -> Option<String> {
     let is_built_in = BUILT_IN.iter().any(|(name, _)| Path::new(name) == path);
     let completed = path.with_added_extension(wanted.extension());

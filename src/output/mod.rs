@@ -32,14 +32,15 @@ pub(crate) fn write_stderr(message: fmt::Arguments<'_>) {
     to_stderr(&format!("{}\n", escape_unprintable(&shell::runnable(&message.to_string()))));
 }
 
-/// Why output is missing, for example because a disk is full. The program then exits with 1.
+/// The reasons why output couldn't be written, such as a full disk. If there are any, the program
+/// exits with 1.
 static LOST_OUTPUT: Mutex<Vec<String>> = Mutex::new(Vec::new());
 
 pub(crate) fn has_lost_output() -> bool {
     !lock(&LOST_OUTPUT).is_empty()
 }
 
-/// Reports each reason for missing output once.
+/// Records that output couldn't be written, and prints each distinct reason once.
 pub(crate) fn report_lost_output(reason: String) {
     let mut lost = lock(&LOST_OUTPUT);
     if !lost.contains(&reason) {
@@ -48,12 +49,14 @@ pub(crate) fn report_lost_output(reason: String) {
     }
 }
 
-/// Whether an error means that output is missing. The reader of a closed pipe needs no more.
+/// Returns whether a write error means that output was lost. A broken pipe doesn't count, because
+/// its reader wants no more.
 pub(crate) fn is_lost(error: &io::Error) -> bool {
     error.kind() != ErrorKind::BrokenPipe
 }
 
-/// Whether an error ends once somebody frees space.
+/// Returns whether an error is a full disk or an exceeded quota, which goes away once space is
+/// freed.
 pub(crate) fn is_disk_full(error: &io::Error) -> bool {
     matches!(error.kind(), ErrorKind::StorageFull | ErrorKind::QuotaExceeded)
 }
@@ -76,13 +79,14 @@ fn write_unchanged(text: &str) {
 /// about a closed one.
 static HAD_TERMINAL: LazyLock<bool> = LazyLock::new(|| io::stdout().is_terminal());
 
-/// Call it at the start, while the window is still open.
+/// Records whether standard output is a terminal. Call it at startup, while the window is still
+/// open.
 pub(crate) fn note_terminal() {
     LazyLock::force(&HAD_TERMINAL);
 }
 
-/// Reports that standard output could not be written, except to a closed pipe, or to a terminal,
-/// which fails only once it's closed.
+/// Reports a failed write to standard output as lost output. Broken pipes are ignored, and so are
+/// terminals, which fail only once they're closed.
 pub(crate) fn check_stdout(result: io::Result<()>) {
     if let Some(error) = result.err().filter(is_lost)
         && !*HAD_TERMINAL

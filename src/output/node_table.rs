@@ -12,8 +12,8 @@ const TITLES: [&str; 7] = ["node", "height", "peers", "reputation", "received", 
 const MAX_LINES: usize = 10;
 const UNKNOWN: &str = "-";
 
-/// Lists the nodes in their order. Of a large network, it lists those that stand out, and sums up
-/// the others in its last row.
+/// Formats the table of nodes, in their order. For a large network, it lists those that stand out,
+/// and sums up the others in the last row.
 pub(crate) fn text(nodes: &[NodeRow]) -> String {
     let room = if nodes.len() < MAX_LINES { nodes.len() } else { MAX_LINES - 2 };
     let listed = most_notable(nodes, room);
@@ -38,7 +38,7 @@ pub(crate) fn text(nodes: &[NodeRow]) -> String {
     align(&rows, |column| !matches!(TITLES[column], "node" | ""))
 }
 
-/// How much a node stands out, the most first.
+/// Why a node deserves its own row in the summary table, from the most to the least notable.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Interest {
     /// An honest node that is more than a block away from the others. A single block may just be on
@@ -50,7 +50,7 @@ enum Interest {
     Ordinary,
 }
 
-/// Returns the positions of `count` nodes.
+/// Returns the indices of the `count` nodes that stand out most.
 fn most_notable(nodes: &[NodeRow], count: usize) -> Vec<usize> {
     let mut heights: Vec<u64> = nodes.iter().filter_map(|node| node.height).collect();
     heights.shared_sort();
@@ -79,7 +79,8 @@ fn interest(node: &NodeRow, usual_height: u64) -> Interest {
     }
 }
 
-/// The row of one node, or of several with the ranges of their figures and their mean traffic.
+/// Returns the cells of the row for one node, or for several with the ranges of their figures and
+/// their mean traffic.
 fn cells(name: String, nodes: &[&NodeRow], remark: String) -> Vec<String> {
     let heights = nodes.iter().filter_map(|node| node.height).collect();
     let peers = nodes.iter().filter_map(|node| node.peers).collect();
@@ -99,7 +100,7 @@ fn cells(name: String, nodes: &[&NodeRow], remark: String) -> Vec<String> {
     ]
 }
 
-/// `8`, or `6 to 8`.
+/// Formats the range of some values: `6 to 8`, or just `8` if they are all equal.
 fn range<T: Copy + Ord>(values: Vec<T>, format: fn(T) -> String) -> String {
     match (values.iter().min(), values.iter().max()) {
         (Some(min), Some(max)) if min < max => format!("{} to {}", format(*min), format(*max)),
@@ -113,8 +114,8 @@ fn mean_bytes(values: Vec<u64>) -> String {
     sum.checked_div(values.len() as u64).map_or_else(|| UNKNOWN.to_owned(), bytes)
 }
 
-/// Explains the traffic of a row for several nodes, and counts those with the first remark among
-/// them.
+/// Returns the remark of a row that sums up several nodes. It says that the traffic is an average,
+/// and counts the nodes that share the first remark among them.
 fn remark_on_several(nodes: &[&NodeRow]) -> String {
     let remarked = nodes.iter().filter(|node| !node.remark.is_empty());
     let Some(first) = remarked.clone().next() else { return "average traffic".to_owned() };

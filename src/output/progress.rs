@@ -7,7 +7,7 @@ use rumormill_scenario::values::format_duration;
 use std::io::{IsTerminal, stderr};
 use std::time::{Duration, Instant};
 
-/// Columns of the bar.
+/// The width of the progress bar, in columns.
 const BAR: usize = 20;
 
 /// Replaces the last line on a terminal. An empty text removes it, before others are printed.
@@ -20,12 +20,13 @@ pub(crate) fn replace_line(text: &str) {
 pub(crate) struct Progress {
     start: Instant,
     shown: Instant,
-    /// Time between two lines without a terminal.
+    /// The interval between progress lines if standard error isn't a terminal.
     interval: Duration,
-    /// What was done before.
+    /// The amount of work that was already done at the start, which doesn't count toward the rate.
     before: u64,
     all: u64,
-    /// Describes how much of all is done, and how much of it in a second, if that is known.
+    /// Formats the progress from the amount done, the total, and the rate per second if that is
+    /// known.
     describe: fn(u64, u64, Option<f64>) -> String,
 }
 
@@ -50,7 +51,8 @@ impl Progress {
         }
     }
 
-    /// `60 of 180 runs, 2.5 per second, 48s left`
+    /// Formats the progress and the estimated time left:
+    /// `60 of 180 runs, 2.5 per second, 48s left`.
     pub(crate) fn text(&self, done: u64, elapsed: Duration) -> String {
         let new = done.saturating_sub(self.before) as f64;
         let rate = (new > 0.0).then(|| new / elapsed.as_secs_f64().max(0.001));

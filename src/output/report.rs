@@ -36,7 +36,8 @@ pub(crate) struct ReportArguments {
 }
 
 impl ReportArguments {
-    /// A class has no expectations.
+    /// Returns the report options for a class session, which has no expectations and so no JUnit
+    /// file.
     #[cfg(feature = "rpc")]
     pub(crate) fn of_class(report: Option<PathBuf>, force: Force) -> Self {
         Self { report, junit: None, arrivals: None, force }
@@ -46,7 +47,7 @@ impl ReportArguments {
         self.report.is_some() || self.junit.is_some() || self.arrivals.is_some()
     }
 
-    /// Whether a file is written for a program that grades the run.
+    /// Returns whether `--junit` asks for a JUnit file.
     pub(crate) fn has_junit(&self) -> bool {
         self.junit.is_some()
     }
@@ -71,17 +72,19 @@ impl ReportArguments {
         Ok(())
     }
 
-    /// Whether a report is written, which needs charts and the peak memory.
+    /// Returns whether `--report` asks for a report, for which the run must collect charts and the
+    /// peak memory.
     pub(crate) fn has_report(&self) -> bool {
         self.report.is_some()
     }
 
-    /// Whether the report is a page, which has the last messages of a failed protocol.
+    /// Returns whether the report is an HTML page, which includes the last messages of a failed
+    /// protocol.
     pub(crate) fn is_page(&self) -> bool {
         matches!(self.report.as_deref().and_then(ReportFormat::named_by), Some(ReportFormat::Html))
     }
 
-    /// Has a run keep what its files need.
+    /// Configures the plan of a run to keep the data that the requested report files need.
     pub(crate) fn prepare(&self, plan: &mut Plan, has_protocols: bool) {
         plan.keeps_sequence = has_protocols && self.is_page();
         let format = self.report.as_deref().and_then(ReportFormat::named_by);
@@ -106,8 +109,8 @@ impl ReportArguments {
             .map_err(|error| write_error("--junit", path, &error))
     }
 
-    /// Writes the arrivals of a run, or adds them to those of earlier ones. The caller keeps the
-    /// file `open` between runs.
+    /// Writes a run's block arrival times to the `--arrivals` file, or appends them to those of
+    /// earlier runs. The caller keeps the file in `open` between runs.
     pub(crate) fn write_arrivals(
         &self,
         open: &mut Option<file::Output>,
@@ -172,7 +175,7 @@ enum ReportFormat {
 const ARRIVALS: &str = "--arrivals";
 
 impl ReportFormat {
-    /// The format that the extension of a file names; `None` for an unknown one. Without an
+    /// Returns the report format for a file's extension, or `None` for an unknown one. Without an
     /// extension it is JSON, also for names such as `latency-0.5`.
     fn named_by(path: &Path) -> Option<Self> {
         match &*path.extension().unwrap_or_default().to_string_lossy().to_lowercase() {
@@ -185,7 +188,8 @@ impl ReportFormat {
     }
 }
 
-/// What a page calls a run among those with the same settings.
+/// Returns the label of a run among others with the same settings in an HTML report: `seed 3`, or
+/// else its title.
 pub(crate) fn seed_name(run: &RunReport) -> String {
     run.seed.map_or_else(|| run.title.clone(), |seed| format!("seed {seed}"))
 }
@@ -194,8 +198,8 @@ pub(crate) fn write_error(name: &str, path: &Path, error: &std::io::Error) -> Cl
     CliError::Runtime(format!("{name} {}: cannot write: {error}", path.display()))
 }
 
-/// Whether a person reads standard output, and gets a summary in place of the lines for scripts. A
-/// dashboard has no format.
+/// Returns whether a person reads standard output, and so gets a summary in place of the lines for
+/// scripts. `format` is `None` for a dashboard.
 pub(crate) fn is_for_people(format: Option<Format>) -> bool {
     format != Some(Format::Json) && io::stdout().is_terminal()
 }
@@ -214,7 +218,7 @@ pub(crate) fn print(
 
     write_stdout(&match format {
         Some(Format::Json) => format!("{}\n", json!(VerdictEvent::new(report))),
-        // That the nodes have one tip would read like the opposite of the verdict.
+        // Saying that the nodes agree on a tip would seem to contradict a failed verdict.
         _ if report.facts.verdicts.failures().next().is_some() || report.is_chainless() => {
             format!("{}\n", report.text())
         }
@@ -231,8 +235,8 @@ pub(crate) fn print_for_people(summary: &str, recording: Option<&Path>) {
     write_stdout(&format!("\n{}\n", with_recording(summary, recording)));
 }
 
-/// Prints a summary below a log that nobody has asked for. Unless a terminal shows standard output,
-/// that belongs to scripts.
+/// Prints a summary after a log that was shown without being asked for. It goes to standard error
+/// unless standard output is a terminal, because scripts may be parsing that.
 pub(crate) fn print_after_log(summary: &str, recording: Option<&Path>) {
     if io::stdout().is_terminal() {
         print_for_people(summary, recording);
@@ -273,7 +277,8 @@ pub(crate) fn print_summary(last: &Snapshot, log: Option<&Path>, recording: Opti
     write_stdout(&format!("{}\n", parts.join("; ")));
 }
 
-/// A run that met its expectations may end just after a new block, before all nodes have it.
+/// Returns a reassuring note if a run succeeded although its nodes disagree. It may have ended just
+/// after a new block, before all nodes had it.
 fn disagreement_note(outcome: &Outcome) -> &'static str {
     let succeeded = outcome.has_verdict && !outcome.has_failed();
     if succeeded && !outcome.nodes_agree() {
@@ -291,7 +296,7 @@ struct VerdictEvent {
     event: &'static str,
     agreed: bool,
     text: String,
-    /// The block on which all nodes agree.
+    /// The height of the block on which all nodes agree, if they do.
     #[serde(skip_serializing_if = "Option::is_none")]
     height: Option<u64>,
     #[serde(skip_serializing_if = "Option::is_none")]

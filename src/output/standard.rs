@@ -10,26 +10,27 @@ use std::sync::atomic::{AtomicU64, Ordering};
 /// Bytes of lines that are handed to the stream's thread at a time.
 const BATCH_BYTES: usize = 64 << 10;
 
-/// `None` if the system has no thread to spare. Output is then written directly, so that the user
-/// at least gets an error message.
+/// The stream that writes standard output on its own thread, or `None` if the system has no thread
+/// to spare. Output is then written directly, so that the user at least gets an error message.
 static STDOUT: LazyLock<Option<Stream>> =
     LazyLock::new(|| Stream::start(Box::new(|| Ok(Box::new(io::stdout())))).ok());
 static STDERR: LazyLock<Option<Stream>> =
     LazyLock::new(|| Stream::start(Box::new(|| Ok(Box::new(io::stderr())))).ok());
 
-/// Lines that never reached [`STDOUT`], because it was congested.
+/// The number of lines that were dropped because [`STDOUT`] was congested.
 static DROPPED_LINES: AtomicU64 = AtomicU64::new(0);
 
 /// What a run does if the reader of its lines falls behind.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Backpressure {
-    /// A simulation or a replay slows down.
+    /// Wait for the reader, so that a simulation or a replay slows down.
     Wait,
-    /// Nodes on sockets go on. Their lines are dropped while [`is_stdout_congested`].
+    /// Don't wait, because nodes on sockets can't slow down. Their lines are dropped while
+    /// [`is_stdout_congested`].
     Drop,
 }
 
-/// Collects lines for standard output, until it's flushed or has a whole batch.
+/// A writer that buffers lines for standard output, until it's flushed or has a whole batch.
 pub(crate) struct Printer {
     batch: Vec<u8>,
     backpressure: Backpressure,
@@ -72,7 +73,7 @@ pub(super) fn to_stdout(bytes: &[u8], backpressure: Backpressure) -> io::Result<
     stream.check()
 }
 
-/// Ignores errors, since there is no place left to report them.
+/// Writes to standard error. Errors are ignored, since there is no place left to report them.
 pub(super) fn to_stderr(text: &str) {
     let Some(stream) = &*STDERR else {
         return drop(Blocking(io::stderr()).write_all(text.as_bytes()));
@@ -101,7 +102,8 @@ pub(crate) fn count_dropped_lines(lines: u64) {
     DROPPED_LINES.fetch_add(lines, Ordering::Relaxed);
 }
 
-/// Says how many lines the reader of standard output didn't get. Call it after the last one.
+/// Warns of how many lines the reader of standard output didn't get, if any. Call it after the last
+/// line.
 pub(crate) fn warn_of_dropped_lines() {
     let abandoned = STDOUT.as_ref().and_then(Stream::abandoned_lines).unwrap_or(0);
     let dropped = DROPPED_LINES.load(Ordering::Relaxed) + abandoned;

@@ -20,16 +20,16 @@ use std::time::{Duration, Instant};
 const GRACE_PERIOD: Duration = Duration::from_secs(1);
 /// How often a wait checks whether the grace period has begun.
 const POLL: Duration = Duration::from_millis(50);
-/// Bytes in one write. A pipe on Linux takes this many whole or not at all, so an abandoned reader
-/// isn't left with half a line.
+/// The maximum number of bytes in one write. A pipe on Linux takes this many atomically, so an
+/// abandoned reader isn't left with half a line.
 const CHUNK_BYTES: usize = 4_096;
-/// A reader that is further behind than this many bytes loses the lines of nodes that can't wait.
-/// These are some 40,000 lines.
+/// The backlog in bytes above which a stream counts as congested, and lines from nodes that can't
+/// wait are dropped. It holds some 40,000 lines.
 const MAX_BACKLOG: usize = 4 << 20;
 
 static IS_HURRIED: AtomicBool = AtomicBool::new(false);
 
-/// Begins the grace period of all streams.
+/// Starts the grace period of all output streams, after which they stop waiting for their readers.
 pub(crate) fn hurry() {
     IS_HURRIED.store(true, Ordering::Relaxed);
 }
@@ -47,20 +47,21 @@ struct Shared {
 
 #[derive(Default)]
 struct State {
-    /// The first chunk stays here while it's being written.
+    /// The queue of chunks to write. The first one stays in it while it's being written.
     backlog: VecDeque<Arc<[u8]>>,
     backlog_bytes: usize,
-    /// The latest error that nobody has seen yet.
+    /// The latest write error that hasn't been returned to a caller yet.
     error: Option<io::Error>,
     grace_used: Duration,
-    /// The lines that an abandoned reader didn't get; `None` until it's abandoned.
+    /// The number of lines that were discarded because the reader was abandoned, or `None` until it
+    /// is.
     abandoned_lines: Option<u64>,
     is_dropped: bool,
 }
 
 impl Stream {
-    /// Opening a named pipe blocks too, until it has a reader. So that happens in the thread, and
-    /// the first write returns its error.
+    /// Opens a pipe or a device as a stream. Opening a named pipe blocks until it has a reader, so
+    /// it happens on the writer thread, and the first write returns any error.
     pub(crate) fn open(path: &Path) -> io::Result<Self> {
         let path = path.to_owned();
         Self::start(Box::new(move || Ok(Box::new(destination::open(&path)?))))
@@ -75,7 +76,7 @@ impl Stream {
         Ok(Self(shared))
     }
 
-    /// Adds to the backlog, without waiting.
+    /// Queues bytes for the writer thread, without waiting.
     pub(super) fn push(&self, mut bytes: &[u8]) {
         let mut state = lock(&self.0.state);
         if let Some(lines) = &mut state.abandoned_lines {
@@ -124,7 +125,7 @@ impl Stream {
         lock(&self.0.state).abandon();
     }
 
-    /// How many lines the reader didn't get; `None` unless it was abandoned.
+    /// Returns how many lines the reader didn't get, or `None` unless it was abandoned.
     pub(super) fn abandoned_lines(&self) -> Option<u64> {
         lock(&self.0.state).abandoned_lines
     }
@@ -157,7 +158,8 @@ impl Drop for Stream {
 }
 
 impl Shared {
-    /// Goes on after an error, because somebody may free space on a full disk.
+    /// Writes queued chunks until the stream is dropped. It continues after an error, because
+    /// somebody may free space on a full disk.
     fn write_backlog(&self, mut out: io::Result<impl Write>) {
         while let Some(chunk) = self.next_chunk() {
             let written = match &mut out {
@@ -199,7 +201,7 @@ impl State {
     }
 }
 
-/// The length of the first chunk, which ends with a line if it can.
+/// Returns the length of the next chunk to write, which ends at a line break if possible.
 fn chunk_length(bytes: &[u8]) -> usize {
     let Some(most) = bytes.get(..CHUNK_BYTES) else { return bytes.len() };
     most.iter().rposition(|byte| *byte == b'\n').map_or(CHUNK_BYTES, |end| end + 1)
