@@ -3,14 +3,15 @@
 use std::fs::{self, Metadata};
 use std::path::{Path, PathBuf};
 
-/// `None` without a directory, or if it can't be read. The disk may be slow, so this doesn't block
-/// the server.
+/// Returns the disk usage of a directory in bytes, or `None` if there is none or it can't be read.
+/// It runs on a blocking thread, because the disk may be slow.
 pub(super) async fn measure(directory: Option<PathBuf>) -> Option<u64> {
     let directory = directory?;
     tokio::task::spawn_blocking(move || bytes_in(&directory)).await.ok()?
 }
 
-/// Links aren't followed, and a file that is deleted meanwhile doesn't count.
+/// Adds up the disk usage of the files below a directory, in bytes. Links aren't followed, and a
+/// file that is deleted meanwhile doesn't count.
 fn bytes_in(directory: &Path) -> Option<u64> {
     let mut bytes: u64 = 0;
     for entry in fs::read_dir(directory).ok()?.flatten() {
@@ -25,7 +26,8 @@ fn bytes_in(directory: &Path) -> Option<u64> {
     Some(bytes)
 }
 
-/// The file of a store has holes, so its length says too much.
+/// Returns the bytes allocated to a file. A store's file is sparse, so its length would overstate
+/// that.
 #[cfg(unix)]
 fn allocated(file: &Metadata) -> u64 {
     use std::os::unix::fs::MetadataExt;

@@ -15,52 +15,58 @@ use std::io;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::{Path, PathBuf};
 
-/// The variable with the token. It replaces the token in the file, so that many nodes can share
-/// one.
+/// The environment variable with the RPC token. It overrides the token in the file, so that many
+/// nodes can share one.
 pub const TOKEN_VARIABLE: &str = "RUMORMILL_RPC_TOKEN";
 const ADDRESS_FILE: &str = "rpc-address";
 pub(crate) const TOKEN_FILE: &str = "rpc-token";
 const LOCK_FILE: &str = "lock";
-/// The address of the node, and its data directory.
+/// The name of the file with the node's address on its first line, and its data directory on the
+/// second.
 const NODE_FILE: &str = "node";
-/// The name and the id of a single node, as JSON.
+/// The name of the file with the name and the id of a single node, as JSON.
 const IDENTITY_FILE: &str = "identity";
-/// Exists if the server is that of a cluster which nobody has asked for one.
+/// The name of a marker file that exists if a cluster has started its RPC server by default,
+/// without being asked to.
 const UNREQUESTED_FILE: &str = "unrequested";
-/// The path that the data directory had, if that has been deleted.
+/// The name of the file with the former path of the data directory, written if that has been
+/// deleted.
 const DELETED_FILE: &str = "deleted-directory";
 /// Largest file that is read, in bytes. They contain a line or two.
 const MAX_FILE: u64 = 64 * 1_024;
 
-/// Who a single node is.
+/// The name and the id of a single node, by which commands can find its RPC server.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct NodeIdentity {
     pub name: Option<String>,
-    /// 64 hex digits.
+    /// The node's id, as 64 hex digits.
     pub id: String,
 }
 
-/// Where a server writes its files.
+/// The directories in which an RPC server publishes its address and token: the data directory, and
+/// an entry in the user's list of running servers.
 pub struct RpcDirectory {
-    /// The node's data directory; `None`: that of the list is the only one.
+    /// The node's data directory, or `None` if the server only has its entry in the list of running
+    /// servers.
     data: Option<PathBuf>,
     data_lock: Option<DeletionWatch>,
-    /// Where the data directory was until it was deleted. Another node may have that path by now.
+    /// The former path of the data directory, if it was deleted. Another node may have that path by
+    /// now.
     deleted: Option<PathBuf>,
-    /// The directory of this server among those that run. Commands find the server there.
+    /// This server's directory in the list of running servers, where commands find it.
     listed: Option<PathBuf>,
-    /// Locked while the server runs.
+    /// The lock file in the list of running servers, which is held while the server runs.
     lock: Option<File>,
-    /// The server keeps it when it moves to another port.
+    /// The RPC token once it is chosen. The server keeps it when it moves to another port.
     token: Option<String>,
     is_unrequested: bool,
     identity: Option<NodeIdentity>,
-    /// Of the directories into which it has written its address.
+    /// The fingerprints of the directories into which the server has written its address.
     fingerprints: Vec<Fingerprint>,
 }
 
 impl RpcDirectory {
-    /// Uses a node's data directory.
+    /// Creates an `RpcDirectory` that publishes the server's files in a node's data directory.
     pub fn of_node(path: &Path) -> Self {
         let mut directory = Self::temporary();
         directory.data = Some(std::path::absolute(path).unwrap_or_else(|_| path.to_owned()));
@@ -95,7 +101,8 @@ impl RpcDirectory {
         self
     }
 
-    /// The directory with the token; `None` if this user has no writable directory.
+    /// Returns the directory that holds the token file, or `None` if this user has no writable
+    /// directory.
     pub(super) fn path(&self) -> Option<&Path> {
         self.data.as_deref().or(self.listed.as_deref())
     }
@@ -203,7 +210,8 @@ impl RpcDirectory {
         result.map(|()| token)
     }
 
-    /// Earlier ones stay, because a directory that has been renamed since still has the address.
+    /// Records the fingerprints of the server's current directories. Earlier ones stay, because a
+    /// directory that has been renamed since still has the address.
     fn add_fingerprints(&mut self) {
         for fingerprint in
             self.data.iter().chain(&self.listed).filter_map(|path| Fingerprint::of(path))
@@ -214,7 +222,7 @@ impl RpcDirectory {
         }
     }
 
-    /// Removes the address.
+    /// Removes the server's address file, and its entry in the list of running servers.
     pub(super) fn remove(&mut self) {
         // What remains of a killed process is recognized when nobody answers at its address, or
         // another server does. After a rename or a deletion, the path may lead to the directory of
@@ -225,7 +233,7 @@ impl RpcDirectory {
         {
             let _ = std::fs::remove_file(path.join(ADDRESS_FILE));
         }
-        // Windows removes no open files.
+        // Windows can't remove an open file.
         self.lock = None;
         if let Some(path) = self.listed.take() {
             let _ = std::fs::remove_dir_all(path);
@@ -233,7 +241,8 @@ impl RpcDirectory {
     }
 }
 
-/// An address at which programs on this machine reach a server.
+/// Returns an address at which programs on this machine reach a server, by replacing a wildcard
+/// address with loopback.
 pub fn reachable(mut address: SocketAddr) -> SocketAddr {
     // `::` accepts IPv4 too, and in many containers the loopback interface has no IPv6 address.
     if address.ip().is_unspecified() {
@@ -242,8 +251,8 @@ pub fn reachable(mut address: SocketAddr) -> SocketAddr {
     address
 }
 
-/// Creates the directory of the server on this port among those that run, and removes those of
-/// killed processes.
+/// Creates and locks the directory of the server on this port in the list of running servers, and
+/// removes those of killed processes.
 pub(super) fn create_listed(port: u16) -> io::Result<(PathBuf, File)> {
     let parent = list().map_err(io::Error::other)?;
     directory::create_private(&parent)?;
@@ -275,7 +284,8 @@ pub(super) fn create_listed(port: u16) -> io::Result<(PathBuf, File)> {
     Ok((path, lock))
 }
 
-/// Whether the process of a server was killed. The system releases its lock.
+/// Returns whether the process of a listed server was killed, in which case the system has released
+/// its lock.
 fn is_dead(listed: &Path) -> bool {
     match File::open(listed.join(LOCK_FILE)) {
         Ok(lock) => lock.try_lock_shared().is_ok(),
@@ -288,7 +298,7 @@ fn process_of(listed: &Path) -> Option<i32> {
     listed.file_name()?.to_str()?.split('-').next()?.parse().ok()
 }
 
-/// Whether it is known that no process has this id.
+/// Returns whether it is certain that no process has this id.
 #[cfg_attr(not(unix), expect(unused_variables, reason = "it is not known there"))]
 fn has_ended(process: i32) -> bool {
     #[cfg(unix)]
@@ -307,7 +317,8 @@ fn is_private(path: &Path) -> bool {
     path.exists()
 }
 
-/// The token in [`TOKEN_VARIABLE`].
+/// Returns the RPC token in the environment variable [`TOKEN_VARIABLE`], if it is set and not
+/// empty.
 pub fn token_variable() -> Option<String> {
     std::env::var(TOKEN_VARIABLE)
         .ok()
@@ -327,17 +338,17 @@ impl Drop for RpcDirectory {
     }
 }
 
-/// An RPC server, usually one of this user's.
+/// The address and token of an RPC server, usually one of this user's.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Endpoint {
-    /// Where the server listens.
+    /// The address on which the RPC server listens.
     pub address: String,
-    /// The address of its node, unless it belongs to a cluster.
+    /// The peer address of the server's node, or `None` if the server belongs to a cluster.
     pub node: Option<String>,
     pub token: Option<String>,
-    /// Its data directory, if it has one.
+    /// The data directory of the node or cluster, if it has one.
     pub directory: Option<PathBuf>,
-    /// It is the server that a cluster has by default.
+    /// Whether a cluster has started this server by default, without being asked to.
     pub is_unrequested: bool,
 }
 
@@ -358,8 +369,9 @@ impl Endpoint {
         })
     }
 
-    /// The port of its node on this machine, or else its data directory or its address. Only the
-    /// last changes with a restart.
+    /// Returns the name by which commands refer to this server: the port of its node on this
+    /// machine, or else its data directory, or else its own address. Only the last changes with a
+    /// restart.
     pub fn name(&self) -> String {
         match (&self.node, &self.directory) {
             (Some(node), _) => node.strip_prefix("127.0.0.1:").unwrap_or(node).to_owned(),
@@ -374,14 +386,17 @@ impl Endpoint {
     }
 }
 
-/// What the files in one directory say about a server. They may be stale or copied.
+/// The contents of the files in which an RPC server has published its address. They may be stale or
+/// copied.
 pub(crate) struct AddressFile {
-    /// Where they are: in a data directory, or on the list of running servers.
+    /// The directory that the files are in: a data directory, or an entry in the list of running
+    /// servers.
     pub folder: PathBuf,
-    /// That of the folder.
+    /// The fingerprint of the directory that the files are in.
     pub fingerprint: Option<Fingerprint>,
     pub endpoint: Endpoint,
-    /// Only the list has it, and not for clusters or the earliest releases.
+    /// The name and the id of the server's node. Only the list of running servers has them, and not
+    /// for clusters or the earliest releases.
     pub identity: Option<NodeIdentity>,
 }
 
@@ -399,17 +414,17 @@ impl AddressFile {
         })
     }
 
-    /// Those on the list of this user's running servers.
+    /// Reads the address files of all of this user's running servers.
     pub(crate) fn listed() -> Vec<Self> {
         running().iter().filter_map(|folder| Self::read(folder)).collect()
     }
 
-    /// The id of the process, if these files are on the list.
+    /// Returns the id of the server's process, if these files are in the list of running servers.
     pub(crate) fn process(&self) -> Option<i32> {
         process_of(&self.folder)
     }
 
-    /// Where its data directory was, if that has been deleted while it ran.
+    /// Returns the former path of the server's data directory, if that was deleted while it ran.
     pub(crate) fn deleted_directory(&self) -> Option<PathBuf> {
         read_line(&self.folder.join(DELETED_FILE)).ok().map(PathBuf::from)
     }
@@ -430,13 +445,13 @@ pub(super) fn running() -> Vec<PathBuf> {
     paths
 }
 
-/// The directory with one directory for each running server.
+/// Returns the path of the list of running servers: a directory with a subdirectory for each.
 fn list() -> Result<PathBuf, StoreError> {
     let paths = directory::default_paths("runs", 0)?;
     Ok(paths.first().and_then(|path| path.parent()).map(Path::to_owned).unwrap_or_default())
 }
 
-/// The first line of a small file that is not empty.
+/// Reads the first non-empty line of a small file.
 pub fn read_line(path: &Path) -> io::Result<String> {
     let text = read_text(path, MAX_FILE)?;
     let line = text.lines().map(str::trim).find(|line| !line.is_empty());

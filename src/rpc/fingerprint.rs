@@ -10,13 +10,13 @@ use std::path::Path;
 pub(super) const DIRECTORIES_HEADER: &str = "rumormill-directories";
 const DIGITS: usize = 32;
 
-/// It is the same under every path that leads to the directory. It is a hash, because clients
-/// without the token get it too.
+/// A hash that identifies a directory on this machine, and is the same under every path that leads
+/// to it. It is hashed because clients without the token get it too.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Fingerprint(String);
 
 impl Fingerprint {
-    /// `None` if the directory is missing or out of reach.
+    /// Returns the fingerprint of a directory, or `None` if it is missing or inaccessible.
     pub(crate) fn of(directory: &Path) -> Option<Self> {
         let mut digits = Hash256(Sha256::digest(place(directory)?).into()).to_string();
         digits.truncate(DIGITS);
@@ -27,7 +27,7 @@ impl Fingerprint {
         &self.0
     }
 
-    /// The value of [`DIRECTORIES_HEADER`].
+    /// Formats fingerprints as the value of [`DIRECTORIES_HEADER`].
     pub(super) fn join(fingerprints: &[Self]) -> String {
         let texts: Vec<&str> = fingerprints.iter().map(Self::as_str).collect();
         texts.join(" ")
@@ -38,8 +38,8 @@ impl Fingerprint {
     }
 }
 
-/// The device and the inode, which also stay when the directory is renamed, or mounted in a
-/// container.
+/// Returns a directory's device and inode numbers, which stay the same when it is renamed, or
+/// mounted in a container.
 #[cfg(unix)]
 fn place(directory: &Path) -> Option<String> {
     use std::os::unix::fs::MetadataExt;
@@ -47,7 +47,8 @@ fn place(directory: &Path) -> Option<String> {
     Some(format!("{}:{}", metadata.dev(), metadata.ino()))
 }
 
-/// The real path. Windows doesn't rename a directory in which a process has open files.
+/// Returns a directory's canonical path. That is stable enough, because Windows doesn't rename a
+/// directory in which a process has open files.
 #[cfg(not(unix))]
 fn place(directory: &Path) -> Option<String> {
     Some(std::fs::canonicalize(directory).ok()?.to_string_lossy().into_owned())

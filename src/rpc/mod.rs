@@ -69,7 +69,7 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use tokio::net::TcpListener;
 
-/// What the methods work with.
+/// The state that RPC methods work with: the live run, its nodes, and what callers may change.
 pub struct Context {
     pub run: Arc<LiveRun>,
     pub nodes: NodeClients,
@@ -93,19 +93,19 @@ impl Context {
     }
 }
 
-/// The ports at which the server of a node can be, in the order in which it tries them. Users who
-/// cannot read its files look there.
+/// Returns the ports that the RPC server of a node on this port may use, in the order in which it
+/// tries them. Users who cannot read its files probe these.
 pub fn ports_of(node: u16) -> impl Iterator<Item = u16> {
     std::iter::once(PORT_OFFSET)
         .chain(limits::OTHER_PORT_OFFSETS)
         .filter_map(move |offset| node.checked_add(offset))
 }
 
-/// Where a server listens.
+/// The address on which an RPC server is to listen, and whether another port will do.
 #[derive(Clone, Copy, Debug)]
 pub struct ListenAddress {
     pub address: SocketAddr,
-    /// Takes any free port if this one is in use.
+    /// Whether to fall back on any free port if the requested one is in use.
     pub any_port: bool,
 }
 
@@ -121,8 +121,8 @@ impl ListenAddress {
         TcpListener::from_std(listener)
     }
 
-    /// Listens for the node on this port. If the server's port is in use, it takes another one of
-    /// [`ports_of`], or else any free one.
+    /// Binds the RPC listener for the node whose peer port is `node`. If the requested port is in
+    /// use, it takes another one of [`ports_of`], or else any free one.
     pub fn bind_for(&self, node: u16) -> io::Result<TcpListener> {
         let others = ports_of(node).filter(|_| node != 0 && self.address.port() != 0);
         for port in std::iter::once(self.address.port()).chain(others) {

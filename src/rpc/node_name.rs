@@ -16,12 +16,13 @@ pub(crate) fn is_called(
     }
     match text.split_once('#') {
         Some((first, suffix)) => name == Some(first) && (is_at(suffix) || has_id(id, suffix)),
-        // Digits that can be a port are one.
+        // A number that could be a port is taken as a port.
         None => text.parse::<u16>().is_err() && has_id(id, text),
     }
 }
 
-/// Short ids are printed with and without their leading zeros.
+/// Returns whether `start` is a prefix of `id`. Short ids are printed both with and without their
+/// leading zeros.
 fn has_id(id: &str, start: &str) -> bool {
     let is_id = start.len() >= MIN_DIGITS && start.bytes().all(|digit| digit.is_ascii_hexdigit());
     is_id && (id.starts_with(start) || id.trim_start_matches('0').starts_with(start))

@@ -21,15 +21,15 @@ pub(crate) struct ServerlessCluster {
     pub has_several_seeds: bool,
 }
 
-/// Keeps a cluster on the list until it's dropped.
+/// A guard that keeps a cluster on the user's list of running servers until it's dropped.
 pub(crate) struct Listing {
     folder: PathBuf,
     lock: Option<File>,
 }
 
 impl ServerlessCluster {
-    /// `None` if the list can't be written, as on a read-only file system. The cluster runs all the
-    /// same.
+    /// Adds this cluster to the user's list of running servers. Returns `None` if the list can't be
+    /// written, as on a read-only file system; the cluster runs all the same.
     pub(crate) fn list(&self) -> Option<Listing> {
         let (folder, lock) = create_listed(0).ok()?;
         let listing = Listing { folder, lock: Some(lock) };
@@ -53,7 +53,7 @@ impl ServerlessCluster {
 
 impl Drop for Listing {
     fn drop(&mut self) {
-        // Windows removes no open files.
+        // Windows can't remove an open file.
         self.lock = None;
         // The next process that starts removes whatever remains.
         let _ = std::fs::remove_dir_all(&self.folder);

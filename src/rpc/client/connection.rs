@@ -1,4 +1,5 @@
-//! The client's end of a connection to the server: calls at the same time, and subscriptions.
+//! The client's end of a connection to the server, which multiplexes concurrent calls and
+//! subscriptions.
 
 use crate::rpc::limits::{REQUEST_BYTES, RESPONSE_BYTES};
 use crate::timer;
@@ -17,19 +18,21 @@ use tokio_tungstenite::tungstenite::handshake::client::{Request as Handshake, Re
 use tokio_tungstenite::tungstenite::protocol::WebSocketConfig;
 use tokio_tungstenite::tungstenite::{Bytes, Error, Message};
 
-/// Longer than any method takes, except `mining_mine`.
+/// The timeout of an RPC call. It is longer than any method takes, except `mining_mine`.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(60);
-/// A node that sends nothing within twice this time is gone.
+/// The interval between keepalive pings. A server that sends nothing for twice this time counts as
+/// gone.
 const PING: Duration = Duration::from_secs(5);
-/// Events that wait for this program before the subscription ends.
+/// The capacity of a subscription's event queue. The subscription ends if the queue fills up.
 const EVENTS: usize = 65_536;
-/// Calls that wait to be sent.
+/// The capacity of the queue of calls that wait to be sent.
 const CALLS: usize = 64;
 
 /// Why a call has no result.
 #[derive(Debug, thiserror::Error)]
 pub enum CallError {
-    /// The end of a subscription has no code.
+    /// The server rejected the call, or ended the subscription. The end of a subscription has no
+    /// code.
     #[error("{message}")]
     Rejected { code: Option<i32>, message: String },
     #[error("no answer within {} s", REQUEST_TIMEOUT.as_secs())]
@@ -46,11 +49,12 @@ struct Call {
     method: String,
     parameters: Value,
     answer: oneshot::Sender<Answer>,
-    /// Where the events go, if it is a subscription.
+    /// The channel for the events, if the call is a subscription.
     events: Option<mpsc::Sender<Answer>>,
 }
 
-/// A connection. It is closed when its last clone is dropped.
+/// A handle to a WebSocket connection to an RPC server. The connection closes when the last clone
+/// is dropped.
 #[derive(Clone)]
 pub(super) struct Connection {
     calls: mpsc::Sender<Call>,
@@ -60,14 +64,15 @@ pub(super) struct Connection {
 pub struct Subscription(mpsc::Receiver<Answer>);
 
 impl Subscription {
-    /// The next event, or why there are no more.
+    /// Waits for the next event, or returns why there are no more.
     pub async fn next(&mut self) -> Answer {
         self.0.recv().await.unwrap_or(Err(CallError::Lost))
     }
 }
 
 impl Connection {
-    /// Sends the handshake over a new TCP connection. Also returns the answer to it.
+    /// Performs the WebSocket handshake over a new TCP connection. Also returns the server's HTTP
+    /// response.
     pub(super) async fn open(
         stream: TcpStream,
         handshake: Handshake,
@@ -108,7 +113,7 @@ impl Connection {
         self.send(method, parameters, None).await
     }
 
-    /// Subscribes to events. If the subscription was dropped, it ends with the next event.
+    /// Subscribes to events. Dropping the `Subscription` unsubscribes when the next event arrives.
     pub(super) async fn subscribe(&self, parameters: Value) -> Result<Subscription, CallError> {
         let (events, received) = mpsc::channel(EVENTS);
         self.send("events_subscribe", parameters, Some(events)).await?;
@@ -116,11 +121,11 @@ impl Connection {
     }
 }
 
-/// An answer or an event.
+/// A JSON-RPC message from the server: the response to a call, or an event notification.
 #[derive(Deserialize)]
 struct Received<'a> {
     id: Option<u64>,
-    /// `None` also if it is `null`.
+    /// The result of a successful call. It is `None` for a `null` result too.
     #[serde(borrow)]
     result: Option<&'a RawValue>,
     error: Option<Failure>,
@@ -152,7 +157,7 @@ fn to_answer(result: Option<&RawValue>, error: Option<Failure>) -> Answer {
     }
 }
 
-/// What waits for messages of the server.
+/// The calls and subscriptions of a connection that are waiting for messages from the server.
 #[derive(Default)]
 struct Waiting {
     last: u64,
@@ -161,8 +166,8 @@ struct Waiting {
 }
 
 impl Waiting {
-    /// Returns the request of a call, or refuses one that's too long. The server's refusal has no
-    /// id, so it would answer no call.
+    /// Registers a call and returns its JSON-RPC request, or fails the call if the request is too
+    /// long. The server's refusal would have no id, so it couldn't be matched to the call.
     fn add(&mut self, call: Call) -> Option<String> {
         self.last += 1;
         let request = json!({ "jsonrpc": "2.0", "id": self.last, "method": call.method, "params": call.parameters });
@@ -180,14 +185,15 @@ impl Waiting {
         Some(request)
     }
 
-    /// Passes a message on. Returns the number of a subscription that nobody reads any more.
+    /// Routes a message from the server to its call or subscription. Returns the id of a
+    /// subscription to cancel, because nobody reads it any more.
     fn on_message(&mut self, message: &[u8]) -> Option<u64> {
         let Received { id, result, error, params } = serde_json::from_slice(message).ok()?;
         if let Some(Event { subscription, result, error }) = params {
             let error = error.map(|message| Failure { code: None, message });
             let is_over = error.is_some();
             let events = self.subscriptions.get(&subscription)?;
-            // The last free place is for the reason why the subscription ends.
+            // The queue's last free slot is reserved for the reason why the subscription ends.
             let is_full = events.capacity() <= 1 && !is_over;
             let event = if is_full { Err(CallError::FellBehind) } else { to_answer(result, error) };
             let is_read = events.try_send(event).is_ok() && !is_full;

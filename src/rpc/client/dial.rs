@@ -9,11 +9,11 @@ use std::net::SocketAddr;
 use std::time::Duration;
 use tokio::time::timeout;
 
-/// How long an address is tried before the next one is tried beside it.
+/// How long a connection attempt runs before the next address is tried in parallel.
 const HEAD_START: Duration = Duration::from_millis(250);
 
-/// Prefers the earlier addresses. If all fail, a refusal tells more than the other errors, because
-/// it comes from the host.
+/// Returns the first connection that succeeds, giving earlier addresses a head start. If all fail,
+/// a refusal is preferred to other errors, because it comes from the host.
 pub(super) async fn first_to_connect<T, F>(
     addresses: &[SocketAddr],
     connect: impl Fn(SocketAddr) -> F,
@@ -21,7 +21,7 @@ pub(super) async fn first_to_connect<T, F>(
 where
     F: Future<Output = io::Result<T>>,
 {
-    // Even the last of many gets half of the time.
+    // Even the last of many addresses gets half of the connect timeout.
     let count = u32::try_from(addresses.len().max(1)).unwrap_or(u32::MAX);
     let head_start = HEAD_START.min(CONNECT_TIMEOUT / 2 / count);
 

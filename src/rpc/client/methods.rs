@@ -19,7 +19,8 @@ impl Client {
         self.try_call("node_list", json!({})).await
     }
 
-    /// Covers all of the server's nodes, unless the client is for one member.
+    /// Returns whether each of the server's nodes has caught up, or only the client's own node if
+    /// it is for one member of a cluster.
     pub(crate) async fn node_readiness(&self) -> Result<Vec<Readiness>, CallError> {
         let answer = self.try_call::<Vec<Readiness>>("node_readiness", json!({})).await;
         let Some(mut nodes) = if_known(answer)? else { return older_nodes::readiness(self).await };
@@ -36,7 +37,8 @@ impl Client {
         Ok(status)
     }
 
-    /// Also returns the answer as it was sent, with exactly the fields of the node's version.
+    /// Calls `node_status`. Returns the parsed status, and the JSON as it was sent, with exactly
+    /// the fields of the node's version.
     pub(crate) async fn node_status_with_json(&self) -> Result<(NodeStatus, Value), CallError> {
         let json: Value = self.try_call("node_status", json!({})).await?;
         let mut status: NodeStatus =
@@ -66,13 +68,14 @@ impl Client {
         Ok(peers)
     }
 
-    /// The answer as it was sent, with exactly the fields of the node's version.
+    /// Calls `net_peers`, and returns the JSON as it was sent, with exactly the fields of the
+    /// node's version.
     pub(crate) async fn net_peers_json(&self) -> Result<Value, CallError> {
         self.try_call("net_peers", json!({})).await
     }
 
-    /// The entries that the node has captured, without the server's explanations. `None` if it is
-    /// too old to keep any.
+    /// Returns the messages that the node has captured for a peer, without the server's
+    /// explanations, or `None` if the node is too old to capture any.
     pub(crate) async fn net_messages(
         &self,
         peer: &str,
@@ -81,8 +84,8 @@ impl Client {
         if_known(self.try_call("net_messages", json!({ "peer": peer, "after": after })).await)
     }
 
-    /// All events, with a `history` line at the end of the current state. Clusters and earlier
-    /// releases refuse this.
+    /// Subscribes to all events, with a `history` line at the end of the current state. Clusters
+    /// and earlier releases refuse this.
     pub(crate) async fn events_with_history(&self) -> Result<Subscription, ClientError> {
         self.subscribe(json!({ "history": true })).await
     }
@@ -95,7 +98,8 @@ impl Client {
         self.try_call::<Value>(method, parameters).await.map(drop)
     }
 
-    /// With a nonce in `replaces`, the payment takes the place of the node's own pending one.
+    /// Makes a payment from the node's own account, and returns its id. With a nonce in `replaces`,
+    /// it replaces the node's pending payment with that nonce.
     pub(crate) async fn node_pay(
         &self,
         to: &AccountId,
@@ -117,8 +121,8 @@ impl Client {
         Ok(status["hashes_per_second"].as_u64())
     }
 
-    /// A node that is too old to remember its hash rate gets the one that the caller has
-    /// `remembered`, or else the default.
+    /// Resumes mining at the node's last hash rate. A node that is too old to remember it gets the
+    /// `remembered` one, or else the default.
     pub(crate) async fn resume_mining(&self, remembered: Option<u64>) -> Result<(), CallError> {
         match self.execute("mining_start", json!({ "resume": true })).await {
             Err(error) if older_nodes::lacks_parameter(&error) => {
@@ -132,7 +136,7 @@ impl Client {
         self.execute("mining_stop", json!({})).await
     }
 
-    /// Mines all the blocks, even if that raises the difficulty.
+    /// Mines this many blocks, even if that raises the difficulty, and returns their ids.
     pub(crate) async fn mining_mine(&self, blocks: u32) -> Result<Vec<Hash256>, CallError> {
         match self
             .try_call("mining_mine", json!({ "blocks": blocks, "raise_difficulty": true }))
@@ -145,7 +149,8 @@ impl Client {
         }
     }
 
-    /// Returns the id of the message, unless the node is too old to tell it.
+    /// Publishes a custom protocol's message to the network. Returns its id, unless the node is too
+    /// old to report it.
     pub(crate) async fn net_broadcast(
         &self,
         protocol: &str,
@@ -206,7 +211,8 @@ impl Client {
         self.try_call("chain_history", json!({ "account": account, "before": before })).await
     }
 
-    /// `None` if the node is too old to complete short ids.
+    /// Returns the accounts and payments whose ids begin with `digits`, or `None` if the node is
+    /// too old to complete short ids.
     pub(crate) async fn chain_find(&self, digits: &str) -> Result<Option<Matches>, CallError> {
         if_known(self.try_call("chain_find", json!({ "id": digits })).await)
     }
@@ -220,14 +226,15 @@ impl Client {
         Ok(if_known(answer)?.unwrap_or_default())
     }
 
-    /// `None` if the node doesn't know the payment, or is too old to follow payments.
+    /// Looks up what became of a payment. Returns `None` if the node doesn't know it, or is too old
+    /// to track payments.
     pub(crate) async fn chain_payment(&self, id: &str) -> Result<Option<PaymentInfo>, CallError> {
         let answer = self.try_call("chain_payment", json!({ "id": id })).await;
         Ok(if_known(answer)?.flatten())
     }
 
-    /// Like [`Self::chain_payment`], but a node that doesn't follow payments still tells whether
-    /// this one is pending or in a block.
+    /// Looks up a payment like [`Self::chain_payment`], but a node that is too old to track
+    /// payments still reports whether it is pending or in a block.
     pub(crate) async fn locate_payment(&self, id: &TxId) -> Result<Option<PaymentInfo>, CallError> {
         if let Some(payment) = self.chain_payment(&id.to_string()).await? {
             return Ok(Some(payment));

@@ -33,7 +33,7 @@ use tokio_tungstenite::tungstenite::error::ProtocolError;
 use tokio_tungstenite::tungstenite::handshake::client::Request as Handshake;
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(3);
-/// The system asks the next name server after 5 s.
+/// The timeout for a DNS lookup. It allows for the system trying the next name server after 5 s.
 const LOOKUP_TIMEOUT: Duration = Duration::from_secs(15);
 
 #[derive(Debug, thiserror::Error)]
@@ -57,8 +57,8 @@ pub enum ClientError {
     Unreachable {
         node: String,
         reason: String,
-        /// The machine has answered that nothing listens there, or the server of another node has
-        /// answered.
+        /// Whether the node is known not to be there: the connection was refused, or the server of
+        /// another node has answered.
         is_refused: bool,
     },
     #[error("{node} needs {}: it is in the file rpc-token of the node's data directory. Use --token-file FILE", if *.given { "another token" } else { "a token" })]
@@ -69,7 +69,7 @@ pub enum ClientError {
     NotAMember { node: String, names: Vec<String> },
 }
 
-/// `n0, n1, n2`, or the first few and how many more there are.
+/// Formats a list of node names: `n0, n1, n2`, or the first few and how many more there are.
 fn list_names(names: &[String]) -> String {
     const SHOWN: usize = 10;
     match names.len() {
@@ -85,15 +85,16 @@ impl From<CallError> for ClientError {
     }
 }
 
-/// Why a server cannot be used, the most helpful reason last.
+/// Why a connection to an RPC server failed. The variants are ordered so that the most helpful
+/// reason is the greatest.
 #[derive(Debug, PartialEq, Eq, PartialOrd, Ord, thiserror::Error)]
 pub(crate) enum ConnectError {
     #[error("nothing listens there")]
     Refused,
     #[error("{0}")]
     Other(String),
-    /// A container engine accepts the connection on a published port, before it finds that nothing
-    /// listens inside.
+    /// The connection was reset. A container engine accepts a connection on a published port before
+    /// it finds that nothing listens inside.
     #[error(
         "the connection was reset. If a container publishes this port, start the node or cluster \
          in it with --rpc-listen 0.0.0.0"
@@ -112,7 +113,7 @@ pub(crate) enum ConnectError {
 }
 
 impl ConnectError {
-    /// The error for a user who has asked for this node.
+    /// Converts this into the error to show a user who has asked for `node`.
     pub(crate) fn about(self, node: &str) -> ClientError {
         let node = node.to_owned();
         if let Self::Token { given } = self {
@@ -132,7 +133,7 @@ pub struct Client {
 }
 
 impl Client {
-    /// A client on the same connection whose calls are about this node of the cluster.
+    /// Returns a client on the same connection whose calls are about this node of the cluster.
     pub(crate) fn for_member(&self, member: &str) -> Self {
         Self {
             connection: self.connection.clone(),
@@ -141,7 +142,8 @@ impl Client {
         }
     }
 
-    /// Names the node of a cluster in parameters that name none.
+    /// Adds the client's cluster node as the `node` parameter, unless the parameters already have
+    /// one.
     fn about_member(&self, mut parameters: Value) -> Value {
         if let (Some(member), Some(object)) = (&self.member, parameters.as_object_mut()) {
             object.entry("node").or_insert_with(|| member.as_str().into());
@@ -158,7 +160,8 @@ impl Client {
         Ok(self.try_call(method, parameters).await?)
     }
 
-    /// The same for a caller that needs the kind of an error.
+    /// Calls a method with parameters by name, like [`Self::call`], but returns a [`CallError`] for
+    /// callers that need the kind of failure.
     pub(crate) async fn try_call<R: DeserializeOwned>(
         &self,
         method: &str,
@@ -177,21 +180,22 @@ impl Client {
         self.subscribe(json!({})).await
     }
 
-    /// Subscribes to some events.
+    /// Subscribes to the events that match `filter`.
     pub async fn subscribe(&self, filter: Value) -> Result<Subscription, ClientError> {
         Ok(self.connection.subscribe(self.about_member(filter)).await?)
     }
 }
 
-/// How a server has answered the handshake.
+/// An RPC server's answer to the WebSocket handshake.
 pub(crate) struct Greeting {
-    /// The directories that have its address. Earlier releases don't tell them.
+    /// The fingerprints of the directories in which the server has written its address. Earlier
+    /// releases don't send them.
     pub directories: Option<Vec<Fingerprint>>,
-    /// An error if it has refused the token.
+    /// The connected client, or an error if the server has refused the token.
     pub client: Result<Client, ConnectError>,
 }
 
-/// Connects to whichever server has the address.
+/// Connects to whichever RPC server is at the endpoint's address, without checking whose it is.
 pub(crate) async fn greet(endpoint: Endpoint) -> Result<Greeting, ConnectError> {
     let addresses = resolve(&endpoint.address).await?;
     let handshake = handshake(&endpoint)?;
@@ -264,7 +268,7 @@ impl From<io::Error> for ConnectError {
     }
 }
 
-/// Whether an RPC server of a node listens at an address, also one of another user.
+/// Returns whether a node's RPC server listens at an address, even if it is another user's.
 pub async fn is_server(address: SocketAddr) -> bool {
     let endpoint = Endpoint { address: address.to_string(), ..Endpoint::default() };
     let probe = async { greet(endpoint).await.ok()?.client.ok()?.node_list().await.ok() };

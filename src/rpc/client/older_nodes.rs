@@ -13,7 +13,8 @@ use {
     rumormill_node::chain::TxId,
 };
 
-/// `None` if the node is older than the method.
+/// Turns an "unknown method" error into `Ok(None)`, which means that the node is older than the
+/// method.
 pub(super) fn if_known<R>(answer: Result<R, CallError>) -> Result<Option<R>, CallError> {
     match answer {
         Err(CallError::Rejected { code: Some(RpcError::UNKNOWN_METHOD), .. }) => Ok(None),
@@ -21,14 +22,14 @@ pub(super) fn if_known<R>(answer: Result<R, CallError>) -> Result<Option<R>, Cal
     }
 }
 
-/// Version 0.1.0 has no labels.
+/// Fills in a peer's label from its name, because version 0.1.0 sends no labels.
 pub(super) fn complete_peer(peer: &mut PeerInfo) {
     if peer.label.is_empty() {
         peer.label.clone_from(&peer.name);
     }
 }
 
-/// Before 0.1.3, a node tells the phase of its sync, but no summary.
+/// Fills in the sync summary of a node before 0.1.3, which reports only the phase of its sync.
 pub(super) fn complete_status(status: &mut NodeStatus) {
     let sync = &mut status.sync;
     if sync.summary.is_some() {
@@ -51,7 +52,7 @@ pub(super) fn complete_status(status: &mut NodeStatus) {
     });
 }
 
-/// Up to 0.1.4, there is no `node_readiness`, so its result is pieced together from other methods.
+/// Emulates `node_readiness` with other methods, because releases up to 0.1.4 don't have it.
 pub(super) async fn readiness(client: &Client) -> Result<Vec<Readiness>, CallError> {
     let mut nodes = Vec::new();
     for node in client.node_list().await? {
@@ -105,7 +106,8 @@ fn catch_up(sync: &SyncStatus) -> CatchUp {
     }
 }
 
-/// Version 0.1.0 only tells where a transaction is.
+/// Builds a `PaymentInfo` from the answer of version 0.1.0, which only reports where a transaction
+/// is.
 #[cfg(feature = "wallet")]
 pub(super) fn payment(id: &TxId, transaction: TransactionInfo) -> PaymentInfo {
     let TransactionInfo { transfer, height, confirmations } = transaction;
@@ -127,7 +129,8 @@ pub(super) fn payment(id: &TxId, transaction: TransactionInfo) -> PaymentInfo {
     }
 }
 
-/// Whether the node may be older than one of the parameters, such as `only_next_nonce` or `resume`.
+/// Returns whether a call may have failed because the node is older than one of its parameters,
+/// such as `only_next_nonce` or `resume`.
 pub(super) fn lacks_parameter(error: &CallError) -> bool {
     matches!(error, CallError::Rejected { code: Some(RpcError::INVALID_PARAMETERS), .. })
 }

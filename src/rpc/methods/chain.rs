@@ -77,7 +77,7 @@ pub(crate) struct HeaderInfo {
     pub miner: String,
     /// Expected number of hashes.
     pub difficulty: u64,
-    /// Its stream, counted from 0. Most chains have only one.
+    /// The block's stream, counted from 0. Most chains have only one.
     #[serde(default)]
     pub stream: u8,
 }
@@ -251,7 +251,7 @@ pub struct AccountInfo {
     /// What pending payments will add to the balance.
     #[serde(default)]
     pub pending_in: u64,
-    /// What they will take from it, with their fees.
+    /// What pending payments will take from the balance, with their fees.
     #[serde(default)]
     pub pending_out: u64,
 }
@@ -336,26 +336,28 @@ pub(super) async fn find_in_blocks(
     Ok(None)
 }
 
-/// Blocks of the main chain, the highest first, up to [`SEARCHED_BLOCKS`].
+/// An iterator over up to [`SEARCHED_BLOCKS`] blocks of the main chain, the highest first, which
+/// loads each on demand.
 pub(super) struct Blocks<'a> {
     client: &'a NodeClient,
-    /// Lowest first. They are of one moment, so a reorg cannot mix two branches.
+    /// The blocks that are still to be read, lowest first. They were listed at one moment, so a
+    /// reorg cannot mix two branches.
     unread: Vec<Listed>,
-    /// The highest block that is beyond the limit.
+    /// The height of the highest block that was left out because of the limit.
     first_unlisted: Option<u64>,
-    /// The highest block that the node has turned out to lack, or 0.
+    /// The height of the highest block that the node has turned out to lack, or 0.
     highest_missing: u64,
 }
 
 struct Listed {
     height: u64,
     id: BlockId,
-    /// If it is in memory.
+    /// The full block, if the node has it in memory.
     body: Option<Arc<Block>>,
 }
 
 impl<'a> Blocks<'a> {
-    /// The last ones below a height.
+    /// Lists the latest main-chain blocks below a height.
     pub(super) async fn below(client: &'a NodeClient, height: u64) -> Result<Self, RpcError> {
         let list = move |state: &State| {
             let ledger = state.ledger();
@@ -366,7 +368,7 @@ impl<'a> Blocks<'a> {
         Ok(Self { client, unread, first_unlisted, highest_missing: 0 })
     }
 
-    /// The last ones below a height that may change an account.
+    /// Lists the latest main-chain blocks below a height that may affect an account.
     async fn concerning(
         client: &'a NodeClient,
         account: AccountId,
@@ -391,7 +393,8 @@ impl<'a> Blocks<'a> {
         Ok(None)
     }
 
-    /// The height below which the blocks that weren't read begin, if there are any.
+    /// Returns the cursor for the next page: the height below which the unread blocks begin, if
+    /// there are any.
     fn rest(&self) -> Option<u64> {
         self.unread
             .last()
@@ -401,7 +404,8 @@ impl<'a> Blocks<'a> {
     }
 }
 
-/// The fields of [`Blocks`] for these heights and ids, of which the highest comes first.
+/// Takes up to [`SEARCHED_BLOCKS`] from `blocks`, which are highest first. Returns them lowest
+/// first, and the height of the first one that was left out.
 fn list(
     ledger: &Ledger,
     mut blocks: impl Iterator<Item = (u64, BlockId)>,
@@ -469,7 +473,8 @@ async fn history(call: Call<HistoryQuery>) -> Result<History, RpcError> {
     {
         entries.extend(changes(&block, &account, &spec));
     }
-    // The download of old blocks lowers it meanwhile, and pruning raises it.
+    // The first block can change meanwhile: the download of old blocks lowers it, and pruning
+    // raises it.
     let first_block = first_before.max(client.query(|state| state.ledger().first_block()).await?);
     Ok(History {
         entries,
@@ -478,7 +483,8 @@ async fn history(call: Call<HistoryQuery>) -> Result<History, RpcError> {
     })
 }
 
-/// What a block changes in an account.
+/// Returns the history entries that a block adds to an account: its reward, and payments sent and
+/// received.
 fn changes(block: &Block, account: &AccountId, spec: &ChainSpec) -> Vec<HistoryEntry> {
     let (height, time) = (block.header.height, block.header.time);
     let entry = |kind: &str, amount, fee, other_account: String, id: String| HistoryEntry {

@@ -21,13 +21,14 @@ const PLACES: [(&str, &str); 4] = [
     (IN_MEMORY, "a cluster without `--processes` or `--data-dir`"),
 ];
 
-/// Completes the sentence "It works on".
+/// Returns the kinds of node or cluster that a method supports, as a phrase that follows "It works
+/// on".
 pub(crate) fn works_on(method: &Value) -> &'static str {
     PLACES.iter().find(|(mark, _)| method[*mark] == true).map_or(ANYWHERE, |(_, place)| place)
 }
 
-/// The generated part of the manual's page: where the methods work, what they do, and the types of
-/// their results.
+/// Generates the Markdown reference from an OpenRPC document: where the methods work, what they do,
+/// and the types of their results.
 pub fn documentation(document: &Value) -> String {
     let methods = items(&document["methods"]);
     let mut blocks = vec![table(methods)];
@@ -92,7 +93,8 @@ fn describe_method(method: &Value, blocks: &mut Vec<String>) {
     blocks.push(lines.join("\n"));
 }
 
-/// Names all fields, and describes those that have a fixed set of values.
+/// Appends the reference section for a result type. It names all fields, and describes those that
+/// have a fixed set of values.
 fn describe_type(name: &str, schema: &Value, blocks: &mut Vec<String>) {
     let mut fields = Vec::new();
     let mut lines = Vec::new();

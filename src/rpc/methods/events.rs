@@ -24,7 +24,7 @@ Streams events over a WebSocket, and returns the subscription's number. They arr
                            the current state, then new events. A subscriber that can't keep up \
                            gets an error.";
 
-/// The error of a subscription that ends.
+/// The error that ends the subscription of a client that can't keep up.
 const TOO_SLOW: &str =
     "events arrive faster than this connection reads them: subscribe to fewer events";
 
@@ -59,7 +59,8 @@ pub(super) fn add(methods: &mut Registry) {
 }
 
 impl Methods {
-    /// What a subscriber with these parameters wants.
+    /// Parses the parameters of `events_subscribe` into the selection of events that the subscriber
+    /// wants.
     pub fn selection(&self, params: Option<&str>) -> Result<Selection, RpcError> {
         let (node, filter) = parameters::parse(SUBSCRIBE, params, &self.entry(SUBSCRIBE)?.names)?;
         let mut filter =
@@ -69,7 +70,7 @@ impl Methods {
     }
 }
 
-/// Returns an error if neither an event nor a control has this name.
+/// Returns an error if neither a node event nor a run event has this name.
 fn check_name(name: &str) -> Result<(), RpcError> {
     let names = || Event::NAMES.iter().chain(RunEvent::VARIANTS).copied();
     if names().any(|known| known == name) {
@@ -114,8 +115,8 @@ impl Selection {
     }
 }
 
-/// The events for a subscriber. It collects them from before the answer, so that none is lost that
-/// the subscriber then causes.
+/// The stream of events for one subscriber. It is opened before the subscription is confirmed, so
+/// that no event that the subscriber then causes is lost.
 pub struct Feed {
     selection: Selection,
     current: Vec<EventLine>,

@@ -73,7 +73,7 @@ pub(super) enum MiningChange {
     Stop,
     /// Mine at the hash rate that the node had last.
     Resume,
-    /// Mine with so many hashes per second.
+    /// Mine at this many hashes per second.
     Rate(u64),
 }
 
@@ -97,7 +97,8 @@ impl<P> Call<P> {
         reply.await.map_err(|_| RpcError::Rejected("the run has ended".to_owned()))
     }
 
-    /// A cluster keeps the change among those in force.
+    /// Stops or resumes mining on the call's node, or sets its hash rate. A cluster records the
+    /// change among those in force.
     pub(super) async fn change_mining(&self, change: MiningChange) -> Result<(), RpcError> {
         // A node answers in order. So this fails if it is down, and the second query returns once
         // it has the new rate.
@@ -132,8 +133,8 @@ impl<P> Call<P> {
         Ok(())
     }
 
-    /// Tells a cluster what its node has done, so that `:save`, a restart and a later run know of
-    /// it.
+    /// Records in the cluster, if there is one, a command that its node has carried out, so that
+    /// `:save`, a restart and a later run know of it.
     pub(super) fn note(&self, command: Command) {
         if let Some(run) = &self.server.commands
             && let Ok(node) = self.find_node(&self.server.run.snapshot())
@@ -150,7 +151,7 @@ impl<P> Call<P> {
 /// An active fault.
 #[derive(Clone, Serialize, JsonSchema)]
 struct FaultInfo {
-    /// For `lab_undo`.
+    /// The fault's number, for `lab_undo`.
     number: u32,
     description: String,
     /// Seconds until it ends, or `null` if it lasts until you undo it.
@@ -201,7 +202,7 @@ enum Change {
     Cut(bool),
 }
 
-/// Parts per million.
+/// Converts a packet loss from percent to parts per million.
 fn loss(percent: f64) -> Result<u32, RpcError> {
     // Adding zero removes the sign of -0.0.
     let parts = parse_share(&format!("{}%", percent + 0.0));
@@ -318,7 +319,8 @@ async fn fault(call: Call<AnyFault>) -> Result<String, RpcError> {
 /// knows.
 fn with_numbered_nodes(snapshot: &Snapshot, fault: &str) -> String {
     const SEPARATORS: [char; 7] = [' ', '=', ',', '"', '\'', '[', ']'];
-    /// No fault is this long, and each word means a search through all nodes.
+    /// The maximum length of a fault in which node names are replaced. No valid fault is this long,
+    /// and each word means a search through all nodes.
     const MAX_BYTES: usize = 4_096;
     if fault.len() > MAX_BYTES {
         return fault.to_owned();

@@ -40,7 +40,7 @@ struct CapturedEntry {
     peer: String,
     /// A summary of the message, or the note in words.
     text: String,
-    /// Present for a message.
+    /// The message's frame. It's absent for a note.
     #[serde(skip_serializing_if = "Option::is_none")]
     frame: Option<CapturedFrame>,
     /// Present for a note. Its `what` is `opened`, `joined`, `malformed`, `valid`, `invalid`,
@@ -54,7 +54,7 @@ struct CapturedEntry {
 struct CapturedFrame {
     /// The kind of its message, or `unknown`.
     kind: &'static str,
-    /// What such a message is for.
+    /// What this kind of message is for.
     purpose: &'static str,
     /// Whether the node sent it, rather than received it.
     is_sent: bool,
@@ -81,11 +81,11 @@ struct CapturedField {
     name: String,
     /// The number of structs and lists that contain it.
     depth: usize,
-    /// As the dashboard shows it.
+    /// The field's value, as the dashboard shows it.
     value: String,
-    /// Where its own bytes begin in the frame.
+    /// Where the field's own bytes begin in the frame.
     offset: usize,
-    /// Their number, which is 0 for a struct.
+    /// The number of the field's own bytes, which is 0 for a struct.
     length: usize,
 }
 
@@ -112,8 +112,8 @@ async fn messages(call: Call<Selection>) -> Result<Vec<CapturedEntry>, RpcError>
     Ok(conversation.with_gaps().map(|(line, missing)| explain(&glossary, line, missing)).collect())
 }
 
-/// An address at which no peer is connected stands for itself, so that it also finds the
-/// connections that failed there.
+/// Resolves the `peer` parameter of `net_messages`. An address at which no peer is connected is
+/// kept as an address, so that it also finds the connections that failed there.
 fn find_remote(snapshot: &Snapshot, node: &Node, text: &str) -> Result<Remote, RpcError> {
     match text.parse() {
         Ok(address) if !node.peers.iter().any(|peer| peer.address == text) => {

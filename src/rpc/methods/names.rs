@@ -11,10 +11,11 @@ use rumormill_scenario::PeerAddress;
 use rumormill_scenario::state::model::{Node, Snapshot};
 use std::net::SocketAddr;
 
-/// The names that an error suggests.
+/// The maximum number of node names that an error suggests.
 const LISTED: usize = 10;
 
-/// A node or a peer. The id of one that has never answered is its address.
+/// The id, name and address by which a node or a peer can be looked up. A peer that has never
+/// answered has its address as its id.
 #[derive(Clone, Copy)]
 struct Known<'a> {
     id: &'a str,
@@ -46,7 +47,7 @@ impl<'a> Known<'a> {
     }
 }
 
-/// The id of the one that a text names, if there is any.
+/// Returns the id of the entry in `known` that `text` names, if any. Fails if it names several.
 fn select<'a>(known: &[Known<'a>], text: &str) -> Result<Option<&'a str>, RpcError> {
     let mut ids = Vec::new();
     for one in known {
@@ -61,7 +62,7 @@ fn select<'a>(known: &[Known<'a>], text: &str) -> Result<Option<&'a str>, RpcErr
     }
 }
 
-/// One of this server's nodes.
+/// Finds one of this server's nodes by its name, id or address.
 pub(super) fn find_node<'a>(snapshot: &'a Snapshot, text: &str) -> Result<&'a Node, RpcError> {
     if let Some(node) =
         snapshot.nodes.iter().find(|node| node.stable_name() == text || node.id == text)
@@ -87,8 +88,8 @@ fn banned(node: &Node) -> Vec<Known<'_>> {
     node.bans.iter().map(|ban| Known { id: &ban.id, name: &ban.name, address: "" }).collect()
 }
 
-/// Everyone that a node knows. The connected peers come first, because others may have had their
-/// addresses before them.
+/// Returns all nodes that a node knows, in groups by lookup priority. The connected peers come
+/// first, because others may have had their addresses before them.
 fn acquaintances<'a>(snapshot: &'a Snapshot, node: &'a Node) -> [Vec<Known<'a>>; 5] {
     let mut connected = Vec::new();
     for peer in &node.peers {
@@ -107,7 +108,7 @@ fn acquaintances<'a>(snapshot: &'a Snapshot, node: &'a Node) -> [Vec<Known<'a>>;
     [connected, members, absent, banned(node), others]
 }
 
-/// A peer of a node, which need not be connected.
+/// Finds a peer of a node by its name, id or address. The peer need not be connected.
 pub(super) fn find_peer(snapshot: &Snapshot, node: &Node, text: &str) -> Result<Remote, RpcError> {
     // No peer can pass for another one by taking its id as a name.
     if let Ok(id) = text.parse() {
@@ -129,7 +130,7 @@ pub(super) fn find_peer(snapshot: &Snapshot, node: &Node, text: &str) -> Result<
 }
 
 impl<P> Call<P> {
-    /// The id of a peer, which need not be connected.
+    /// Resolves a peer's name, id or address to its id. The peer need not be connected.
     pub(super) fn peer(&self, text: &str) -> Result<NodeId, RpcError> {
         let snapshot = self.server.run.snapshot();
         match find_peer(&snapshot, self.find_node(&snapshot)?, text)? {
@@ -140,7 +141,8 @@ impl<P> Call<P> {
         }
     }
 
-    /// The same, but a banned peer goes before any that has taken its place.
+    /// Resolves a peer's name, id or address to its id, preferring a banned peer to any that has
+    /// taken its place.
     pub(super) fn banned_peer(&self, text: &str) -> Result<NodeId, RpcError> {
         let node = self.node()?;
         self.peer(select(&banned(&node), text)?.unwrap_or(text))
@@ -153,7 +155,7 @@ impl<P> Call<P> {
         Ok(groups.concat().iter().filter_map(|known| known.id.parse().ok()).collect())
     }
 
-    /// An account by its id, or by the node that owns it.
+    /// Resolves an account from its full or short id, or from the name of the node that owns it.
     pub(super) async fn account(&self, text: &str) -> Result<AccountId, RpcError> {
         if let Ok(account) = text.parse() {
             return Ok(account);
@@ -171,8 +173,8 @@ impl<P> Call<P> {
         })
     }
 
-    /// The same for an account that gets coins. A peer's name won't do for that, because it's only
-    /// a claim.
+    /// Resolves the account that is to receive a payment. A peer's name isn't accepted, because any
+    /// peer can claim any name.
     pub(super) async fn recipient(&self, text: &str) -> Result<AccountId, RpcError> {
         if is_short_id(text) {
             return self.account(text).await;

@@ -117,7 +117,7 @@ pub(crate) struct PeerInfo {
     reputation_terms: Vec<TermInfo>,
     /// Requests that the peer has answered in time; `null` if the node doesn't count them.
     requests_answered: Option<u64>,
-    /// Requests that it has answered or missed.
+    /// Requests that the peer has answered or missed.
     requests: Option<u64>,
     /// Its worst problem: `silent`, `penalized`, `flooding`, `incompatible` or `behind`.
     pub trouble: Option<String>,
@@ -162,7 +162,7 @@ impl ChangeInfo {
     }
 }
 
-/// The kinds with the most bytes first.
+/// Converts a connection's traffic by message kind for `net_peers`, with the most bytes first.
 fn traffic(kinds: &[KindTraffic]) -> Vec<KindInfo> {
     let mut kinds: Vec<&KindTraffic> = kinds.iter().collect();
     kinds.shared_sort_by_key(|kind| Reverse(kind.bytes.0.saturating_add(kind.bytes.1)));

@@ -145,7 +145,7 @@ pub struct NodeStatus {
     pub sync: SyncStatus,
     /// Connected peers.
     pub peers: usize,
-    /// The names that they claim, or else their addresses.
+    /// The names that the connected peers claim, or else their addresses.
     #[serde(default)]
     pub peer_labels: Vec<String>,
     /// The maximum number of peers.
@@ -416,7 +416,8 @@ struct Blocks {
     raise_difficulty: Option<bool>,
 }
 
-/// Calls that overlap get different blocks.
+/// Handles `mining_mine`: mines the requested blocks, and returns their ids. Concurrent calls get
+/// different blocks.
 async fn mine(call: Call<Blocks>) -> Result<Vec<String>, RpcError> {
     let count = call.parameters.blocks.unwrap_or(1);
     if count > MINED_BLOCKS {

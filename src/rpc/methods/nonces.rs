@@ -12,11 +12,11 @@ use std::sync::Mutex;
 
 type Key = (ChainId, AccountId, u64);
 
-/// It has at most one entry for each running request. All nodes of the process share it, because
-/// they may relay to each other.
+/// The nonces of transactions that are being submitted, at most one for each running request. All
+/// nodes of the process share the set, because they may relay to each other.
 static RESERVED: Mutex<SmallSet<Key>> = Mutex::new(SmallSet::new());
 
-/// Ends when it is dropped.
+/// A guard that keeps a nonce reserved until it is dropped.
 pub(super) struct Reservation(Key);
 
 /// Reserves the nonce of a transaction, if it is the next one of its sender.

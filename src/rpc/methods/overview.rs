@@ -1,4 +1,5 @@
-//! `node_overview`: what an operator asks who was away.
+//! `node_overview`: a node's uptime, missing peers and recent events, for an operator who has been
+//! away.
 
 use super::Access::Read;
 use super::{Call, NoParameters, Registry, RpcError};
@@ -25,9 +26,9 @@ pub(crate) struct Overview {
     pub uptime: Option<u64>,
     /// `noise`, `tls`, `plain` or `quic`. In a cluster, it's `null`.
     pub transport: Option<String>,
-    /// What `--chain` names; `null` in a cluster.
+    /// The node's `--chain`; `null` in a cluster.
     pub chain: Option<String>,
-    /// What `--network` names.
+    /// The node's `--network`.
     pub network: Option<String>,
     /// Peers that it's dialing or that have left, latest first.
     pub missing_peers: Vec<MissingPeer>,
@@ -149,8 +150,8 @@ pub(super) fn uptime(node: &Node, now: Duration) -> Option<u64> {
     node.is_running().then(|| now.saturating_sub(node.started_at).as_secs())
 }
 
-/// Unix milliseconds. The times of the run that began at `start` are ahead by `lead` if the system
-/// clock was set back since.
+/// Converts a run's timestamp to Unix milliseconds on the system clock. Timestamps since `start`
+/// are ahead by `lead` if that clock was set back.
 fn by_system_clock(time: Time, start: Time, lead: Duration) -> u64 {
     let lead = if time < start { Duration::ZERO } else { lead };
     time.as_millis().saturating_sub(lead.as_millis() as u64)

@@ -8,11 +8,12 @@ use rumormill_scenario::values::parse_coins;
 use rumormill_scenario::values::toml_errors::nearest;
 use serde_json::{Map, Value, json};
 
-/// The parameters that are in hundredths of a coin.
+/// The names of the RPC parameters whose values are in hundredths of a coin.
 const AMOUNTS: [&str; 2] = ["amount", "fee"];
-/// The characters of a wrong name or value that an error repeats.
+/// The maximum number of characters of an invalid name or value that an error quotes.
 const REPEATED: usize = 120;
-/// A name that no parameter has.
+/// A parameter name that no method has. Appending it to the parameters reveals whether serde
+/// accepted the value before it.
 const PROBE: &str = "";
 
 /// Splits the parameters into the name of the node and those of the method. An array has them in
@@ -57,7 +58,8 @@ pub(super) fn parse(
     Ok((node, Value::Object(object)))
 }
 
-/// Converts the parameters of the method that `method` describes.
+/// Deserializes the `given` parameters with `read`, and explains any error in terms of the OpenRPC
+/// description `method`.
 pub(super) fn convert<P>(
     method: &Value,
     given: &Value,
@@ -124,7 +126,7 @@ fn invalid(parameter: &Value, value: &Value, error: &str) -> String {
     format!("the parameter `{name}` is invalid: {reason}")
 }
 
-/// What to write in place of an amount that isn't a whole number.
+/// Returns advice on what to write in place of an amount that isn't a whole number of hundredths.
 fn hundredths(value: &Value) -> String {
     let text = value.as_str().map_or_else(|| value.to_string(), |text| text.replace(',', "."));
     match parse_coins(&text) {
@@ -133,7 +135,8 @@ fn hundredths(value: &Value) -> String {
     }
 }
 
-/// The kind of value that a schema wants, where that says more than serde's names for Rust types.
+/// Names the kind of value that a schema expects, where that is clearer than serde's names for Rust
+/// types.
 fn expected(schema: &Value, value: &Value) -> Option<&'static str> {
     // An optional parameter has its type first, and then `null`.
     let kind = schema["type"].get(0).unwrap_or(&schema["type"]);
@@ -169,7 +172,7 @@ fn listed(names: &[&str]) -> String {
     }
 }
 
-/// The start of a user's text, for an error that repeats it.
+/// Truncates a user's text for quoting in an error.
 pub(super) fn abbreviated(text: &str) -> String {
     match text.char_indices().nth(REPEATED) {
         Some((end, _)) => format!("{}...", &text[..end]),

@@ -58,7 +58,8 @@ pub struct PaymentInfo {
 }
 
 impl PaymentInfo {
-    /// `tip` is the height of the node's tip. `snapshot` has the names of accounts.
+    /// Describes a payment for an RPC result. `tip` is the height of the node's tip, and `snapshot`
+    /// has the names of accounts.
     fn new(
         id: &TxId,
         payment: &Payment,
@@ -86,7 +87,7 @@ impl PaymentInfo {
     }
 }
 
-/// A transaction that the node does not follow.
+/// Wraps a transaction that the node doesn't track as a `Payment` with the given status.
 fn unfollowed(transaction: &Transaction, status: PaymentStatus, since: u64) -> Payment {
     Payment { transaction: *transaction, status, since, is_kept: false, dropped_at: None }
 }
@@ -157,7 +158,7 @@ async fn payments(call: Call<AccountQuery>) -> Result<Vec<PaymentInfo>, RpcError
         )
     };
     let (mut payments, tip) = call.any_client()?.query(list).await?;
-    // Many waiting ones must not hide one that has failed.
+    // Failed payments go first, so that many pending ones can't push them past the limit.
     payments.shared_sort_by_key(|(_, payment, _)| {
         (payment.status.is_waiting(), Reverse((payment.since, payment.transaction.transfer.nonce)))
     });

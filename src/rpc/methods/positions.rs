@@ -12,8 +12,8 @@ pub(super) const NODE: &str = "node";
 /// The keyword in the schema of a parameter that follows `node`.
 pub(super) const AFTER_NODE: &str = "x-after-node";
 
-/// Version 0.1.1 put these parameters where version 0.1.0 has `node`. They are never strings, so
-/// the value tells which one is meant.
+/// The methods and parameters that version 0.1.1 put at the position where version 0.1.0 has
+/// `node`. They are never strings, so the value tells which one is meant.
 const IN_PLACE_OF_NODE: [(&str, &str); 2] =
     [("node_pay", "replaces"), ("mempool_submit", "only_next_nonce")];
 

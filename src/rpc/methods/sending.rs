@@ -69,7 +69,7 @@ struct DirectMessage {
     data: String,
 }
 
-/// The bytes that a text stands for.
+/// Decodes a message's `data` parameter, which is text, or `0x` and hexadecimal digits.
 fn decode(text: &str) -> Result<Vec<u8>, RpcError> {
     let data = match text.strip_prefix("0x") {
         Some(digits) => {
@@ -92,7 +92,8 @@ fn decode(text: &str) -> Result<Vec<u8>, RpcError> {
     Ok(data)
 }
 
-/// Returns the command that publishes the message, once the node's peers would accept it.
+/// Waits until the rate limit of the node's peers allows another message, and returns the command
+/// that publishes it.
 async fn paced_command(call: &Call<Publication>) -> Result<Command, RpcError> {
     let Publication { protocol, kind, data } = &call.parameters;
     let data = decode(data)?;
@@ -155,7 +156,7 @@ struct ConfirmedMessage {
 }
 
 impl ConfirmedMessage {
-    /// The message for any one of the peers.
+    /// Builds the delivery request for this message, with a placeholder as its recipient.
     fn delivery(&self) -> Result<Delivery, RpcError> {
         let protocol = self.protocol.as_deref().unwrap_or_default();
         let kind = self.kind.as_deref().unwrap_or("message");
@@ -184,7 +185,7 @@ impl ConfirmedMessage {
 struct Receipt {
     /// The peer's id.
     peer: String,
-    /// What the dashboard calls it.
+    /// What the dashboard calls the peer.
     name: String,
     /// `confirmed` or `timeout`. After a timeout, the message may still have arrived.
     status: &'static str,
@@ -231,7 +232,7 @@ async fn deliver(call: Call<ConfirmedMessage>) -> Result<Vec<Receipt>, RpcError>
         .collect())
 }
 
-/// The peers with these names, each once.
+/// Resolves peer names to ids, without duplicates.
 fn select_peers(
     snapshot: &Snapshot,
     node: &Node,

@@ -13,7 +13,7 @@ use rumormill_node::shared_sort::SharedSort;
 type Id = [u8; 32];
 
 const ID_DIGITS: usize = 2 * size_of::<Id>();
-/// The ids that an error suggests.
+/// The maximum number of matching ids that an error suggests.
 const LISTED: usize = 10;
 
 /// Whether a text can be an id or the start of one.
@@ -59,7 +59,7 @@ pub(super) fn ambiguous(text: &str, ids: &str) -> RpcError {
     RpcError::Parameters(format!("{} is ambiguous. Give one of these: {ids}", abbreviated(text)))
 }
 
-/// The result of a search that must not find more than one id.
+/// Returns the single id that a search has found, if any, or an error if `text` is ambiguous.
 pub(super) fn the_only(text: &str, found: &[Id]) -> Result<Option<Id>, RpcError> {
     if found.len() > 1 {
         return Err(ambiguous(text, &in_full(&found[..found.len().min(LISTED)]).join(", ")));
@@ -73,7 +73,7 @@ pub(super) fn in_full(ids: &[Id]) -> Vec<String> {
     texts
 }
 
-/// The block with this id, on any branch.
+/// Resolves a full or short id to a block on any branch.
 pub(super) async fn block(client: &NodeClient, text: &str) -> Result<Option<BlockId>, RpcError> {
     if let Ok(id) = text.parse() {
         return Ok(Some(id));
@@ -114,7 +114,8 @@ fn all_blocks(ledger: &Ledger) -> Vec<BlockId> {
     ids
 }
 
-/// Searches `known`, the accounts on the chain, and those that pending payments will create.
+/// Returns the accounts whose ids begin with `text`, among `known`, those on the chain, and those
+/// that pending payments will create.
 pub(super) async fn accounts(
     client: &NodeClient,
     known: &[AccountId],
@@ -143,7 +144,8 @@ pub(super) async fn accounts(
     Ok(search.found)
 }
 
-/// Searches the mempool and the payments that the node follows.
+/// Returns the ids that begin with `text` among the mempool's transactions and the payments that
+/// the node tracks.
 pub(super) async fn recent_payments(client: &NodeClient, text: &str) -> Result<Vec<Id>, RpcError> {
     let mut search = Search::new(text);
     let query = client.query(move |state: &State| {
@@ -158,7 +160,8 @@ pub(super) async fn recent_payments(client: &NodeClient, text: &str) -> Result<V
     Ok(query.await?)
 }
 
-/// Searches the last blocks, which takes much longer.
+/// Returns the ids that begin with `text` among the transactions of the latest blocks. This is much
+/// slower than searching the mempool.
 pub(super) async fn mined_payments(client: &NodeClient, text: &str) -> Result<Vec<Id>, RpcError> {
     let mut search = Search::new(text);
     let mut blocks = Blocks::below(client, client.tip().await?.height + 1).await?;
@@ -172,7 +175,7 @@ pub(super) async fn mined_payments(client: &NodeClient, text: &str) -> Result<Ve
     Ok(search.found)
 }
 
-/// The payment with this id.
+/// Resolves a full or short id to a payment's id.
 pub(super) async fn payment(client: &NodeClient, text: &str) -> Result<Option<TxId>, RpcError> {
     if let Ok(id) = text.parse() {
         return Ok(Some(id));
@@ -186,7 +189,7 @@ pub(super) async fn payment(client: &NodeClient, text: &str) -> Result<Option<Tx
     Ok(the_only(text, &found)?.map(TxId))
 }
 
-/// Checks the parameter `id`.
+/// Checks that the `id` parameter is a full or short hexadecimal id.
 pub(super) fn check(text: &str) -> Result<(), RpcError> {
     if is_short_id(text) {
         return Ok(());

@@ -23,16 +23,16 @@ use std::time::Duration;
 /// How long a node may take to answer a health check.
 const HEALTH_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// The methods of HTTP that JSON-RPC takes.
+/// The HTTP methods that the JSON-RPC endpoint accepts.
 const METHODS: &str = "POST, OPTIONS";
 
-/// What a request may do.
+/// The permission level that an RPC request has, or that a method requires.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Access {
     Read,
-    /// The request has the token.
+    /// Permission to change things, which a request gets by presenting the token.
     Write,
-    /// Reads what is not for everybody. It takes the token, but also works in a read-only run.
+    /// Permission to read sensitive data. It requires the token, but also works in a read-only run.
     Private,
 }
 
@@ -44,10 +44,11 @@ impl Access {
 
 pub(crate) type Response = http::Response<Full<Bytes>>;
 
-/// Decides what a request may do.
+/// The access control of the RPC server, which decides what each HTTP request may do.
 pub(crate) struct Rules {
     address: SocketAddr,
-    /// A hash, so that the time of a comparison says nothing about the token.
+    /// The hash of the RPC token. Comparing hashes keeps timing from revealing anything about the
+    /// token.
     token: [u8; 32],
     context: Arc<Context>,
 }
@@ -57,8 +58,10 @@ impl Rules {
         Self { address, token: hash(token), context }
     }
 
+    /// Checks a request's token, host and origin, and returns the access that it gets.
+    ///
     /// # Errors
-    /// The status and the text of the response.
+    /// The status and the text of the response that refuses the request.
     pub(crate) fn check<B>(&self, request: &Request<B>) -> Result<Access, (StatusCode, String)> {
         let denied = |status, reason: &str| Err((status, format!("{reason}\n")));
         let header =
@@ -151,7 +154,7 @@ fn is_loopback(host: &str) -> bool {
     name.eq_ignore_ascii_case("localhost") || address.is_ok_and(|address| address.is_loopback())
 }
 
-/// A response with a text, and with the header that RFC 9110 asks of its status.
+/// Builds a plain-text HTTP response, with the header that RFC 9110 requires for its status.
 pub(crate) fn response(status: StatusCode, text: String) -> Response {
     let mut response = Response::new(Full::from(text));
     *response.status_mut() = status;
@@ -170,8 +173,8 @@ pub(crate) fn response(status: StatusCode, text: String) -> Response {
     response
 }
 
-/// Lets a page of this origin read the response. Without the token, it gets nothing but the reason
-/// for its refusal.
+/// Adds the CORS headers that let a page of this origin read the response. Without the token, it
+/// gets nothing but the reason for its refusal.
 pub(crate) fn allow_origin(mut response: Response, origin: Option<HeaderValue>) -> Response {
     if let Some(origin) = origin {
         let headers = response.headers_mut();

@@ -1,4 +1,5 @@
-//! Where a server listens and is found, and how it leaves its port to a node that needs it.
+//! Publishes an RPC server's address in files, and moves the server to another port when a node
+//! needs its current one.
 
 use super::FAILURE;
 use super::access::Response;
@@ -19,25 +20,28 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::Notify;
 use tokio::time::Instant;
 
-/// The path at which another node of this user asks for the port.
+/// The HTTP path at which another of this user's nodes asks an RPC server to give up its port.
 pub(super) const MOVE: &str = "/move";
 /// How long a node waits for a server to leave its port. It takes milliseconds, unless the machine
 /// is very busy.
 const MOVE_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Where other programs find the server.
+/// The state of an RPC server's port: the files that publish its address, and whether it may move
+/// to another port.
 pub(super) struct Binding {
     /// The address of the node, if there is a single one.
     node: Option<SocketAddr>,
-    /// `None` once the server has stopped.
+    /// The directories in which the server's address is published, or `None` once the server has
+    /// stopped.
     pub directory: Mutex<Option<RpcDirectory>>,
-    /// When the files are written again; `None` while they are up to date.
+    /// When to retry writing the address files after a failure, or `None` while they are up to
+    /// date.
     retry: Mutex<Option<Instant>>,
-    /// The port that the server should have; 0: any.
+    /// The port that the server should have, or 0 for any.
     wanted: AtomicU16,
     /// Whether the server leaves its port to a node that needs it.
     can_move: AtomicBool,
-    /// Notified when it has to.
+    /// Notified when the server has to move to another port.
     pub moves: Notify,
     context: Arc<Context>,
 }
@@ -60,8 +64,8 @@ impl Binding {
         }
     }
 
-    /// Tells other programs where the server is. If that fails, as on a full disk, it is a failure
-    /// until a later call succeeds. Returns the error, which it has reported.
+    /// Writes the server's address to the files where other programs find it. If that fails, as on
+    /// a full disk, it reports a failure until a later call succeeds, and returns the error.
     pub(super) fn publish(&self, address: SocketAddr) -> Option<String> {
         let result = lock(&self.directory).as_mut()?.publish(address, self.node);
         let error = result.err().map(|error| CliError::rpc_files(error).to_string());
@@ -74,8 +78,8 @@ impl Binding {
         error
     }
 
-    /// Names the directories that have the address, so that a client can tell if stale or copied
-    /// files have led it here.
+    /// Adds a header with the fingerprints of the server's directories, so that a client can tell
+    /// if stale or copied files have led it here.
     pub(super) fn identify(&self, mut response: Response) -> Response {
         let directories = lock(&self.directory)
             .as_ref()
@@ -86,7 +90,8 @@ impl Binding {
         response
     }
 
-    /// Whether some of the files have been deleted since the last call.
+    /// Forgets the directories that have been deleted since the last call, and returns whether
+    /// there were any.
     pub(super) fn forget_deleted(&self) -> bool {
         lock(&self.directory).as_mut().is_some_and(RpcDirectory::forget_deleted)
     }
@@ -113,7 +118,7 @@ impl Binding {
         self.context.report(RPC_PORT, is_elsewhere.then(text));
     }
 
-    /// Whether the server is going to leave its port.
+    /// Asks the server to move to another port, and returns whether it will.
     pub(super) fn request_move(&self) -> bool {
         let can_move = self.can_move.load(Ordering::Relaxed);
         if can_move {
@@ -122,10 +127,10 @@ impl Binding {
         can_move
     }
 
-    /// Listens on another port instead, and tells other programs.
+    /// Binds a listener on another port than that of `listener`, and publishes the new address.
     pub(super) async fn move_from(&self, listener: &TcpListener) -> io::Result<TcpListener> {
         let listen = ListenAddress { address: listener.local_addr()?, any_port: true };
-        // The present port is still in use.
+        // This yields another port, because the current one is still in use.
         let moved = listen.bind_for(self.node.map_or(0, |node| node.port()))?;
         let address = moved.local_addr()?;
         self.publish(address);
@@ -149,7 +154,8 @@ async fn post_move(Endpoint { address, token, .. }: &Endpoint) -> io::Result<boo
     Ok(status == AGREED)
 }
 
-/// Has the server at an address leave its port, if it may. Returns whether it did.
+/// Asks the RPC server at an endpoint to give up its port, and waits until it has. Returns whether
+/// it did.
 pub async fn request_move(endpoint: &Endpoint) -> bool {
     let moving = async {
         let moves = post_move(endpoint).await?;

@@ -22,21 +22,21 @@ struct Slots {
 }
 
 struct OpenConnection {
-    /// Requests and subscriptions at this moment.
+    /// The number of requests and subscriptions that are active on the connection.
     busy: usize,
-    /// When it was last busy.
+    /// When the connection was last busy.
     used: Instant,
     close: Arc<Notify>,
 }
 
-/// A connection's place among the open ones, until it is dropped.
+/// A connection's slot in the server's limited pool, which is freed when this is dropped.
 pub(crate) struct ConnectionSlot {
     connections: Arc<Connections>,
     number: u64,
     close: Arc<Notify>,
 }
 
-/// While this exists, the connection is not idle.
+/// A guard that marks a connection as busy, which protects it from eviction.
 pub(crate) struct Busy<'a>(&'a ConnectionSlot);
 
 impl Connections {
@@ -44,7 +44,8 @@ impl Connections {
         Self { most, state: Mutex::default() }
     }
 
-    /// Adds a connection. Returns `None` if there are too many, and none of them is idle.
+    /// Adds a connection, evicting the longest-idle one if the pool is full. Returns `None` if it
+    /// is full and none is idle.
     pub(crate) fn add(self: &Arc<Self>) -> Option<ConnectionSlot> {
         let mut state = lock(&self.state);
         if state.open.len() >= self.most {
@@ -64,7 +65,7 @@ impl Connections {
 }
 
 impl ConnectionSlot {
-    /// Waits until another connection takes the place.
+    /// Waits until this connection is evicted to make room for another one.
     pub(crate) async fn closed(&self) {
         self.close.notified().await;
     }
@@ -94,7 +95,7 @@ impl Drop for ConnectionSlot {
     }
 }
 
-/// How many connections the server may have: a quarter of the files that this process may open, up
+/// Returns the RPC server's connection limit: a quarter of the files that this process may open, up
 /// to [`CONNECTIONS`].
 pub(crate) fn most_connections() -> usize {
     #[cfg(unix)]

@@ -14,17 +14,19 @@ use std::sync::Arc;
 // The first three codes are those of the specification. Servers define the others.
 const PARSE_ERROR: i32 = -32_700;
 const INVALID_REQUEST: i32 = -32_600;
-/// The request has more than [`REQUEST_BYTES`](crate::rpc::limits::REQUEST_BYTES).
+/// The JSON-RPC error code for a request with more than
+/// [`REQUEST_BYTES`](crate::rpc::limits::REQUEST_BYTES).
 const LONG_REQUEST: i32 = -32_007;
 const LONG_RESPONSE: i32 = -32_008;
 const LONG_BATCH: i32 = -32_010;
 
-/// Who sends requests, and what they may do.
+/// The client behind JSON-RPC requests: the methods it can call, its access, and its WebSocket
+/// session.
 #[derive(Clone)]
 pub struct Caller {
     pub methods: Arc<Methods>,
     pub access: Access,
-    /// Subscriptions need a WebSocket.
+    /// The WebSocket session, which subscriptions need. It is `None` over plain HTTP.
     pub session: Option<Arc<Session>>,
 }
 
@@ -32,8 +34,8 @@ pub struct Caller {
 struct Request<'a> {
     #[serde(borrow)]
     jsonrpc: Cow<'a, str>,
-    /// As the client wrote it: strings, all numbers and `null` are ids. A request without one is a
-    /// notification.
+    /// The request's id as the client wrote it: a string, any number or `null`. A request without
+    /// one is a notification.
     #[serde(borrow, default, deserialize_with = "present")]
     id: Option<&'a RawValue>,
     #[serde(borrow)]
@@ -42,7 +44,7 @@ struct Request<'a> {
     params: Option<&'a RawValue>,
 }
 
-/// Tells an id that is `null` from none.
+/// Deserializes a field as `Some` even if it is `null`, to tell a `null` id from a missing one.
 fn present<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<&'de RawValue>, D::Error> {
     Deserialize::deserialize(deserializer).map(Some)
 }
@@ -51,8 +53,8 @@ fn is_id(value: &RawValue) -> bool {
     matches!(value.get().as_bytes().first(), Some(b'"' | b'-' | b'0'..=b'9' | b'n'))
 }
 
-/// Executes the requests in a text. Returns `None` if it contains only notifications, or if the
-/// answer was sent already.
+/// Executes a JSON-RPC request or batch, and returns the response. Returns `None` if there are only
+/// notifications, or if the response has been sent already.
 pub async fn answer(caller: &Caller, text: &[u8]) -> Option<String> {
     if text.trim_ascii_start().first() != Some(&b'[') {
         return answer_one(caller, text, caller.session.as_ref()).await;
@@ -150,12 +152,13 @@ fn too_long(id: &str) -> String {
     )
 }
 
-/// The answer to a message that is too long to be read.
+/// Returns the JSON-RPC error response for a request that exceeds `limit` bytes.
 pub(super) fn long_request(limit: usize) -> String {
     error("null", LONG_REQUEST, &format!("the request has more than {limit} bytes"))
 }
 
-/// The answer to what is not a request, with its id if it has one.
+/// Returns the JSON-RPC error response for a message that isn't a valid request, with its id if it
+/// has one.
 fn invalid_request(text: &[u8]) -> String {
     #[derive(Deserialize)]
     struct Identified<'a> {

@@ -14,7 +14,7 @@ use rumormill_scenario::state::model::{
 use std::fmt::Write;
 use strum::VariantArray;
 
-/// The kind that stands for all messages of custom protocols.
+/// The value of the `kind` label under which all messages of custom protocols are counted.
 const CUSTOM: &str = "custom";
 
 #[derive(Default)]
@@ -361,8 +361,8 @@ fn add_sync(text: &mut Text, snapshot: &Snapshot) {
     );
 }
 
-/// How the nodes find their peers. All labels are there from the start, so that a rate sees the
-/// first failure too.
+/// Adds the metrics about dialing and peer discovery. All labels are there from the start, so that
+/// a rate sees the first failure too.
 fn add_discovery(text: &mut Text, snapshot: &Snapshot) {
     let counter = |node: &Node, name: &str| {
         node.connectivity.iter().find(|(known, _)| known == name).map_or(0, |(_, count)| *count)
@@ -407,7 +407,7 @@ fn add_discovery(text: &mut Text, snapshot: &Snapshot) {
     );
 }
 
-/// The counts by kind, with those of custom protocols added up.
+/// Returns the message counts by kind, with those of all custom protocols added up.
 fn message_kinds(messages: &[MessageCount]) -> SmallMap<&str, MessageCount> {
     let mut kinds: SmallMap<&str, MessageCount> = SmallMap::new();
     for message in messages {

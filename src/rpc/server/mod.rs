@@ -45,10 +45,10 @@ use tokio::sync::watch;
 use tokio::time::Instant;
 use tokio_tungstenite::tungstenite::handshake::server::create_response_with_body;
 
-/// The part of the node that fails if the server does.
+/// The component name under which the node reports failures of its RPC server.
 const FAILURE: &str = "rpc";
 
-/// A running server.
+/// A handle to a running RPC server.
 pub struct RpcServer {
     address: SocketAddr,
     stop: watch::Sender<bool>,
@@ -103,7 +103,7 @@ impl RpcServer {
         self.address
     }
 
-    /// Where the server and its token are, in words.
+    /// Returns a sentence that tells the user the server's URL, and where to find its token.
     pub fn describe(&self) -> String {
         match lock(&self.binding.directory).as_ref().and_then(RpcDirectory::token_file) {
             Some(file) => {
@@ -112,7 +112,7 @@ impl RpcServer {
             None if token_variable().is_some() => {
                 format!("JSON-RPC on http://{}, with the token in {TOKEN_VARIABLE}", self.address)
             }
-            // Nobody could know it otherwise.
+            // Print the token itself, because nobody could know it otherwise.
             None => format!(
                 "JSON-RPC on http://{}, with the token {}, which cannot be stored",
                 self.address, self.token
@@ -120,7 +120,7 @@ impl RpcServer {
         }
     }
 
-    /// A function that returns its current directory on the list of running servers.
+    /// Returns a callback that gives the server's current directory in the list of running servers.
     pub(crate) fn listing(&self) -> Box<dyn Fn() -> Option<PathBuf> + Send> {
         let binding = Arc::downgrade(&self.binding);
         Box::new(move || Some(lock(&binding.upgrade()?.directory).as_ref()?.listed()?.to_owned()))
@@ -230,8 +230,8 @@ async fn serve(mut listener: TcpListener, service: Arc<Service>) {
     }
 }
 
-/// A failure of the server. Clients can cause it again and again, so it is reported once, and is
-/// over after a while without it.
+/// Debounces the reports of an RPC server's failures. Clients can cause one again and again, so it
+/// is reported once, and counts as over after a while without a repeat.
 struct Failure {
     context: Arc<Context>,
     ends: Option<Instant>,

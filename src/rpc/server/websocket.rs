@@ -25,15 +25,16 @@ use tokio_tungstenite::tungstenite::protocol::frame::coding::CloseCode;
 use tokio_tungstenite::tungstenite::protocol::{CloseFrame, Role, WebSocketConfig};
 use tokio_tungstenite::tungstenite::{Bytes, Error, Message};
 
-/// The longest message that is read to the end, so that the connection outlives a request that is
-/// somewhat too long.
+/// The size in bytes of the longest WebSocket message that is read to the end, so that the
+/// connection survives a request that is somewhat too long.
 const READ_BYTES: usize = 2 * REQUEST_BYTES;
-/// Bytes of each buffer of a connection.
+/// The size of a WebSocket's read buffer and of its write buffer, in bytes.
 const BUFFER: usize = 8 << 10;
 
 type Socket = WebSocketStream<TokioIo<Upgraded>>;
 
-/// What the requests of a connection share.
+/// The state of one WebSocket connection that its requests share: the outgoing queue and the
+/// subscriptions.
 pub struct Session {
     messages: mpsc::Sender<String>,
     slot: Arc<ConnectionSlot>,
@@ -43,17 +44,19 @@ pub struct Session {
 #[derive(Default)]
 struct Subscriptions {
     last: u64,
-    /// By number. `None`: it starts when its number has been sent.
+    /// The task of each subscription, by number. It is `None` until the number has been sent to the
+    /// client.
     open: SmallMap<u64, Option<AbortHandle>>,
 }
 
 impl Session {
-    /// Queues a message. It is lost if the connection has ended.
+    /// Queues a message for the client. It is lost if the connection has ended.
     pub async fn send(&self, message: String) {
         let _ = self.messages.send(message).await;
     }
 
-    /// Queues an event. Returns false if the client does not read for too long.
+    /// Queues an event for a subscription. Returns false if the client hasn't made room for it
+    /// within `timeout`.
     pub async fn notify(&self, number: u64, event: &str, timeout: Duration) -> bool {
         let message = format!(
             "{{\"jsonrpc\":\"2.0\",\"method\":\"events\",\"params\":{{\"subscription\":{number},\
@@ -62,7 +65,8 @@ impl Session {
         self.messages.send_timeout(message, timeout).await.is_ok()
     }
 
-    /// Checks a subscription, and gives it a number.
+    /// Validates the parameters of a new subscription, and returns its number and its feed of
+    /// events.
     pub fn subscribe(
         &self,
         methods: &Methods,
@@ -97,7 +101,7 @@ impl Session {
         }
     }
 
-    /// Returns whether there was such a subscription.
+    /// Cancels a subscription, and returns whether it existed.
     pub fn unsubscribe(&self, number: u64) -> bool {
         let ended = lock(&self.subscriptions).open.remove(&number);
         ended.iter().flatten().for_each(AbortHandle::abort);
