@@ -66,8 +66,8 @@ impl DisplayArguments {
         self.format_with(false)
     }
 
-    /// The same for a command that may read its data from standard input. The dashboard then reads
-    /// keys from the terminal itself.
+    /// Returns the format of printed lines, or `None` for the dashboard, for a command that may
+    /// read its data from standard input. The dashboard then reads keys from the terminal itself.
     pub(crate) fn format_with(&self, reads_stdin: bool) -> Option<Format> {
         if self.json {
             Some(Format::Json)
@@ -98,7 +98,8 @@ impl DisplayArguments {
         Ok(options)
     }
 
-    /// Lines for standard output, with the events that a log with `--log-level` contains.
+    /// Creates the printer of event lines on standard output, which shows the same events as a log
+    /// with `--log-level`.
     pub(crate) fn lines(
         &self,
         format: Format,
@@ -110,7 +111,7 @@ impl DisplayArguments {
             .with_time(self.log_time, run.start)
     }
 
-    /// The highest level of the events in log lines.
+    /// Returns the most verbose level of the events that are printed as lines.
     pub(crate) fn line_level(&self) -> LogLevel {
         let filter = self.log_level.as_deref().and_then(|level| log::parse_filter(level).ok());
         filter.map_or(LogLevel::Info, |filter| log::event_level(&filter))
@@ -167,8 +168,8 @@ fn is_in_foreground() -> bool {
     true
 }
 
-/// A dashboard that has ended for a switch sends this, because the next one takes over the
-/// terminal.
+/// The message that a dashboard sends when it ends for a switch of presets, to say that the next
+/// one takes over the terminal.
 pub(crate) struct HandOver;
 
 /// Waits until the dashboard has ended, but not longer than [`CLOSE_TIMEOUT`], and restores the
@@ -217,8 +218,8 @@ pub(crate) fn restore_terminal() {
     }
 }
 
-/// Starts the thread. When the dashboard ends for any reason, so does the run, because the user
-/// could neither see nor quit it.
+/// Starts the dashboard's thread. When the dashboard ends for any reason, so does the run, because
+/// the user could neither see nor quit it.
 pub(crate) fn start_dashboard(
     options: Options,
     switching: Switching,

@@ -14,14 +14,15 @@ use std::net::{Ipv4Addr, SocketAddr};
 use std::path::Path;
 use std::sync::{Arc, Mutex};
 
-/// Offers a cluster to other terminals, until it is dropped.
+/// A guard that lets nodes from other terminals find and join a cluster, until it is dropped.
 pub(super) struct Invitation {
     directory: RunDirectory,
     file: InvitationFile,
 }
 
 impl Invitation {
-    /// `None` without a temporary directory: the cluster then runs for itself.
+    /// Creates the invitation for a cluster. Returns `None` if there is no temporary directory, in
+    /// which case no other node can join.
     pub(super) fn new(
         preset: &Preset,
         start_ms: u64,
@@ -33,12 +34,13 @@ impl Invitation {
         Some(Self { directory, file: InvitationFile::new(preset, start_ms, data_directory, realm) })
     }
 
-    /// The command, in a sentence.
+    /// Returns a sentence with the command that joins the cluster.
     pub(super) fn text(&self) -> String {
         format!("A node from another terminal joins with: {}", self.file.command())
     }
 
-    /// Writes the file whenever a node listens on a new port.
+    /// Returns an event sink that rewrites the invitation file whenever a node listens on a new
+    /// port.
     pub(super) fn sink(&self) -> EventSink {
         let directory = self.directory.path.clone();
         let file = Mutex::new(self.file.clone());
@@ -56,9 +58,10 @@ pub(super) struct Cluster {
     pub spec: Arc<ChainSpec>,
     pub realm: Option<String>,
     pub realm_required_of: Option<Arc<[NodeId]>>,
-    /// Tells the copies of a cluster apart, whichever version runs them.
+    /// The realm of the cluster's directory, which tells its copies apart whichever version runs
+    /// them.
     pub directory_realm: Option<String>,
-    /// Where one of its nodes listens.
+    /// The address of one of the cluster's nodes.
     pub address: SocketAddr,
     pub transport: Transport,
     /// The ids and names of the nodes of its preset.
@@ -83,8 +86,8 @@ pub(super) fn accept(cluster: &Path) -> Result<Cluster, CliError> {
     })
 }
 
-/// Warns in `events` when the node dials a local cluster that it hasn't joined, and names the
-/// command that joins it.
+/// Returns a sink that sends a warning to `events` when the node dials a local cluster that it
+/// hasn't joined. The warning names the command that joins it.
 pub(super) fn advise(events: EventSink) -> EventSink {
     let seen = Mutex::new(BTreeSet::new());
     Arc::new(move |event| {
@@ -110,7 +113,7 @@ pub(super) fn advise(events: EventSink) -> EventSink {
     })
 }
 
-/// The address of a node that has turned out to have another chain or transport.
+/// Returns the address of the peer if the event shows that it has another chain or transport.
 fn mismatched_address(event: &Event) -> Option<SocketAddr> {
     match event {
         Event::DialFailed { address, reason: DialError::Incompatible(_), .. }

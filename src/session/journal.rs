@@ -1,7 +1,7 @@
 //! Keeps the journal of a single node in its data directory, and notices when the node has not run.
 //!
-//! A thread wakes up every second, saves the journal if that has changed, and leaves a sign of
-//! life. [`crate::lookup::journal`] describes both.
+//! A thread wakes up every second, saves the journal if that has changed, and leaves a heartbeat.
+//! [`crate::lookup::journal`] describes both.
 
 use super::LiveRun;
 use crate::lookup::journal::JournalFiles;
@@ -20,16 +20,16 @@ use std::time::Duration;
 
 const BEAT: Duration = Duration::from_secs(1);
 
-/// Ends cleanly when it is dropped.
+/// A handle to the thread that saves a node's journal. Dropping it records a clean end of the run.
 pub(super) struct JournalWriter {
-    /// Receives the error with which the run has ended, if any.
+    /// Tells the journal's thread that the run has ended, and with which error, if any.
     end: mpsc::Sender<Option<String>>,
     thread: Option<JoinHandle<()>>,
 }
 
 impl JournalWriter {
-    /// Reports the earlier runs in a data directory, and follows this one. `report` adds a control
-    /// to the run.
+    /// Reports the incidents of earlier runs in a data directory, and starts the thread that saves
+    /// those of this one. `report` adds an event to the run.
     pub(super) fn start(
         run: Arc<LiveRun>,
         directory: Option<&Path>,
@@ -107,8 +107,8 @@ pub(super) fn show_last_lines(run: &LiveRun, lines: Vec<(Time, LogLevel, String)
     }
 }
 
-/// The start of this run, unless the node has reported it. A node that crashes or fails before that
-/// has been started too.
+/// Returns a `Started` incident for this run, unless the journal has one. A node that crashes or
+/// fails before reporting its start has been started too.
 fn missing_start(journal: &[Incident], run: &LiveRun) -> Option<Incident> {
     let at = run.info().start;
     let has_started = journal.iter().any(|incident| incident.at >= at);

@@ -15,7 +15,7 @@ use std::rc::Rc;
 use std::sync::{Arc, Mutex, mpsc};
 use std::time::{Duration, Instant};
 
-/// Plays until the user quits.
+/// Plays the two runs of a lesson on the dashboard until the user quits.
 pub(crate) fn show(
     runs: LessonRuns,
     options: Options,

@@ -1,19 +1,18 @@
-//! Connects a run with all who follow it: the dashboard or printed lines, the [`log`], the RPC
-//! server, and a recording.
+//! Connects a run with its consumers: the dashboard or printed lines, the [`log`], the RPC server,
+//! and a recording.
 //!
-//! A single node, a cluster, `watch` and a replay share this. Each follower has its own bounded
+//! A single node, a cluster, `watch` and a replay share this. Each consumer has its own bounded
 //! queue and thread, so none of them delays a node; a simulation waits for them instead. A signal,
 //! a key, a closed pipe or a panic triggers the one shutdown.
 //!
 //! A `node` and a `cluster` run in the same steps, and share a part of most:
 //!
-//! | Step | Shared part |
-//! |---|---|
-//! | Plan: decide all that the settings determine, without I/O | `SessionPlan` |
-//! | Open what takes the events of the nodes | `Session::open` |
-//! | Start the RPC server and the display. A single node starts before them, and a cluster's after | `Session::show` |
-//! | Serve the commands of both until the shutdown | |
-//! | Stop the nodes before their outputs, so that the last events arrive | `Session::close` |
+//! 1. Plan everything that the settings determine, without I/O (`SessionPlan`).
+//! 2. Open the consumers of the nodes' events (`Session::open`).
+//! 3. Start the RPC server and the display (`Session::show`). A single node starts before them, and
+//!    a cluster's nodes after them.
+//! 4. Serve the commands of both until the shutdown.
+//! 5. Stop the nodes before their outputs, so that the last events arrive (`Session::close`).
 
 mod brief;
 pub(crate) mod cluster;
@@ -59,29 +58,30 @@ use std::sync::mpsc::{Receiver, channel};
 use std::sync::{Arc, Mutex};
 use std::thread::{self, JoinHandle};
 
-/// A run in virtual time waits while more than one part in this many of the queue for printed lines
-/// is filled, so that the rest can be printed before the end.
+/// A run in virtual time waits while the queue for printed lines is fuller than its capacity
+/// divided by this, so that the backlog can be printed before the end.
 const LINES_QUEUE_DIVISOR: usize = 64;
 
-/// Where everything that happens in a run goes.
+/// The consumers to which a run's events fan out: its live state, printed lines, `--brief` and a
+/// recording.
 pub(crate) struct Outputs {
     pub clock: RunClock,
     /// When the run began.
     pub start: Time,
-    /// For the dashboard and the other readers of the state; `None` if there are none.
+    /// The live state, which the dashboard and the RPC server read, or `None` if nothing reads it.
     pub state: Option<Arc<LiveRun>>,
-    /// For printed lines.
+    /// The queue of events to print as lines, if lines are printed.
     lines: Option<Arc<EventQueue>>,
-    /// The highest level of events in plain lines; `None` if all are printed.
+    /// The most verbose level of events in plain lines, or `None` if all are printed.
     line_level: Option<LogLevel>,
-    /// For `--brief`, which folds a state of its own, at times that don't depend on the machine's
-    /// load.
+    /// The queue of events for `--brief`, which folds them into its own state, at times that don't
+    /// depend on the machine's load.
     brief: Option<Arc<EventQueue>>,
     recording: Mutex<Option<Recording>>,
 }
 
 impl Outputs {
-    /// Outputs that only keep a state.
+    /// Creates outputs that only keep a live state, for tests.
     #[cfg(all(test, feature = "rpc"))]
     pub(crate) fn with_state(info: RunInfo) -> Self {
         let clock = RunClock::default();
@@ -131,7 +131,8 @@ impl Outputs {
         self.state.iter().for_each(|state| state.control(at, control.clone()));
     }
 
-    /// Answers a command of the dashboard. Everyone else gets only the words.
+    /// Passes the answer to a command to the dashboard. The other outputs get only its text, as a
+    /// notice.
     pub(crate) fn answer(&self, answer: Answer) {
         self.control(RunEvent::Notice { text: answer_text(&answer) });
         self.report(HostReport::Answer(answer));
@@ -143,7 +144,8 @@ impl Outputs {
         }
     }
 
-    /// Blocks until all have processed so much that virtual time does not get ahead of them.
+    /// Blocks until every output has room in its queue, so that virtual time does not run ahead of
+    /// them.
     pub(crate) fn wait_until_caught_up(&self, cancelled: &AtomicBool) {
         if let Some(Recording { recorder, .. }) = &*lock(&self.recording) {
             recorder.wait_for_room(cancelled);
@@ -154,7 +156,7 @@ impl Outputs {
         self.state.iter().for_each(|state| state.wait_for_room(cancelled));
     }
 
-    /// `--brief` leaves out whatever happens after this.
+    /// Closes the queue of `--brief`, which then leaves out all later events.
     fn close_brief(&self) {
         if let Some(brief) = &self.brief {
             brief.close();
@@ -162,23 +164,23 @@ impl Outputs {
     }
 }
 
-/// A run, and all who follow it.
+/// A run along with its outputs and its display, which is the dashboard or printed lines.
 pub(crate) struct Session {
     pub info: RunInfo,
     pub outputs: Arc<Outputs>,
-    /// `None` until [`Self::show`].
+    /// The thread of the dashboard or of the printed lines, or `None` until [`Self::show`].
     display: Option<DisplayThread>,
 }
 
 enum DisplayThread {
     Lines(JoinHandle<()>),
-    /// Disconnected when the thread ends.
+    /// The dashboard's thread, as a channel that disconnects when the thread ends.
     Dashboard(Receiver<HandOver>),
 }
 
 impl Session {
-    /// Opens everything but the display. `on_recording_failed` gets the reason when a recording
-    /// ends early.
+    /// Opens all outputs of a run except the display. `on_recording_failed` gets the reason if a
+    /// recording ends early.
     pub(crate) fn open(
         plan: &SessionPlan<'_>,
         info: RunInfo,
@@ -265,8 +267,8 @@ impl Session {
         Ok(())
     }
 
-    /// Ends everything after the last event, and restores the terminal. Returns the last state that
-    /// the dashboard has shown.
+    /// Closes all outputs after the last event, and restores the terminal. Returns the last
+    /// snapshot that the dashboard has shown.
     pub(crate) fn close(self, end: Time) -> Option<Arc<Snapshot>> {
         let Outputs { state, lines, recording, .. } = &*self.outputs;
         if let Some(lines) = lines {
@@ -289,7 +291,8 @@ impl Session {
     }
 }
 
-/// The run ends when `print` does, because its reader has left.
+/// Runs `print` on its own thread, and triggers the shutdown when it returns, because then its
+/// reader has left.
 fn start_printing(
     print: Box<dyn FnOnce() + Send>,
     shutdown: Shutdown,

@@ -12,10 +12,11 @@ use tokio::time::{Instant, Interval};
 /// How often the interfaces are listed, to notice that the machine has joined or left a network.
 const CHECK_INTERVAL: Duration = Duration::from_secs(2);
 
-/// An address that only the default route leads to, because it is reserved for documentation.
+/// An IP address and port that only the default route leads to, because the address is reserved for
+/// documentation.
 const ON_THE_INTERNET: (Ipv4Addr, u16) = (Ipv4Addr::new(192, 0, 2, 1), 9);
 
-/// How the names of VPN interfaces begin, in lower case. Some of them imitate Ethernet.
+/// The name prefixes of VPN interfaces, in lower case. Some of them imitate Ethernet.
 const TUNNEL_NAMES: [&str; 11] = [
     "tun",
     "tap",
@@ -29,12 +30,12 @@ const TUNNEL_NAMES: [&str; 11] = [
     "openvpn",
     "wireguard",
 ];
-/// How the hardware addresses of Cisco's, GlobalProtect's, Fortinet's and OpenVPN's adapters begin.
-/// Windows names them like any other.
+/// The MAC address prefixes of the VPN adapters of Cisco, GlobalProtect, Fortinet and OpenVPN.
+/// Windows names them like any other adapter.
 const TUNNEL_MACS: [&[u8]; 4] =
     [&[0x00, 0x05, 0x9a], &[0x02, 0x50, 0x41], &[0x00, 0x09, 0x0f], &[0x00, 0xff]];
 
-/// How the names of the networks for containers and virtual machines begin, in lower case.
+/// The name prefixes of the interfaces for containers and virtual machines, in lower case.
 const GUEST_NAMES: [&str; 15] = [
     "docker",
     "br-",
@@ -52,7 +53,7 @@ const GUEST_NAMES: [&str; 15] = [
     "bridge1",
     "vethernet",
 ];
-/// How the hardware address of VirtualBox's host-only adapter begins.
+/// The MAC address prefix of VirtualBox's host-only adapter.
 const VIRTUALBOX_MAC: [u8; 3] = [0x0a, 0x00, 0x27];
 
 /// The address of this machine in its local network; `None` if it has none.
@@ -79,7 +80,7 @@ impl AddressWatcher {
         self.current
     }
 
-    /// Waits until the address is another one. Cancelling it loses no change.
+    /// Waits until this machine's address changes. It is cancel safe.
     pub(crate) async fn changed(&mut self) {
         let before = self.current;
         while self.current == before {
@@ -97,21 +98,24 @@ fn default_route_source() -> Option<IpAddr> {
     Some(socket.local_addr().ok()?.ip())
 }
 
-/// How likely it is that a neighbor can dial an address. An earlier field outweighs all later ones.
+/// A sort key for how likely it is that another machine on the local network can dial an address.
+/// An earlier field outweighs all later ones.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 struct Rank {
     is_no_tunnel: bool,
     has_subnet: bool,
-    /// A machine gives itself a link-local address when no router answers.
+    /// Whether the address is not link-local. A machine gives itself a link-local address when no
+    /// router answers.
     is_assigned: bool,
-    /// Tailscale uses the shared range 100.64.0.0/10, but so do some campus networks.
+    /// Whether the address is outside 100.64.0.0/10. Tailscale uses that shared range, but so do
+    /// some campus networks.
     is_outside_shared_range: bool,
     has_default_route: bool,
     is_private: bool,
 }
 
-/// The best address of these interfaces, and the first of equally good ones. `routed` is the source
-/// of the default route.
+/// Returns the interface address that other machines can most likely dial, and the first of equally
+/// good ones. `routed` is the source address of the default route.
 fn choose(interfaces: &[Interface], routed: Option<IpAddr>) -> Option<IpAddr> {
     let ranked = interfaces
         .iter()
@@ -120,7 +124,8 @@ fn choose(interfaces: &[Interface], routed: Option<IpAddr>) -> Option<IpAddr> {
     ranked.max_by(|one, other| one.0.cmp(&other.0)).map(|(_, address)| address)
 }
 
-/// Returns `None` for an address that is of no use to a neighbor.
+/// Ranks an interface's address, or returns `None` if other machines on the local network can't use
+/// it.
 fn rank(interface: &Interface, routed: Option<IpAddr>) -> Option<Rank> {
     let IfAddr::V4(address) = &interface.addr else { return None };
     if address.is_loopback() || !interface.is_oper_up() {

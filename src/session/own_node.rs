@@ -1,4 +1,4 @@
-//! The way to the node of this process: a single node, or that of a teacher.
+//! Carries out commands on the node in this process: a single node, or that of a teacher.
 
 use rumormill_node::chain::{Hash256, SealKind};
 use rumormill_node::net::NodeClient;
@@ -6,10 +6,10 @@ use rumormill_node::proto::Command;
 use rumormill_scenario::run::{NodeAccess, NodeExecutor};
 use rumormill_scenario::state::model::{Answer, NodeRequest, Refusal, Sent};
 
-/// The index that this node has on its dashboard.
+/// The index that this process's own node has on its dashboard.
 pub(crate) const INDEX: u32 = 0;
 
-/// `name` is what the answer calls the node.
+/// Carries out a request on the node in this process. `name` is the node's name in the answer.
 pub(crate) async fn execute(request: &NodeRequest, node: &NodeClient, name: &str) -> Answer {
     NodeExecutor { access: OwnNode(node), index: INDEX, name }.execute(request).await
 }

@@ -1,4 +1,4 @@
-//! Who follows a run, and what that asks of it.
+//! Decides which outputs a run has, and what they need it to collect.
 
 use super::display::DisplayArguments;
 use crate::output::standard::Backpressure;
@@ -12,26 +12,26 @@ use std::path::Path;
 #[derive(Clone, Copy)]
 pub(crate) struct SessionPlan<'a> {
     pub display: &'a DisplayArguments,
-    /// The format of the printed lines; `None`: there is a dashboard.
+    /// The format of the printed lines, or `None` if there is a dashboard.
     pub format: Option<Format>,
-    /// The plain lines are those of `--brief`, instead of the log.
+    /// Whether the printed lines are those of `--brief`, instead of the log.
     pub is_brief: bool,
     pub backpressure: Backpressure,
     pub record: Option<&'a Path>,
-    /// Something besides the dashboard reads the state of the run, such as an RPC server or a
-    /// node's journal.
+    /// Whether something besides the dashboard reads the state of the run, such as an RPC server or
+    /// a node's journal.
     pub has_state_readers: bool,
-    /// The run goes on if its lines cannot be written, as on a full disk.
+    /// Whether the run goes on if its lines cannot be written, as on a full disk.
     pub survives_lost_lines: bool,
-    /// The run has to end without anybody pressing a key, so its dashboard goes on from pauses by
-    /// itself.
+    /// Whether the run has to end without anybody pressing a key, so that its dashboard resumes
+    /// from pauses by itself.
     pub is_unattended: bool,
     pub switching: Switching,
 }
 
 impl<'a> SessionPlan<'a> {
-    /// Looks at the terminal, to choose between a dashboard and printed lines. The flags are off
-    /// until a run's own plan sets them.
+    /// Creates a session plan, choosing between a dashboard and printed lines by looking at the
+    /// terminal. The flags are off until a run's own plan sets them.
     pub(crate) fn new(display: &'a DisplayArguments, record: Option<&'a Path>) -> Self {
         Self {
             display,
@@ -74,7 +74,7 @@ impl<'a> SessionPlan<'a> {
         self.has_dashboard() || self.has_state_readers
     }
 
-    /// Whether anybody can look at the state, now or in a replay.
+    /// Returns whether anything shows the run's state, either live or in a later replay.
     pub(super) const fn records_state(&self) -> bool {
         self.has_state() || self.is_brief || self.record.is_some()
     }

@@ -8,20 +8,20 @@ use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// How long printed lines wait for others.
+/// How long events are batched before they are printed as lines.
 const LINES_DELAY: Duration = Duration::from_millis(5);
 
 pub(super) struct Printing {
     pub lines: Lines<Printer>,
     pub queue: Arc<EventQueue>,
     pub clock: RunClock,
-    /// Printing goes on after a line couldn't be written, as on a full disk.
+    /// Whether printing goes on after a line couldn't be written, as on a full disk.
     pub survives_lost_lines: bool,
 }
 
 impl Printing {
-    /// Returns once the reader has taken the run's last line, has closed the pipe, or has been
-    /// abandoned.
+    /// Prints a run's events as they arrive. Returns once the reader has taken the last line, has
+    /// closed the pipe, or has been abandoned.
     pub(super) fn run(mut self, run: &RunInfo) {
         check_stdout(self.print_all(run));
         count_dropped_lines(self.lines.dropped());

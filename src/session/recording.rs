@@ -15,13 +15,14 @@ use std::time::Duration;
 
 pub(super) struct Recording {
     pub recorder: Recorder,
-    /// How long the last lines may take. A stream decides by itself when to give up on its reader.
+    /// The timeout for writing the recording's last lines. A stream has none, because it decides by
+    /// itself when to give up on its reader.
     timeout: Duration,
 }
 
 impl Recording {
-    /// Compresses the recording if its name ends in `.gz`. `on_failure` gets a warning if it ends
-    /// early.
+    /// Starts a recording at `path`, which is gzipped if its name ends in `.gz`. `on_failure` gets
+    /// a warning if it ends early.
     pub(super) fn create(
         path: &Path,
         run: &RunInfo,

@@ -33,7 +33,8 @@ use tempfile::NamedTempFile;
 /// Time between snapshots while seeking: the dashboard shows the progress, and most of the time
 /// goes into seeking.
 const SEEK_INTERVAL: Duration = Duration::from_millis(100);
-/// Time per snapshot for reading ahead: a quarter of a core, for a few seconds.
+/// The time spent reading ahead in a recording for each snapshot. It costs a quarter of a core, for
+/// a few seconds.
 const READ_AHEAD: Duration = Duration::from_millis(60);
 /// First bytes of a file that is compressed with gzip.
 const GZIP: [u8; 2] = [0x1f, 0x8b];
@@ -44,7 +45,7 @@ const CHECK_INTERVAL: Duration = Duration::from_millis(100);
 pub(crate) struct Replay<'a> {
     /// The file as the user has named it; `-` is standard input.
     file: &'a Path,
-    /// A plain copy of the file, if one is needed. It is removed at the end.
+    /// An uncompressed temporary copy of the recording, if one is needed. It is removed at the end.
     unpacked: Option<NamedTempFile>,
     speed: Option<Speed>,
     /// The moment of the run at which the replay starts.
@@ -161,7 +162,7 @@ impl<'a> Replay<'a> {
         Ok(Reason::TimeUp)
     }
 
-    /// Plays on the dashboard.
+    /// Plays the recording on the dashboard, until the user quits.
     pub(crate) fn show(
         &self,
         display: &DisplayArguments,
@@ -318,7 +319,8 @@ fn output_error(error: io::Error) -> CliError {
     CliError::Runtime(format!("cannot write to standard output: {error}"))
 }
 
-/// Plays and handles commands until the shutdown.
+/// Advances a recording's player in real time and handles the dashboard's commands, until the
+/// shutdown.
 fn play(
     player: &mut Player,
     slot: &RunSlot,

@@ -48,17 +48,19 @@ pub(crate) fn start_for_node(
     }
 }
 
-/// The address by which commands name a node: that with the port that the user chose.
+/// Returns the address by which commands name a node: the one that the user chose, or the actual
+/// one if any free port was to do.
 pub(super) fn public_address(wanted: SocketAddr, node: &Node) -> Option<SocketAddr> {
     Some(wanted).filter(|address| address.port() != 0).or(node.address())
 }
 
-/// Why a cluster has a server.
+/// Whether a cluster's RPC server was requested by the user, or is started by default.
 #[derive(Clone, Copy)]
 pub(crate) enum ClusterServer {
     /// `--rpc` or `--rpc-listen` has asked for one at this address. The port 0 means any free one.
     Requested(SocketAddr),
-    /// It follows the rules of a node's server, and the cluster also runs without it.
+    /// A server that is started by default. It picks its port as a node's server does, and the
+    /// cluster also runs if it fails.
     Default,
 }
 
@@ -158,7 +160,8 @@ pub(crate) async fn claim_peer_port(wanted: SocketAddr) -> (SocketAddr, Option<S
     (SocketAddr::new(wanted.ip(), 0), Some(error))
 }
 
-/// Also tells the run about its data directory, whose size the server reports.
+/// Returns the directory in which an RPC server publishes its address. Also tells the run about its
+/// data directory, whose size the server reports.
 fn directory_for(context: &rpc::Context, data_directory: Option<&Path>) -> RpcDirectory {
     let Some(path) = data_directory else { return RpcDirectory::temporary() };
     context.run.set_directory(path);

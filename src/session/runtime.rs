@@ -2,7 +2,8 @@
 
 use crate::error::CliError;
 
-/// Threads of the runtime, and of the worker pool. Other programs need the machine too.
+/// Returns the number of threads for the runtime, and for the worker pool. It is capped, because
+/// other programs need the machine too.
 pub(crate) fn thread_count() -> usize {
     const MAX_THREADS: usize = 4;
     std::thread::available_parallelism().map_or(1, usize::from).min(MAX_THREADS)

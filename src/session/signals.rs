@@ -19,8 +19,8 @@ use tokio::signal::unix::SignalKind;
 #[cfg(unix)]
 const STOP_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// Signals within this time after the first one are the same request: `timeout` sends one to the
-/// process and one to its group.
+/// The window after a first signal in which further ones count as the same request: `timeout` sends
+/// one to the process and one to its group.
 const SAME_REQUEST: Duration = Duration::from_millis(100);
 
 /// The number of SIGCONT signals so far.
@@ -120,9 +120,9 @@ fn handle_signal(kind: SignalKind, handler: impl Fn() + Send + 'static) -> Resul
     Ok(())
 }
 
-/// Whether this process was started with SIGHUP ignored, as `nohup` does. Linux reports it in the
-/// lowest bit of a mask. Elsewhere only unsafe code could ask, but a child inherits it, and then
-/// survives the signal.
+/// Returns whether this process was started with SIGHUP ignored, as `nohup` does. Linux reports it
+/// in the lowest bit of a mask. Elsewhere only unsafe code could ask, so this tests whether a
+/// child, which inherits the setting, survives the signal.
 #[cfg(unix)]
 fn ignores_hang_up() -> bool {
     let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();

@@ -1,4 +1,5 @@
-//! What the protocols of a single node are told. In a cluster, the preset says it.
+//! The members and parameters that the custom protocols of a single node are given. In a cluster,
+//! they come from the preset.
 
 use rumormill_node::chain::NodeId;
 use rumormill_node::proto::Situation;
@@ -34,8 +35,8 @@ impl SituationArguments {
         })
     }
 
-    /// The situation of the node with this name. `default` are the members if the user has named
-    /// none.
+    /// Builds the `Situation` that the protocols of the node with this name see. `default` are the
+    /// members if the user has named none.
     pub(super) fn of(&self, name: String, default: Vec<NodeId>) -> Situation {
         // Sorted, so that all nodes have one order, however their users have written them.
         let mut members = self.members.clone();

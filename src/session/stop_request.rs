@@ -28,10 +28,12 @@ use std::time::Duration;
 
 pub(crate) const STOP_FILE: &str = "stop-request";
 const POLL: Duration = Duration::from_millis(200);
-/// The answer that remains if the process is killed.
+/// The provisional answer to a stop request, which remains if the process is killed before it has
+/// saved everything.
 const NOT_SAVED: &str = "its process ended while it was saving";
 
-/// It is never dropped, because the locks have to outlast everything else that the process holds.
+/// The stop requests that this process has accepted. They are never dropped, because their locks
+/// have to outlast everything else that the process holds.
 static ACCEPTED: Mutex<Accepted> =
     Mutex::new(Accepted { requests: Vec::new(), unsaved: None, has_finished: false });
 
@@ -44,8 +46,8 @@ struct Accepted {
 }
 
 impl Accepted {
-    /// A full disk may have no room for the text, but setting the length needs none, and shows that
-    /// there is an answer.
+    /// Writes the current answer into a stop request's file. A full disk may have no room for the
+    /// text, but setting the length needs none, and shows that there is an answer.
     fn answer(&self, mut request: &File) {
         let default = if self.has_finished { "" } else { NOT_SAVED };
         let answer = self.unsaved.as_deref().unwrap_or(default);
@@ -54,18 +56,20 @@ impl Accepted {
     }
 }
 
-/// Takes requests in a directory that this process has locked, until the process ends.
+/// Starts polling for stop requests in a directory that this process has locked, until the process
+/// ends.
 pub(crate) fn listen(directory: &Path, shutdown: Shutdown) -> Result<(), CliError> {
     let failed = |error: io::Error| {
         CliError::Runtime(format!("cannot open {}: {error}", directory.display()))
     };
     let inbox = Inbox::open(directory).map_err(failed)?;
-    // One that is there already was meant for an earlier run.
+    // An existing request was meant for an earlier run.
     let _ = inbox.remove_request();
     poll(Box::new(move || accept(&inbox)), shutdown)
 }
 
-/// The same in the directory that a server has on the list.
+/// Starts polling for stop requests in an RPC server's directory in the list of running servers, if
+/// there is a server.
 pub(crate) fn listen_beside(
     server: Option<&RpcServer>,
     shutdown: Shutdown,
@@ -78,12 +82,12 @@ pub(crate) fn listen_beside(
     poll(Box::new(accept_listed), shutdown)
 }
 
-/// Makes `stop` fail, because something that the process was to write is missing.
+/// Records that something couldn't be saved, so that `rumormill stop` fails with this reason.
 pub(super) fn note_unsaved(reason: String) {
     lock(&ACCEPTED).unsaved.get_or_insert(reason);
 }
 
-/// Gives the requests their final answer. Call it after the last write of the process.
+/// Writes the final answer to all stop requests. Call it after the last write of the process.
 pub(crate) fn finish() {
     let mut accepted = lock(&ACCEPTED);
     accepted.has_finished = true;
@@ -112,8 +116,8 @@ fn poll(
     Ok(())
 }
 
-/// A request counts even if it can't be read or locked. The command then waits for the lock of the
-/// directory instead.
+/// Accepts the stop request in a directory, or fails if there is none. A request counts even if it
+/// can't be read or locked; the command then waits for the lock of the directory instead.
 fn accept(inbox: &Inbox) -> io::Result<()> {
     let request = match inbox.open_request() {
         Err(error) if error.kind() == io::ErrorKind::PermissionDenied => {
@@ -131,8 +135,8 @@ fn accept(inbox: &Inbox) -> io::Result<()> {
     Ok(())
 }
 
-/// The directory that takes the requests. It is kept open, because after a rename its path may lead
-/// to that of another process.
+/// The directory in which stop requests appear. It is kept open, because after a rename its path
+/// may lead to that of another process.
 #[cfg(unix)]
 struct Inbox(File);
 
@@ -157,7 +161,8 @@ impl Inbox {
     }
 }
 
-/// The path of the request. Windows doesn't rename a directory in which a process has open files.
+/// The path at which a stop request appears. It stays valid, because Windows doesn't rename a
+/// directory in which a process has open files.
 #[cfg(not(unix))]
 struct Inbox(std::path::PathBuf);
 

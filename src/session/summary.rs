@@ -10,7 +10,7 @@ use rumormill_scenario::state::model::{Node, Peer, Snapshot};
 use rumormill_scenario::values::format::{coins, exact, format_duration, plural};
 use std::time::Duration;
 
-/// Further problems are only counted.
+/// The maximum number of problems that a summary lists. Further ones are only counted.
 const LISTED_PROBLEMS: usize = 3;
 
 /// Sums up a single node, with its peers below it in the table. Call it while they are still
@@ -69,7 +69,7 @@ pub(crate) fn of_watch(run: &LiveRun) -> Option<String> {
     Some(below_table(&rows, &lines))
 }
 
-/// In whole seconds, as in the summary of a cluster.
+/// Formats how long the run has lasted, in whole seconds as in the summary of a cluster.
 fn run_time(snapshot: &Snapshot) -> String {
     format_duration(Duration::from_secs(snapshot.clock.position().as_secs()))
 }
@@ -101,8 +101,8 @@ fn node_row(run: &LiveRun, snapshot: &Snapshot, node: &Node) -> NodeRow {
     }
 }
 
-/// The traffic is what the node has received from this peer and sent to it, so that the rows add up
-/// to the node's own.
+/// Builds the summary table's row for a peer. Its traffic is what the node has received from this
+/// peer and sent to it, so that the rows add up to the node's own.
 fn peer_row(peer: &Peer, remark: &str) -> NodeRow {
     let (received, sent) = peer.bytes;
     NodeRow {

@@ -1,7 +1,7 @@
 //! Turns the records of a run into the lines of `--brief`.
 //!
 //! The dashboard rewrites an event as more nodes take part in it, but a printed line is final. So
-//! this looks at the dashboard's list at intervals, and prints what has had time to settle. The
+//! this polls the dashboard's list at intervals, and prints what has had time to settle. The
 //! intervals are in the run's own time, so a seed always gives the same lines.
 
 use super::repeats::Repeats;
@@ -18,25 +18,29 @@ use std::sync::Arc;
 use std::time::Duration;
 
 const LOOK_INTERVAL: Duration = Duration::from_secs(1);
-/// Each look costs a snapshot. At full speed, the interval therefore grows to the time so far
-/// divided by this.
+/// At full speed, the polling interval grows to the elapsed time divided by this, because each poll
+/// costs a snapshot.
 const LONG_RUN_DIVISOR: u32 = 100;
-/// By this age, an event usually names all the nodes that take part in it.
+/// How long an event is held back before it is printed. By then, it usually names all the nodes
+/// that take part in it.
 const SETTLING: Duration = Duration::from_secs(5);
 /// How far back the diagnosis may date a problem, or add a node to it.
 const HINDSIGHT: Duration = Duration::from_secs(120);
-/// The status follows a silence as long as the run was old when it began, within these limits.
-/// Somebody is waiting for each line.
+/// The limits of how long the output stays silent before a status line is printed. Within them, the
+/// silence lasts as long as the run had when it began. They are short because somebody is waiting
+/// for each line.
 const SILENCE: RangeInclusive<Duration> = Duration::from_secs(10)..=Duration::from_secs(30);
-/// The limits of that silence at full speed, where an hour should take only a few lines.
+/// The limits of the silence before a status line in a run at full speed, where an hour should take
+/// only a few lines.
 const SILENCE_AT_FULL_SPEED: RangeInclusive<Duration> = Duration::from_secs(60)..=Duration::MAX;
 
-/// In the order of lines with the same time: a note comments on its event.
+/// The kind of a line of `--brief`. Lines with the same time are printed in this order, so that a
+/// note follows the event it comments on.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Kind {
     Event,
     Note,
-    /// The dashboard's status, while there is nothing else to tell.
+    /// The dashboard's status, which is printed when there has been nothing else for a while.
     State,
 }
 
@@ -61,15 +65,15 @@ pub(super) struct Brief {
     start: Time,
     is_full_speed: bool,
     next_look: Time,
-    /// Everything before this time has been told.
+    /// The time before which all events have been reported.
     told_until: Time,
-    /// The events that have got a line, back to [`HINDSIGHT`].
+    /// The events that have been given a line, going back as far as [`HINDSIGHT`].
     told: Vec<Arc<RecentEvent>>,
-    /// The lines that haven't been told, because events may still come before them.
+    /// The lines that are held back, because events with earlier times may still appear.
     pending: Vec<Line>,
     settled: Vec<String>,
     repeats: Repeats,
-    /// When the status is due, unless another line comes first.
+    /// When the next status line is due, unless another line comes first.
     status_due: Time,
 }
 
@@ -113,7 +117,7 @@ impl Brief {
         }
     }
 
-    /// Takes the looks that are due before `now`.
+    /// Runs all polls of the dashboard's events that are due before `now`.
     pub(super) fn advance(&mut self, now: Time) {
         while self.next_look < now {
             let elapsed = self.next_look.since(self.start);
@@ -128,7 +132,7 @@ impl Brief {
         }
     }
 
-    /// Nothing changes after the end, so everything has settled.
+    /// Emits all remaining lines at the end of the run, after which nothing can change.
     pub(super) fn finish(&mut self, end: Time) {
         self.advance(end);
         let last = self.look(end, Time(u64::MAX));
@@ -149,7 +153,7 @@ impl Brief {
         let snapshot = self.state.run_snapshot(now);
         let oldest_first = snapshot.pasts.iter().flat_map(|past| past.events.iter().rev());
         for event in oldest_first.map(|group| &group.event) {
-            // An event that keeps repeating never settles, so its beginning is told too.
+            // An event that keeps repeating never settles, so its beginning is reported too.
             let is_due = event.time < until || (self.told_until..until).contains(&event.since);
             if is_due && self.is_news(event) {
                 self.pending.push(Line {
@@ -180,7 +184,7 @@ impl Brief {
         snapshot.snapshot
     }
 
-    /// `all 8 nodes agree on block 4; 61 kB of traffic so far`
+    /// Formats the text of a status line: `all 8 nodes agree on block 4; 61 kB of traffic so far`.
     fn status(&self, snapshot: &Snapshot) -> String {
         let assessment = self.state.assessment();
         format!(
@@ -225,14 +229,14 @@ impl Brief {
     }
 }
 
-/// How long a run of this age stays silent before it prints its status.
+/// Returns how long a run of this age stays silent before it prints its status.
 fn silence_after(age: Duration, is_full_speed: bool) -> Duration {
     let limits = if is_full_speed { SILENCE_AT_FULL_SPEED } else { SILENCE };
     age.clamp(*limits.start(), *limits.end())
 }
 
-/// Whether an event is the same as one that was told, or what is left of that after some of its
-/// nodes have moved to a later row.
+/// Returns whether `event` is one that was already reported, or what is left of it after some of
+/// its nodes have moved to a later row.
 fn covers(told: &RecentEvent, event: &RecentEvent) -> bool {
     let is_same_moment = (told.time..told.time + SETTLING).contains(&event.time);
     is_same_moment && told.severity == event.severity && told.nodes.is_superset(&event.nodes)

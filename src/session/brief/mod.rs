@@ -15,8 +15,8 @@ use rumormill_node::util::{escape_unprintable, sanitize};
 use rumormill_scenario::state::{EventQueue, Record, RunEvent, RunInfo};
 use std::io::{self, Write};
 
-/// Returns once the reader has taken the run's last line, has closed the pipe, or has been
-/// abandoned.
+/// Prints the `--brief` output of a run. Returns once the reader has taken the last line, has
+/// closed the pipe, or has been abandoned.
 pub(super) fn print(run: &RunInfo, queue: &EventQueue, clock: &RunClock, mut out: Printer) {
     check_stdout(print_all(run, queue, clock, &mut out));
 }
@@ -36,7 +36,7 @@ fn print_all(
     loop {
         queue.wait(SNAPSHOT_INTERVAL);
 
-        // Read before the queue is drained, so that nothing from before them is missed.
+        // Read both before draining the queue, so that no earlier event is missed.
         let is_last = queue.is_closed();
         let now = clock.now();
 

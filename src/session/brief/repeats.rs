@@ -1,13 +1,14 @@
-//! Decides which notes and events `--brief` leaves out, because it has told them already.
+//! Decides which notes and events `--brief` leaves out, because they repeat earlier ones.
 
 use rumormill_node::proto::Time;
 use rumormill_node::small_map::SmallMap;
 use rumormill_node::small_set::SmallSet;
 use std::time::Duration;
 
-/// How many events of one pattern are told. The second shows that it's no isolated case.
+/// How many events with the same pattern are printed before the rest are suppressed. The second
+/// shows that it's no isolated case.
 const TOLD_EVENTS: u64 = 2;
-/// A pattern that hasn't occurred for this long is news again.
+/// How long a pattern of event must be absent before it is printed again.
 const FORGOTTEN_AFTER: Duration = Duration::from_secs(5 * 60);
 
 #[derive(Default)]
@@ -15,7 +16,7 @@ pub(super) struct Repeats {
     notes: SmallSet<String>,
     /// How often each [`pattern`] of event has occurred lately.
     events: SmallMap<String, Occurrences>,
-    /// The events that were left out and haven't been counted in a line yet.
+    /// The number of suppressed events that no status line has counted yet.
     left_out: u64,
 }
 
@@ -26,13 +27,13 @@ struct Occurrences {
 }
 
 impl Repeats {
-    /// Whether to print a note. Its author has chosen its figures, so only the very same text is a
-    /// repeat.
+    /// Records a note, and returns whether to print it. Its author has chosen its figures, so only
+    /// identical text counts as a repeat.
     pub(super) fn admit_note(&mut self, text: &str) -> bool {
         self.notes.insert(text.to_owned())
     }
 
-    /// Whether to print an event.
+    /// Records an event, and returns whether to print it rather than suppress it as a repeat.
     pub(super) fn admit_event(&mut self, time: Time, text: &str) -> bool {
         self.events.retain(|_, occurrences| time.since(occurrences.latest) < FORGOTTEN_AFTER);
 
@@ -54,8 +55,8 @@ impl Repeats {
     }
 }
 
-/// What is left of a sentence without its figures, its plurals and its count of repeats. Names
-/// stay, so events of different nodes differ.
+/// Reduces an event's sentence to a key for detecting repeats, by removing its figures, its plurals
+/// and its count of repeats. Names stay, so events of different nodes differ.
 fn pattern(text: &str) -> String {
     let sentence = text.split_once(" (").map_or(text, |(sentence, _)| sentence);
     let words =

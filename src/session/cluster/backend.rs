@@ -12,7 +12,7 @@ use rumormill_node::store::StoreError;
 use rumormill_scenario::preset::EngineKind;
 use rumormill_scenario::{Backend, Preset, RunDirectory, SocketBackend};
 
-/// Minimum number of initial blocks for which a message explains the delay.
+/// The number of pre-mined blocks from which a message explains the delay at startup.
 const LONG_CHAIN: u32 = 1_000;
 
 pub(super) fn create(
@@ -101,8 +101,8 @@ fn temporary_directory() -> Result<RunDirectory, CliError> {
     Ok(directory)
 }
 
-/// Warns if the nodes of a cluster on sockets may not get their links. With `has_processes`, this
-/// process has only pipes to them.
+/// Raises the limit on open files for a cluster on sockets, and warns if it is still too low for
+/// all links. With `has_processes`, this process has only pipes to the nodes.
 fn raise_file_limit(preset: &Preset, has_processes: bool) {
     let nodes = u64::from(preset.nodes.count);
     let sought = if preset.nodes.seek_peers() {

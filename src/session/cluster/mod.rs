@@ -30,7 +30,8 @@ use std::process::ExitCode;
 use std::time::Duration;
 use tokio::runtime::Handle;
 
-/// How a preset runs. The arguments of `rumormill cluster` with the same names describe the fields.
+/// The settings for running a preset as a cluster. The arguments of `rumormill cluster` with the
+/// same names describe the fields.
 #[derive(Clone, Copy)]
 pub(crate) struct ClusterSettings<'a> {
     pub protocols: &'a Protocols,
@@ -41,7 +42,7 @@ pub(crate) struct ClusterSettings<'a> {
     pub keep: bool,
     pub rpc: Option<ClusterServer>,
     pub data_dir: Option<&'a Path>,
-    /// What a data directory records of the command that creates it.
+    /// The arguments that selected the preset, which a new data directory records.
     pub preset_arguments: &'a PresetArguments,
     pub port: Option<u16>,
     pub readonly: bool,
@@ -89,7 +90,8 @@ pub(crate) fn run(
     exit_code
 }
 
-/// The backend for one of several seeds, which has neither a data directory nor ports of its own.
+/// Creates the backend for one run of `--seeds`, which has neither a data directory nor fixed
+/// ports.
 pub(crate) fn backend_for_seed(
     settings: &ClusterSettings<'_>,
     preset: &Preset,

@@ -14,11 +14,12 @@ use std::io::IsTerminal;
 pub(super) struct OpenCluster {
     pub backend: Box<dyn Backend>,
     pub session: Session,
-    /// `None` for a simulation, which no other node can join.
+    /// The invitation that lets other nodes join, or `None` for a simulation, which none can.
     pub invitation: Option<Invitation>,
 }
 
-/// `preset` is the whole one, as in the first run, because the keys and the chain follow from it.
+/// Opens a cluster's backend and its outputs. `preset` must be the complete one, as in the first
+/// run, because the keys and the chain are derived from it.
 pub(super) fn open(
     settings: &ClusterSettings<'_>,
     plan: &ClusterPlan<'_>,
@@ -62,7 +63,7 @@ fn open_backend(
     Ok(backend)
 }
 
-/// Also tells the user how another node can join.
+/// Opens the outputs of a cluster's run, and tells the user how another node can join.
 fn open_session(
     plan: &ClusterPlan<'_>,
     backend: &dyn Backend,

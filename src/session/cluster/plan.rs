@@ -14,12 +14,12 @@ use rumormill_ui::Switching;
 pub(crate) struct ClusterPlan<'a> {
     /// The preset as this run plays it.
     pub preset: Preset,
-    /// What happens during the run, and what is expected of it.
+    /// The scenario's plan: what happens during the run, and what is expected of it.
     pub scenario: Plan,
-    /// How fast it runs, and when it ends.
+    /// The runner's settings, such as the speed of the run and when it ends.
     pub run_settings: RunSettings,
     pub session: SessionPlan<'a>,
-    /// It runs on a dashboard, and the user hasn't asked for a verdict.
+    /// Whether the user is only playing: the run has a dashboard, and no verdict was asked for.
     pub is_free_play: bool,
 }
 
@@ -60,7 +60,8 @@ impl<'a> ClusterPlan<'a> {
         }
     }
 
-    /// A run that resumes from a data directory. The timeline and the expectations are over.
+    /// Plans a run that resumes from a data directory, without the timeline and the expectations of
+    /// the first run.
     pub(super) fn later_run(settings: &ClusterSettings<'a>, preset: &Preset) -> Self {
         let mut plan = Self::first_run(settings, &for_later_runs(preset));
         // Its chain has blocks to show already.
@@ -68,7 +69,7 @@ impl<'a> ClusterPlan<'a> {
         plan
     }
 
-    /// One of the runs of `--seeds`. Nobody follows it, even on a terminal.
+    /// Plans one of the runs of `--seeds`, which has no dashboard, even on a terminal.
     pub(crate) fn for_seed(settings: &ClusterSettings<'a>, preset: Preset) -> Self {
         let readers = Readers { charts: settings.reports.has_report(), ..Readers::default() };
         let scenario = scenario(settings, &preset);
@@ -86,7 +87,8 @@ impl<'a> ClusterPlan<'a> {
     }
 }
 
-/// A run can't be left for another one while the user expects something to come of it.
+/// Returns whether the user may switch to another preset. That is refused while the run has a
+/// result to produce or a data directory to keep.
 fn switching(settings: &ClusterSettings<'_>) -> Switching {
     if settings.data_dir.is_some() {
         Switching::Refused(
@@ -109,7 +111,8 @@ fn scenario(settings: &ClusterSettings<'_>, preset: &Preset) -> Plan {
     scenario
 }
 
-/// A run without a dashboard goes as fast as it can, and ends with its verdict.
+/// Returns the settings for a run without a dashboard, which goes as fast as it can and ends with
+/// its verdict.
 fn headless(settings: &ClusterSettings<'_>, preset: &Preset, scenario: &Plan) -> RunSettings {
     // Nodes on sockets of which nothing is expected are a network to work with, and run until they
     // are stopped.
@@ -133,8 +136,8 @@ fn headless(settings: &ClusterSettings<'_>, preset: &Preset, scenario: &Plan) ->
     }
 }
 
-/// A run on a dashboard goes at a pace for people, and stays open after its verdict unless
-/// `--duration` has asked for an end.
+/// Returns the settings for a run on a dashboard, which goes at a watchable speed and stays open
+/// after its verdict unless `--duration` has asked for an end.
 fn on_dashboard(settings: &ClusterSettings<'_>, preset: &Preset, scenario: &Plan) -> RunSettings {
     RunSettings {
         duration: settings.duration.or(scenario.duration),

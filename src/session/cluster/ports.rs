@@ -11,7 +11,7 @@ use std::net::{Ipv4Addr, SocketAddr, UdpSocket};
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-/// How long a port of `--port` may take to become free.
+/// How long to wait for a port of `--port` to become free.
 const PATIENCE: Duration = Duration::from_secs(1);
 
 /// Checks that this many ports from `first` on exist and are free.
@@ -40,8 +40,8 @@ pub(super) fn check(first: u16, count: usize, transport: TransportKind) -> Resul
     Ok(())
 }
 
-/// The addresses to which the nodes won't return. `earlier` has the port of each node, and `first`
-/// is the value of `--port`.
+/// Returns the addresses that the nodes had in the last run and won't have in this one. `earlier`
+/// has the port of each node, and `first` is the value of `--port`.
 pub(super) fn vacated(
     earlier: &[Option<u16>],
     first: Option<u16>,

@@ -27,10 +27,10 @@ pub(super) struct RunningCluster {
     session: Session,
     invitation: Option<Invitation>,
     rpc: Option<RpcServer>,
-    /// Takes the place of the server's entry on the user's list, if nodes on sockets have no
-    /// server.
+    /// The cluster's entry in the user's list of running servers, if it runs on sockets without an
+    /// RPC server.
     _listing: Option<Listing>,
-    /// From the dashboard and the RPC server.
+    /// The commands from the dashboard and the RPC server.
     commands: Receiver<CommandRequest>,
 }
 
@@ -130,8 +130,8 @@ impl RunningCluster {
         EndedRun { result, length: self.backend.elapsed() }
     }
 
-    /// Returns the closed server, by which `rumormill stop` still finds a process that is waiting
-    /// for the reader of its output.
+    /// Stops the nodes and closes the outputs. Returns the closed RPC server, whose files still let
+    /// `rumormill stop` find a process that is waiting for the reader of its output.
     pub(super) fn stop(mut self, plan: &ClusterPlan<'_>, site: &Site) -> Option<RpcServer> {
         // The runner has ended, so the server has nobody left to pass its calls to.
         if let Some(server) = &self.rpc {
@@ -156,8 +156,8 @@ impl RunningCluster {
     }
 }
 
-/// Why the data directory of a stopped cluster lacks something. `failed` has the nodes whose last
-/// commit has failed.
+/// Returns why a stopped cluster couldn't save everything to its data directory, if that is so.
+/// `failed` has the nodes whose last commit has failed.
 fn unsaved(plan: &ClusterPlan<'_>, site: &Site, failed: &[(u32, String)]) -> Option<String> {
     let directory = site.directory.as_ref()?;
     let Some(((first, reason), others)) = failed.split_first() else {
@@ -171,7 +171,8 @@ fn unsaved(plan: &ClusterPlan<'_>, site: &Site, failed: &[(u32, String)]) -> Opt
     })
 }
 
-/// The dashboard is about to cover the terminal, so it shows the warning too.
+/// Prints a warning, and shows it on the dashboard too, because that is about to cover the
+/// terminal.
 fn warn(session: &Session, text: String) {
     write_stderr(format_args!("warning: {text}"));
     if let Some(run) = &session.outputs.state {
@@ -207,8 +208,8 @@ fn start_rpc(
     start_for_cluster(server, site.first_port, site.path(), context, session.info.start)
 }
 
-/// What `:save` does: it writes the preset with the user's changes to the current directory. A
-/// simulation keeps its current speed, unless that has no limit.
+/// Returns the callback for `:save`, which writes the preset with the user's changes to the current
+/// directory. A simulation keeps its current speed, unless that has no limit.
 fn saver(plan: &ClusterPlan<'_>, session: &Session) -> SavePresetAs {
     let original = plan.preset.clone();
     let simulation = if plan.is_simulation() { session.outputs.state.clone() } else { None };

@@ -9,7 +9,8 @@ use rumormill_scenario::{Preset, SavedNetwork};
 use std::path::Path;
 use std::sync::Arc;
 
-/// By default, a cluster has no directory and takes any free ports.
+/// The data directory and the ports of a cluster. By default, it has no directory and takes any
+/// free ports.
 #[derive(Default)]
 pub(super) struct Site {
     pub directory: Option<Arc<ClusterDirectory>>,
@@ -45,7 +46,8 @@ impl Site {
         ports::forget(&ports::vacated(&earlier.ports(), self.first_port, preset.transport), path);
     }
 
-    /// A warning if the cluster has had more protocols than these.
+    /// Returns a warning if the cluster ran with more `--protocol` commands before than are `given`
+    /// this time.
     pub(super) fn forgotten_protocols(&self, given: &[String]) -> Option<String> {
         let earlier = self.directory.as_ref()?.description().protocols;
         if earlier.len() <= given.len() {
@@ -65,7 +67,7 @@ impl Site {
     pub(super) fn remember(&self, protocols: Vec<String>) -> Result<(), String> {
         let Some(directory) = &self.directory else { return Ok(()) };
         let stored = directory.description();
-        // Forgotten ones stay, for the warning in the next run.
+        // Keep the protocols that the user has omitted, so that the next run warns of them too.
         let protocols = if protocols.len() < stored.protocols.len() {
             stored.protocols.clone()
         } else {
@@ -81,7 +83,7 @@ impl Site {
         })
     }
 
-    /// Leaves nothing behind of a start that was refused.
+    /// Undoes the changes to the data directory after a start that has failed.
     pub(super) fn abandon(&self) {
         if let Some(directory) = &self.directory {
             directory.abandon();

@@ -15,13 +15,13 @@ use std::io::{self, IsTerminal};
 use std::process::ExitCode;
 use std::time::Duration;
 
-/// The exit code of a run with `--duration` or `--seeds`, or of a study, that the user ended before
-/// its verdict, as shells use it for Ctrl-C.
+/// The exit code when the user interrupts a study, or a run with `--duration` or `--seeds`, before
+/// its verdict. Shells use it for Ctrl-C.
 pub(crate) const INTERRUPTED: u8 = 130;
 
 pub(super) struct EndedRun {
     pub result: RunResult,
-    /// How long the nodes ran. A dashboard stays open after the verdict.
+    /// How long the nodes ran. That can go past the verdict, because a dashboard stays open.
     pub length: Duration,
 }
 
@@ -70,17 +70,17 @@ pub(super) fn report(
     Ok(exit_code(has_failed, is_missing, shutdown.reason().unwrap_or(Reason::TimeUp)))
 }
 
-/// What is printed at the end of a run.
+/// The form of the summary that is printed at the end of a cluster's run.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Ending {
-    /// What happened, without a verdict, because the user has only played.
+    /// An account of what happened, without a verdict, because the user has only played.
     Account,
     /// The table of nodes and the summary, below the story of `--brief`.
     Brief,
     /// The lines for scripts, and then the table and the summary for somebody who has expected a
     /// dashboard.
     AfterLog,
-    /// Whatever suits the format that the user has chosen.
+    /// The normal result, in the output format that the user has chosen.
     Usual,
 }
 
@@ -114,7 +114,8 @@ impl Ending {
         }
     }
 
-    /// Whether the reader of standard error sees the summary, there or on the same terminal.
+    /// Returns whether somebody who reads standard error sees the summary, there or on the same
+    /// terminal.
     fn reaches_stderr(self, session: &SessionPlan<'_>) -> bool {
         if report::is_for_people(session.format) {
             io::stderr().is_terminal()
@@ -123,7 +124,7 @@ impl Ending {
         }
     }
 
-    /// What to try next.
+    /// Returns a suggestion for what to try after this run, if there is one.
     fn advice(self, plan: &ClusterPlan<'_>, outcome: &Outcome) -> Option<String> {
         let other = match (self, Sequel::of_demo(&plan.preset.name)) {
             (Self::Account | Self::Usual, _) => return None,
@@ -149,7 +150,8 @@ impl Ending {
     }
 }
 
-/// The exit code of a run. `is_missing`: the user requested a verdict, but ended the run before.
+/// Returns the exit code of a run. `is_missing` means that the user asked for a verdict, but ended
+/// the run before it.
 pub(crate) fn exit_code(has_failed: bool, is_missing: bool, reason: Reason) -> ExitCode {
     match reason {
         _ if has_failed => ExitCode::FAILURE,

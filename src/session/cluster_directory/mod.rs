@@ -25,28 +25,30 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant, SystemTime};
 use toml::Value;
 
-/// The copy of the preset's network file.
+/// The name of the copy of the preset's network file in a cluster's directory.
 const NETWORK_FILE: &str = "cluster-network";
 const LOCK_PATIENCE: Duration = Duration::from_secs(1);
 
 /// The data directory of a cluster, locked by this process.
 pub(crate) struct ClusterDirectory {
-    /// Absolute, so that other processes find it.
+    /// The directory's path, which is absolute so that other processes can find it.
     pub path: PathBuf,
-    /// Its network file is the copy in this directory.
+    /// The stored preset, whose network file is the copy in this directory.
     pub preset: Preset,
     description: Mutex<Description>,
-    /// The last change of the description couldn't be saved.
+    /// Whether the last change of the description has yet to be saved, because saving it failed.
     is_pending: AtomicBool,
-    /// Once the directory is deleted, its path may lead to that of another cluster.
+    /// Detects the deletion of the directory, after which its path may lead to that of another
+    /// cluster.
     deletion: Option<DeletionWatch>,
     before: Before,
     _lock: DataDirectory,
 }
 
-/// How a directory was before this run, and is to be again if the start is refused.
+/// The state of a cluster's directory before this run, which is restored if the start fails.
 enum Before {
-    /// It was empty, or it was missing along with these directories, which begin with itself.
+    /// The directory was empty or didn't exist. `missing` has the directories that had to be
+    /// created, starting with itself.
     Unused {
         missing: Vec<PathBuf>,
     },
@@ -54,8 +56,8 @@ enum Before {
 }
 
 impl ClusterDirectory {
-    /// Opens the directory of a cluster with this preset, or makes a missing or empty one into
-    /// that.
+    /// Opens and locks the data directory of a cluster with this preset, creating the cluster if
+    /// the directory is missing or empty.
     pub(crate) fn open(
         path: &Path,
         preset: &Preset,
@@ -95,8 +97,8 @@ impl ClusterDirectory {
         })
     }
 
-    /// Takes back what a start has done, after that was refused. Ignores errors, because the user
-    /// has to hear of the refusal.
+    /// Restores the directory to its state before a start that has failed. Errors are ignored, so
+    /// that the user hears of the original failure.
     pub(crate) fn abandon(&self) {
         match &self.before {
             Before::Unused { missing } => remove(&self.path, missing),
@@ -107,8 +109,8 @@ impl ClusterDirectory {
         }
     }
 
-    /// A warning if this run has created a cluster of the default preset. That's what a resume does
-    /// if its directory is mistyped.
+    /// Returns a warning if this run has created a new cluster from the default preset, which is
+    /// what happens when the user mistypes a directory to resume.
     pub(crate) fn unintended_start(&self) -> Option<String> {
         let is_new = matches!(self.before, Before::Unused { .. });
         let text = format!(
@@ -193,7 +195,8 @@ pub(crate) fn lock_directory(path: &Path) -> Result<DataDirectory, StoreError> {
     }
 }
 
-/// Accepts only what the system or an interrupted [`create`] leaves behind.
+/// Checks that a directory is empty, apart from what the system or an interrupted [`create`] leaves
+/// behind.
 fn check_is_empty(path: &Path) -> Result<(), CliError> {
     let own = [
         LOCK_FILE.to_owned(),
@@ -241,7 +244,8 @@ fn create(
     Ok(description)
 }
 
-/// A preset as TOML, which names the copy of its network file instead of the original.
+/// Serializes a preset as TOML that refers to the directory's copy of its network file instead of
+/// the original.
 fn portable_text(preset: &Preset) -> String {
     let text = preset.to_toml();
     let (Some(file), Ok(mut table)) = (preset.topology.file(), text.parse::<toml::Table>()) else {

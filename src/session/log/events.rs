@@ -16,13 +16,13 @@ pub(crate) struct EventLog {
     names: Names,
     sync_target: AtomicU64,
     routine: Routine,
-    /// The payments of users among the latest events. The node reports the status of a payment just
-    /// before its submission.
+    /// The ids of users' payments among the latest events. The node reports the status of a payment
+    /// just before its submission.
     kept: Vec<TxId>,
     /// Small payments to the node in the latest block, which share a line. Nothing tells whether a
     /// user or a generator has made them.
     received: Vec<NodeEvent>,
-    /// The height of that block.
+    /// The height of the block whose small payments are being collected for one line.
     height: u64,
 }
 

@@ -12,7 +12,7 @@ use tracing_appender::rolling::{RollingFileAppender, Rotation};
 
 const PREFIX: &str = "rumormill";
 const SUFFIX: &str = "log";
-/// Daily log files that are kept.
+/// The number of daily log files that are kept.
 pub const LOG_FILES: usize = 7;
 
 /// Writes to `rumormill.<day>.log`, and creates that file and its directory again if somebody
@@ -20,7 +20,7 @@ pub const LOG_FILES: usize = 7;
 #[derive(Debug)]
 pub(super) struct DailyFiles {
     directory: PathBuf,
-    /// `None` until a file could be created.
+    /// The appender that writes and rotates the log files, or `None` until a file could be created.
     appender: Option<RollingFileAppender>,
     /// The file that got the last record.
     current: PathBuf,
@@ -41,7 +41,8 @@ impl DailyFiles {
         Ok(Self { appender: Some(appender), ..Self::unopened(directory) })
     }
 
-    /// Each record tries to create the file, until that succeeds.
+    /// Creates a log writer without an open file. It tries to create the file for each record,
+    /// until that succeeds.
     pub(super) fn unopened(directory: &Path) -> Self {
         Self { directory: directory.to_owned(), appender: None, current: todays_file(directory) }
     }
@@ -79,8 +80,8 @@ fn todays_file(directory: &Path) -> PathBuf {
     directory.join(format!("{PREFIX}.{date}.{SUFFIX}"))
 }
 
-/// Keeps the last [`LOG_FILES`] files. The appender's own limit would also remove a user's copy
-/// such as `rumormill.crash.log`.
+/// Deletes all but the last [`LOG_FILES`] log files. The appender's own limit would also remove a
+/// user's copy such as `rumormill.crash.log`.
 fn remove_old(directory: &Path) {
     for path in daily_files(directory).iter().rev().skip(LOG_FILES) {
         // If this fails, it is tried again the next day.

@@ -5,8 +5,8 @@ use std::io::{self, Write};
 use tokio::sync::watch;
 
 impl Priority {
-    /// The size of a day's log up to which it takes these records, and the line that says so. The
-    /// rest is left to higher priorities.
+    /// Returns the size of a day's log above which records of this priority are dropped, and the
+    /// line that announces that. The rest is reserved for higher priorities.
     pub(super) fn limit(self) -> (u64, &'static str) {
         match self {
             Self::Routine => (
@@ -25,7 +25,7 @@ impl Priority {
     }
 }
 
-/// Writes at most [`LOG_BYTES`] a day.
+/// A log writer that enforces the daily quota of [`LOG_BYTES`].
 pub(super) struct DailyLimit<W, D> {
     inner: W,
     today: D,
@@ -34,8 +34,8 @@ pub(super) struct DailyLimit<W, D> {
     /// The highest priority that has reached its limit. Smaller records that would fit are omitted
     /// too, so that there are no gaps.
     omitted: Option<Priority>,
-    /// Why records are lost, which nobody could read in the log. Routine records beyond their limit
-    /// are no failure.
+    /// Publishes why records are being lost, since the log itself can't say so. Dropping routine
+    /// records beyond their limit doesn't count.
     pub failure: watch::Sender<Option<String>>,
 }
 

@@ -32,8 +32,8 @@ use tracing_subscriber::util::SubscriberInitExt;
 use tracing_subscriber::{Registry, fmt, registry, reload};
 use writer::WriterThread;
 
-/// Bytes logged in a day by all runs with the same data directory. A quiet node writes about 3 MiB
-/// at level info.
+/// The maximum number of bytes logged in a day by all runs with the same data directory. A quiet
+/// node writes about 3 MiB at level info.
 pub const LOG_BYTES: u64 = 32 << 20;
 
 #[derive(Debug, thiserror::Error)]
@@ -51,12 +51,13 @@ pub enum LogError {
     AlreadySetUp,
 }
 
-/// Writes the remaining records when it is dropped.
+/// A guard that keeps logging to files active, and flushes the remaining records when it is
+/// dropped.
 #[must_use = "logging ends when this is dropped"]
 pub struct LogGuard {
     /// The directory of the log files.
     pub directory: PathBuf,
-    /// Why records are lost at the moment.
+    /// The reason why log records are currently being lost, if they are.
     pub failure: watch::Receiver<Option<String>>,
     filter: reload::Handle<Targets, Registry>,
     _writer: WriterThread,
@@ -93,7 +94,7 @@ pub fn init(directory: &Path, level: Option<&str>) -> Result<LogGuard, LogError>
     Ok(LogGuard { directory: directory.to_owned(), failure, filter, _writer: writer })
 }
 
-/// The highest level of the events that a log with this filter contains.
+/// Returns the most verbose level of node events that a log with this filter contains.
 pub fn event_level(filter: &Targets) -> LogLevel {
     let levels = [
         (LogLevel::Trace, Level::TRACE),
@@ -147,7 +148,7 @@ fn open(directory: &Path) -> Result<DailyFiles, LogError> {
     }
 }
 
-/// The size of all logs changed since midnight (UTC).
+/// Returns the total size of the log files that were modified since midnight (UTC).
 fn bytes_written_today(directory: &Path) -> u64 {
     let files = std::fs::read_dir(directory)
         .into_iter()
@@ -169,17 +170,18 @@ fn day(time: SystemTime) -> u64 {
     time.duration_since(UNIX_EPOCH).unwrap_or_default().as_secs() / 86_400
 }
 
-/// The target of events of nodes.
+/// The `tracing` target under which node events are logged.
 const EVENT_TARGET: &str = "rumormill::event";
 
-/// The name of the records about a payment of a user. Lines do not show it.
+/// The `tracing` event name that marks a log record as being about a user's payment. It doesn't
+/// appear in the line.
 const USERS_PAYMENT: &str = "payment of a user";
 
-/// Which records are kept if there is no room for all.
+/// The priority of a log record, which decides what is kept when there is no room for all.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Priority {
     Routine,
-    /// Peers can cause any number of these, so they rank below payments.
+    /// A warning or an error. Peers can cause any number of these, so they rank below payments.
     Warning,
     Payment,
 }

@@ -9,7 +9,8 @@ use std::io::{self, Read, Seek, SeekFrom};
 use std::path::Path;
 use std::time::UNIX_EPOCH;
 
-/// Bytes that are read: several times the last lines.
+/// The number of bytes read from the end of a log file: several times the size of the lines that
+/// are shown.
 const TAIL: u64 = 32 * 1_024;
 
 /// The last lines of the log in a data directory, oldest first. There are none if it can't be read.
@@ -39,7 +40,8 @@ fn read_tail(path: &Path) -> io::Result<Vec<u8>> {
     Ok(bytes)
 }
 
-/// `2026-12-29T02:32:21.810492Z  INFO rumormill::event: listening on 127.0.0.1:8081 node=alice`
+/// Parses a log line into its time, level and text: `2026-12-29T02:32:21.810492Z INFO
+/// rumormill::event: listening on 127.0.0.1:8081 node=alice`.
 fn parse(line: &str) -> Option<(Time, LogLevel, String)> {
     let (time, rest) = line.split_once(' ')?;
     let (level, rest) = rest.trim_start().split_once(' ')?;

@@ -11,16 +11,19 @@ use tracing::Metadata;
 use tracing_appender::non_blocking::{NonBlocking, NonBlockingBuilder, WorkerGuard};
 use tracing_subscriber::fmt::MakeWriter;
 
-/// Records that wait for the disk. Later ones are dropped and counted, routine ones first.
+/// The capacity of the queue of log records that wait for the disk. Further ones are dropped and
+/// counted, routine ones first.
 const WAITING_RECORDS: usize = 16_384;
-/// How long the end of the program waits for a disk that hangs, and how often it looks.
-const CLOSE: (Duration, Duration) = (Duration::from_secs(1), Duration::from_millis(5));
+/// How long the end of the program waits for queued log records if the disk hangs.
+const CLOSE_TIMEOUT: Duration = Duration::from_secs(1);
+/// How often the end of the program checks whether all log records have been written.
+const CLOSE_POLL_INTERVAL: Duration = Duration::from_millis(5);
 
 impl Priority {
-    /// In the order of their numbers.
+    /// All log priorities, indexed by their discriminants.
     const ALL: [Self; 3] = [Self::Routine, Self::Warning, Self::Payment];
 
-    /// The length of the queue up to which it takes these records.
+    /// Returns the queue length up to which records of this priority are accepted.
     fn room(self) -> usize {
         match self {
             Self::Routine => WAITING_RECORDS / 2,
@@ -33,11 +36,11 @@ impl Priority {
 #[derive(Default)]
 struct Counts {
     waiting: AtomicUsize,
-    /// Since the last line that said so.
+    /// The number of log records that were dropped since the last line that reported any.
     dropped: AtomicUsize,
 }
 
-/// Takes records without waiting for the disk.
+/// A log writer that queues records without waiting for the disk.
 #[derive(Clone)]
 pub(super) struct Records {
     queue: NonBlocking,
@@ -74,7 +77,7 @@ impl MakeWriter<'_> for Records {
     }
 }
 
-/// The other end of the queue. Says in the log how many records were dropped.
+/// The consuming end of the log's queue, which writes each record and logs how many were dropped.
 struct Output<F> {
     write: F,
     counts: Arc<Counts>,
@@ -124,13 +127,13 @@ impl WriterThread {
 
 impl Drop for WriterThread {
     fn drop(&mut self) {
-        let deadline = Instant::now() + CLOSE.0;
+        let deadline = Instant::now() + CLOSE_TIMEOUT;
         while self.records.counts.waiting.load(Ordering::Relaxed) > 0 {
             if Instant::now() >= deadline {
                 // The guard would give up too, and say so on standard output, which may carry JSON.
                 return std::mem::forget(self.guard.take());
             }
-            std::thread::sleep(CLOSE.1);
+            std::thread::sleep(CLOSE_POLL_INTERVAL);
         }
     }
 }

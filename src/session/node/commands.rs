@@ -15,7 +15,8 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::mpsc::{UnboundedReceiver, unbounded_channel};
 
-/// Puts a tap in front of a node's sink, for the events that [`NodeHost::observe`] needs.
+/// Wraps a node's event sink so that the events that [`NodeHost::observe`] needs are also sent to
+/// the returned channel.
 pub(crate) fn tap_changes(sink: EventSink) -> (EventSink, UnboundedReceiver<NodeEvent>) {
     let (sender, changes) = unbounded_channel();
     let tap: EventSink = Arc::new(move |event: NodeEvent| {
@@ -28,24 +29,25 @@ pub(crate) fn tap_changes(sink: EventSink) -> (EventSink, UnboundedReceiver<Node
     (tap, changes)
 }
 
-/// What the commands of the node's dashboard act on.
+/// Carries out the dashboard's commands on a single node, and manages its faults, sample payments
+/// and practice peers.
 pub(crate) struct NodeHost<'a> {
     host: Host,
     node: &'a Node,
-    /// What the answers call the node.
+    /// The node's name in the answers to commands.
     name: String,
     outputs: &'a Outputs,
     pub(super) payments: SamplePayments,
     pub(super) practice_peers: PracticePeers<'a>,
     faults: OwnFaults,
-    /// What the dashboard was last told that it can undo.
+    /// The change that undo would revert, as last reported to the dashboard.
     next_undo: Option<Undoable>,
     /// Reads the messages on the link that the dashboard shows.
     conversation: Option<ConversationReader>,
 }
 
 impl<'a> NodeHost<'a> {
-    /// `payment_rate` is the value of `--traffic`.
+    /// Creates the command handler for a running node. `payment_rate` is the value of `--traffic`.
     pub(crate) fn new(
         host: Host,
         node: &'a Node,
@@ -74,7 +76,8 @@ impl<'a> NodeHost<'a> {
         }
     }
 
-    /// Returns `None` if the command needs no answer.
+    /// Carries out a command from the dashboard, and returns its answer, or `None` if it needs
+    /// none.
     pub(crate) async fn perform(&mut self, command: HostCommand) -> Option<Answer> {
         let answer = match command {
             HostCommand::Playback(PlaybackRequest::Listen(link)) => {
@@ -143,7 +146,7 @@ impl<'a> NodeHost<'a> {
         self.outputs.clock.now().since(self.outputs.start)
     }
 
-    /// Takes an event from [`tap_changes`].
+    /// Updates the node's active faults with an event from [`tap_changes`].
     pub(crate) fn observe(&mut self, event: &NodeEvent) {
         self.faults.observe(event.at.since(self.outputs.start), &event.event);
         self.apply_faults();
@@ -160,7 +163,7 @@ impl<'a> NodeHost<'a> {
         }
     }
 
-    /// Brings the dashboard and the node into line with what is in force.
+    /// Pushes changes of the active faults to the dashboard and the node.
     fn apply_faults(&mut self) {
         let has_changed_faults = !self.faults.news.is_empty();
         // A fault comes before its effects.

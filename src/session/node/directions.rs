@@ -1,4 +1,5 @@
-//! What a node's dashboard has to know to suggest the command for a peer.
+//! Gives a node's dashboard the address and the options that it needs to suggest the command with
+//! which a peer joins.
 
 use super::plan::StartPlan;
 use crate::config::Settings;
@@ -9,8 +10,9 @@ use std::convert::Infallible;
 use std::net::{IpAddr, SocketAddr};
 use std::path::Path;
 
-/// Gives the dashboard its directions, and new ones whenever this machine's address changes.
-/// `cluster` is the value of `--cluster`, and `listening` the address that the node has got.
+/// Reports to the dashboard how a peer can join this node, and again whenever this machine's
+/// address changes. `cluster` is the value of `--cluster`, and `listening` the node's actual
+/// address.
 pub(super) async fn keep_current(
     plan: &StartPlan<'_>,
     settings: &Settings,
@@ -37,7 +39,8 @@ pub(super) async fn keep_current(
     }
 }
 
-/// Where other machines can dial a node, if `own` is this machine's address.
+/// Returns the address at which other machines can dial a node, if they can. `own` is this
+/// machine's address in its network.
 fn on_network(listening: SocketAddr, own: Option<IpAddr>) -> Option<SocketAddr> {
     let ip = if listening.ip().is_unspecified() { own? } else { listening.ip() };
     (!ip.is_loopback()).then_some(SocketAddr::new(ip, listening.port()))

@@ -1,5 +1,5 @@
-//! Parts of a node that don't work as the user wants. The node runs without them, and shows each as
-//! one of its problems.
+//! Failures of a node's components, such as its log or its recording. The node runs without them,
+//! and shows each as one of its problems.
 
 use crate::output::write_stderr;
 use crate::session::log::LogGuard;
@@ -7,7 +7,7 @@ use rumormill_node::net::NodeClient;
 use rumormill_node::proto::Command;
 use tokio::sync::oneshot;
 
-/// The part of the node that fails if records of the log are lost.
+/// The component name under which the node reports that log records are being lost.
 pub(super) const LOG: &str = "log";
 
 #[derive(Clone, Debug)]
@@ -16,7 +16,7 @@ pub(super) struct PartFailure {
     pub error: String,
 }
 
-/// Keeps failures until there is a node to report them to.
+/// Collects component failures during startup, until there is a node to report them to.
 #[derive(Default)]
 pub(super) struct PartFailures {
     so_far: Vec<PartFailure>,
@@ -24,7 +24,8 @@ pub(super) struct PartFailures {
 }
 
 impl PartFailures {
-    /// Prints a failure at once, because the start may not get far enough to report it.
+    /// Records a component's failure, and prints it at once, because startup may not get far enough
+    /// to report it.
     pub(super) fn add(&mut self, part: &'static str, error: String) {
         write_stderr(format_args!("warning: {error}"));
         self.so_far.push(PartFailure { part, error });
@@ -38,7 +39,8 @@ impl PartFailures {
         move |error| drop(sender.send(error.to_owned()))
     }
 
-    /// Reports the failures so far, and from now on those of the recording and the log.
+    /// Reports the collected failures to the node, and spawns tasks that forward later failures of
+    /// the recording and the log.
     pub(super) fn report_to(&mut self, node: &NodeClient, log: Option<&LogGuard>) {
         for PartFailure { part, error } in self.so_far.drain(..) {
             node.command(Command::Report { part: part.into(), error: Some(error) });

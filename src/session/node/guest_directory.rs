@@ -10,15 +10,16 @@ use rumormill_node::store::{DataDirectory, DiskStore, StoreError};
 use rumormill_scenario::values::shell;
 use std::path::Path;
 
-/// Has the fingerprint of the directory, and the realm in which its node last ran. The store can't
-/// tell a cluster from its copy.
+/// The name of the file with the directory's fingerprint, and the realm in which its node last ran.
+/// It is needed because the store can't tell a cluster from its copy.
 const REALM_FILE: &str = "cluster-realm";
 const MAX_FILE: u64 = 1_024;
 const CHOOSE_ANOTHER: &str = "Choose another directory";
 
 pub(super) enum Claim {
     Granted(DataDirectory),
-    /// Why the node has to run in memory, and what to do about it.
+    /// The directory can't be used. The text says why the node has to run in memory, and what to do
+    /// about it.
     Refused(String),
 }
 
@@ -41,7 +42,7 @@ pub(super) fn claim(path: &Path, network: &Network) -> Result<Claim, StoreError>
 
     let fingerprint = Fingerprint::of(path).map(|own| own.as_str().to_owned()).unwrap_or_default();
     let realm = network.directory_realm.as_deref().unwrap_or_default();
-    // 0.1.4 noted this one.
+    // Release 0.1.4 wrote the running realm instead of the directory's.
     let running_realm = network.realm.as_deref().unwrap_or_default();
     if DiskStore::exists(path) {
         if let Err(StoreError::OtherChain { .. }) = DiskStore::open(path, &network.spec) {
@@ -66,8 +67,8 @@ pub(super) fn claim(path: &Path, network: &Network) -> Result<Claim, StoreError>
     Ok(Claim::Granted(directory))
 }
 
-/// `None` if the directory has been copied or moved since, as it is along with its cluster. It is
-/// then free to join any copy.
+/// Returns the realm in which the directory's node last ran. Returns `None` if the directory has
+/// been copied or moved since, as happens along with its cluster; it is then free to join any copy.
 fn last_realm(path: &Path, fingerprint: &str) -> Option<String> {
     let text = read_text(&path.join(REALM_FILE), MAX_FILE).ok()?;
     let (written_in, realm) = text.split_once(' ')?;

@@ -44,7 +44,7 @@ pub(crate) struct RunArguments {
     pub display: DisplayArguments,
 }
 
-/// The custom protocols of a node, and what they are told.
+/// The custom protocols that a node runs, with the members and parameters that they are given.
 pub(crate) struct NodeProtocols<'a> {
     pub factories: ProtocolFactories,
     pub situation: &'a SituationArguments,
@@ -118,7 +118,7 @@ fn exit_code(reason: Reason, last_commit: Result<(), StopError>) -> Result<ExitC
     }
 }
 
-/// Returns `None` if the shutdown comes first.
+/// Awaits `work` and returns its result, or `None` if the shutdown comes first.
 async fn unless_shut_down<T>(shutdown: &Shutdown, work: impl Future<Output = T>) -> Option<T> {
     tokio::select! {
         biased;
@@ -127,7 +127,7 @@ async fn unless_shut_down<T>(shutdown: &Shutdown, work: impl Future<Output = T>)
     }
 }
 
-/// The id of the node with these settings. Creates its key if it has none.
+/// Returns the id of the node with these settings, creating its key if it has none.
 pub(crate) fn stored_id(settings: &Settings) -> Result<NodeId, CliError> {
     if settings.ephemeral {
         return Err(CliError::Usage(

@@ -30,12 +30,14 @@ pub(super) struct Home {
     pub keys: KeyPair,
 }
 
-/// A [`Session`] with what only a single node has.
+/// A [`Session`] along with what only a single node has: its log, its component failures and its
+/// journal.
 pub(super) struct NodeSession {
     pub shared: Session,
     pub log: Option<LogGuard>,
     pub failures: PartFailures,
-    /// `None` if nobody can ask what has happened, now or later.
+    /// The writer of the node's journal, or `None` if the run keeps no state that it could be read
+    /// from.
     journal: Option<JournalWriter>,
 }
 
@@ -56,7 +58,7 @@ pub(super) fn open(
         stop_request::listen(path, shutdown.clone())?;
     }
 
-    // They are read before this run adds to the log.
+    // Read the previous run's last lines before this run adds to the log.
     let last_lines = home.path().map(log::last_lines).unwrap_or_default();
     let log = plan.session.display.open_log(home.path()).unwrap_or_else(|error| {
         failures.add(LOG, format!("the node runs without a log file: {error}"));
@@ -108,7 +110,8 @@ fn raise_file_limit(config: &Config) -> Result<(), String> {
     }
 }
 
-/// Tells the session what is known before the node's first event.
+/// Publishes what is known before the node's first event: the names of the cluster's members, and
+/// any notice about this system.
 fn introduce(plan: &StartPlan<'_>, session: &Session) {
     if !plan.network.members.is_empty() {
         session.outputs.control(RunEvent::PeerNames { names: plan.network.members.clone() });
@@ -126,7 +129,8 @@ fn introduce(plan: &StartPlan<'_>, session: &Session) {
 }
 
 impl Home {
-    /// Creates the directory and the key if they are missing.
+    /// Locks the data directory and loads the node's key, creating both if they are missing. A node
+    /// in memory gets a new key.
     pub(super) fn open(location: &Location) -> Result<Self, CliError> {
         let directory = match location {
             Location::Memory => return Ok(Self { directory: None, keys: identity::generate()? }),
@@ -165,7 +169,8 @@ fn open_default(network: Option<&NetworkName>, port: u16) -> Result<DataDirector
 }
 
 impl NodeSession {
-    /// Passes the events of the node with this id to the session's outputs and to the log.
+    /// Returns a sink that passes the events of the node with this id to the session's outputs and
+    /// to the log.
     pub(super) fn sink(&self, plan: &StartPlan<'_>, id: &NodeId) -> EventSink {
         let mut sinks = self.shared.outputs.sinks();
 

@@ -23,14 +23,15 @@ const WITHOUT_UPNP: &str = "--upnp: this program was built without UPnP, so othe
                             --release --features upnp`";
 
 pub(super) enum NodeKind {
-    /// Its settings choose its chain.
+    /// A node on its own, whose settings choose its chain.
     Standalone,
-    /// It joins a local cluster with `--cluster`, and takes the chain and the transport from there.
+    /// A node that joins a local cluster with `--cluster`, and takes its chain and transport from
+    /// there.
     InCluster(invitation::Cluster),
 }
 
 pub(super) struct StartPlan<'a> {
-    /// The name that the user has given it.
+    /// The name that the user has given the node, if any.
     pub name: Option<String>,
     pub network: Network,
     pub location: Location,
@@ -39,35 +40,40 @@ pub(super) struct StartPlan<'a> {
     /// and plot.
     pub config: Config,
     pub miner_threads: NonZeroUsize,
-    /// The address that the user wants for peers.
+    /// The address on which the user wants the node to listen for peers.
     pub listen: SocketAddr,
     pub rpc: Option<ListenAddress>,
     pub uses_upnp: bool,
-    /// On a public network, misbehavior would bother strangers, and get the node banned for days.
+    /// Whether the node is on a lab network, where it may misbehave. On a public one, that would
+    /// bother strangers, and get the node banned for days.
     is_in_lab: bool,
-    /// The dashboard of the class that it joins.
+    /// The address of the teacher's dashboard, if the node joins a class.
     pub class: Option<PeerAddress>,
     pub session: SessionPlan<'a>,
-    /// What the settings ask for in vain.
+    /// The settings that can't take effect, which are reported as component failures.
     pub failures: Vec<PartFailure>,
-    /// A limit of this system that the user should know, and can do nothing about.
+    /// A notice about a limitation of this system that the user should know, but can do nothing
+    /// about.
     pub notice: Option<&'static str>,
 }
 
-/// The chain that a node is on, and what it knows about the others there.
+/// The network that a node joins: its chain and transport, and the other nodes that are known in
+/// advance.
 pub(super) struct Network {
     pub spec: Arc<ChainSpec>,
     pub realm: Option<String>,
     pub realm_required_of: Option<Arc<[NodeId]>>,
-    /// Tells the copies of a cluster apart, whichever version runs them.
+    /// The realm of the cluster's directory, which tells its copies apart whichever version runs
+    /// them.
     pub directory_realm: Option<String>,
     pub transport: Transport,
-    /// The values of `--chain` and `--network` that name it. A cluster's chain has no name.
+    /// The value of `--chain`, or `None` for a cluster's chain, which has no name.
     pub chain_name: Option<String>,
+    /// The value of `--network`, if there is one.
     pub name: Option<String>,
     /// The ids and names of the nodes that are known in advance.
     pub members: Vec<(NodeId, String)>,
-    /// Where one of those listens.
+    /// The address of a cluster node to dial first, if the node joins a cluster.
     pub entry: Option<SocketAddr>,
     /// Whether to suggest `--cluster` when the node dials a local cluster.
     pub suggests_joining: bool,
@@ -78,7 +84,8 @@ pub(super) struct Network {
 pub(super) enum Location {
     Memory,
     Directory(PathBuf),
-    /// This directory if it suits the cluster that the node joins, and otherwise memory.
+    /// This directory if it is compatible with the cluster that the node joins, and otherwise
+    /// memory.
     Guest(PathBuf),
     /// The first free one of the default directories for this network and port.
     Default {
@@ -89,10 +96,10 @@ pub(super) enum Location {
 
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Plot {
-    /// The chain needs no proofs of space.
+    /// No plot, because the chain needs no proofs of space.
     Unused,
     Given(PathBuf),
-    /// The one in the data directory, or else a small one in memory.
+    /// The plot in the data directory, or else a small one in memory.
     Default,
 }
 
@@ -137,17 +144,18 @@ impl<'a> StartPlan<'a> {
         }
     }
 
-    /// Whether anybody can ask for the messages on a link.
+    /// Returns whether the node should capture the messages on its links, because a dashboard or an
+    /// RPC client can ask for them.
     pub(super) const fn captures_messages(&self) -> bool {
         self.session.has_dashboard() || self.rpc.is_some()
     }
 
-    /// What its dashboard and its protocols call the node with this id.
+    /// Returns the name of the node with this id on its dashboard and in its protocols.
     pub(super) fn name_for(&self, id: &NodeId) -> String {
         self.name.clone().unwrap_or_else(|| default_name(id))
     }
 
-    /// What its log calls the node with this id.
+    /// Returns the name of the node with this id in its log.
     pub(super) fn log_name_for(&self, id: &NodeId) -> String {
         self.name.clone().unwrap_or_else(|| id.short())
     }

@@ -9,15 +9,17 @@ use rumormill_scenario::limits::MAX_SAMPLE_PAYMENT;
 use std::time::Duration;
 use tokio::time::{Instant, Interval};
 
-/// Payments a second if the key starts them and `--traffic` has not named a rate.
+/// The rate of automatic payments per second if they are started from the dashboard, and
+/// `--traffic` has not set one.
 const DEFAULT_RATE: f64 = 1.0;
 const RATES: std::ops::RangeInclusive<f64> = 0.001..=100.0;
-/// The highest fee, in hundredths of a coin.
+/// The highest fee of an automatic payment, in hundredths of a coin.
 const MAX_FEE: u64 = 3;
-/// The balance that is left for the user, and for payments that still wait.
+/// The balance at which automatic payments stop, in hundredths of a coin. It is left for the user,
+/// and for pending payments.
 pub(super) const RESERVE: u64 = 1_000;
 
-/// Parses the payments a second.
+/// Parses the value of `--traffic`: a rate in payments per second.
 pub(super) fn parse_rate(text: &str) -> Result<f64, String> {
     let rate =
         text.strip_suffix("/s").unwrap_or(text).parse().ok().filter(|rate| RATES.contains(rate));
@@ -32,14 +34,15 @@ pub(super) fn parse_rate(text: &str) -> Result<f64, String> {
 
 pub(super) struct SamplePayments {
     rate: f64,
-    /// `None` while it is off.
+    /// The timer for the next automatic payment, or `None` while they are off.
     timer: Option<Interval>,
-    /// Payments so far, which choose the peer and the amount of the next one.
+    /// The number of payments so far, which determines the peer and the amount of the next one.
     count: u64,
 }
 
 impl SamplePayments {
-    /// Without a rate it is off.
+    /// Creates a generator of automatic payments at `rate` per second. Without a rate, it starts
+    /// switched off.
     pub(super) fn new(rate: Option<f64>) -> Self {
         let mut payments = Self { rate: rate.unwrap_or(DEFAULT_RATE), timer: None, count: 0 };
         if rate.is_some() {
@@ -52,7 +55,8 @@ impl SamplePayments {
         self.timer.is_some()
     }
 
-    /// Starts or stops the payments. Returns the rest of a sentence about the node.
+    /// Starts or stops the automatic payments. Returns a phrase that describes the change, to
+    /// follow the node's name.
     pub(super) fn toggle(&mut self) -> String {
         if self.timer.take().is_some() {
             return "stops its automatic payments".to_owned();
@@ -101,8 +105,8 @@ pub(super) async fn send(node: &Node, to: AccountId, number: u64) -> Result<(), 
     Ok(())
 }
 
-/// Whether the mempool takes another payment after those that wait. While nobody mines, each
-/// rejected one would be a warning.
+/// Returns whether the node can afford another automatic payment, and the mempool would accept it
+/// after the `waiting` ones. While nobody mines, each rejected one would be a warning.
 fn can_pay(balance: u64, waiting: u64) -> bool {
     // The other half of the nonces is left for the user.
     balance > RESERVE

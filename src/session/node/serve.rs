@@ -17,10 +17,12 @@ use std::pin::pin;
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// Intervals at which the node's counters are read, if somebody needs them.
+/// The interval at which the node's traffic counters are read, if something needs them.
 const TRAFFIC_INTERVAL: Duration = Duration::from_secs(1);
+/// The interval at which the node's statistics are read.
 const STATISTICS_INTERVAL: Duration = Duration::from_secs(10);
 
+/// Runs the command and timer loop of a node until the shutdown, and returns its reason.
 /// `payment_rate` is the value of `--traffic`.
 pub(super) async fn serve(
     plan: &StartPlan<'_>,

@@ -32,13 +32,13 @@ use tokio::sync::mpsc::{UnboundedReceiver, unbounded_channel};
 pub(super) struct RunningNode {
     pub node: Node,
     pub rpc: Option<RpcServer>,
-    /// From its own dashboard.
+    /// The commands from the node's own dashboard.
     pub commands: UnboundedReceiver<HostCommand>,
-    /// The node's reports of its bans and its mining.
+    /// The node's events about its bans and its mining, which affect the list of active faults.
     pub changes: UnboundedReceiver<NodeEvent>,
-    /// From the dashboard of the class that it has joined.
+    /// The instructions from the teacher's dashboard, if the node has joined a class.
     pub instructions: UnboundedReceiver<Instruction>,
-    /// Carries out the orders among them.
+    /// Carries out the orders from the teacher's dashboard on the node.
     pub follower: Follower,
 }
 
@@ -133,7 +133,7 @@ fn complete_config(
     if let Some(mining) = &mut config.mining
         && let Some(plot) = plot
     {
-        // An entry finds as many blocks as a try per second.
+        // Each plot entry finds as many blocks as one hash per second.
         mining.tries_per_second = plot.entries();
     }
 
@@ -186,8 +186,8 @@ fn with_protocols(
     }
 }
 
-/// Has a member of a class report to its dashboard. Also returns the instructions from there; other
-/// nodes get none.
+/// Adds the protocol that reports to the teacher's dashboard, if the node joins a class. Also
+/// returns the channel of the teacher's instructions, which stays empty for other nodes.
 fn with_class(
     mut builder: NodeBuilder,
     plan: &StartPlan<'_>,
@@ -204,7 +204,7 @@ fn with_class(
     (builder, instructions)
 }
 
-/// Names the argument to change.
+/// Converts a node's startup error into a message that names the argument to change.
 fn start_error(error: &StartError) -> CliError {
     CliError::Runtime(match error {
         StartError::Listen { .. } => format!("PORT or --listen: {error}"),

@@ -1,4 +1,4 @@
-//! Stops a node, and then all that follow it, so that they get its last events.
+//! Stops a node, and then the consumers of its events, so that they get the last ones.
 
 use super::open::NodeSession;
 use super::plan::StartPlan;
@@ -11,7 +11,8 @@ use rumormill_node::net::StopError;
 use rumormill_scenario::system_time;
 use rumormill_scenario::values::shell;
 
-/// Fails if the node could not store its last changes.
+/// Stops a node, its RPC server and its outputs, and prints a summary. Fails if the node could not
+/// store its last changes.
 pub(super) async fn stop(
     plan: &StartPlan<'_>,
     running: RunningNode,
@@ -57,7 +58,8 @@ pub(super) async fn stop(
     last_commit
 }
 
-/// How the run went and what to try next, for somebody who has got the log for lack of a terminal.
+/// Returns a summary of the run and what to try next, if the log was printed only for lack of a
+/// terminal.
 fn summary(
     plan: &StartPlan<'_>,
     running: &RunningNode,

@@ -47,8 +47,9 @@ fn has_same_network_file(stored: &Preset, given: &Preset) -> bool {
     stored.topology.file().map(|file| file.hash()) == given.topology.file().map(|file| file.hash())
 }
 
-/// Whether two presets agree in what no release has changed in a built-in one. If the directory
-/// doesn't record its command, a difference there is the only sign of an omitted `--set`.
+/// Returns whether two presets agree in the parts that no release has changed in a built-in one,
+/// such as the seed, the chain and the topology. If the directory doesn't record its command, a
+/// difference there is the only sign of an omitted `--set`.
 fn has_same_network(stored: &Preset, given: &Preset) -> bool {
     let with_given_network = Preset {
         seed: given.seed,
@@ -80,7 +81,8 @@ fn is_in_force(
     difference(stored, &changed).is_none()
 }
 
-/// What sets the stored preset apart from the given one: `seed = 1, not 2`.
+/// Describes the first difference between the stored preset and the given one, as in
+/// `seed = 1, not 2`. Returns `None` if they are equivalent.
 fn difference(stored: &Preset, given: &Preset) -> Option<String> {
     let is_stored_automatic = stored.relay.fan_out == Relay::AUTOMATIC_FAN_OUT;
     let relay =
@@ -99,7 +101,8 @@ fn difference(stored: &Preset, given: &Preset) -> Option<String> {
     Some(first_difference("", &stored, &given).unwrap_or_else(|| "other settings".to_owned()))
 }
 
-/// `prefix` is the path of the two tables, such as `links.`.
+/// Describes the first key in which two TOML tables differ. `prefix` is the path of the tables,
+/// such as `links.`.
 fn first_difference(prefix: &str, stored: &toml::Table, given: &toml::Table) -> Option<String> {
     let key = stored.keys().chain(given.keys()).find(|key| stored.get(*key) != given.get(*key))?;
     let path = format!("{prefix}{key}");
@@ -120,7 +123,8 @@ fn first_difference(prefix: &str, stored: &toml::Table, given: &toml::Table) -> 
     }
 }
 
-/// A preset without what only presents its run, which any release may change in a built-in one.
+/// Returns a preset without its presentation, such as the title and the story, which any release
+/// may change in a built-in one.
 fn without_notes(preset: &Preset) -> Preset {
     let faults = preset.triggers.iter().filter(|trigger| trigger.fault.is_some());
     let triggers = faults.map(|trigger| Trigger {

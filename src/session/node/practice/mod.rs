@@ -24,11 +24,12 @@ const MAX_PEERS: usize = 5;
 const TOTAL_HASH_RATE: u64 = Mining::DEFAULT_TRIES / 4;
 /// The time between two payments of one practice peer.
 const PAYMENT_INTERVAL: Duration = Duration::from_secs(3);
-/// A practice peer doesn't listen, so only it can restore the connection. It has to be quick, or a
-/// spammer's reputation recovers between the drops and never falls far enough for a ban.
+/// The cap on a practice peer's redial backoff. It doesn't listen, so only it can restore the
+/// connection. It has to be quick, or a spammer's reputation recovers between the drops and never
+/// falls far enough for a ban.
 const LONGEST_REDIAL_PAUSE: Duration = Duration::from_millis(500);
-/// What a practice peer takes from the faucet when it runs low, in hundredths of a coin. Its first
-/// block can be minutes away.
+/// The amount that a practice peer takes from the faucet when it runs low, in hundredths of a coin.
+/// Its first block can be minutes away.
 const POCKET_MONEY: u64 = 5_000;
 
 /// What a practice peer has to know about the user's node, besides its address.
@@ -37,12 +38,13 @@ pub(crate) struct PracticePlan {
     pub spec: Arc<ChainSpec>,
     pub transport: Transport,
     pub max_inbound: usize,
-    /// The node discards old blocks, so a newcomer has to start from a snapshot.
+    /// Whether the user's node prunes old blocks, so that a new peer has to start from a snapshot.
     pub is_pruned: bool,
 }
 
 struct PracticePeer {
-    /// The number in its name. It is never reused, because the name stays on blocks and payments.
+    /// The number in the practice peer's name. It is never reused, because the name stays on blocks
+    /// and payments.
     number: u32,
     node: Node,
 }
@@ -53,9 +55,9 @@ pub(super) struct PracticePeers<'a> {
     own: &'a Node,
     peers: Vec<PracticePeer>,
     last_number: u32,
-    /// `None` while there are no peers.
+    /// The timer for the practice peers' payments, or `None` while there are no peers.
     payment_timer: Option<Interval>,
-    /// The turns to pay so far. They choose the next payer, payee and amount.
+    /// The number of payment turns so far, which determines the next payer, payee and amount.
     turns: u64,
 }
 
@@ -181,8 +183,8 @@ impl<'a> PracticePeers<'a> {
     }
 }
 
-/// Has the faucet pay a node, unless one of the faucet's payments is waiting for a block. That may
-/// well be the last one to this node.
+/// Has the faucet pay a node, unless one of the faucet's payments is still pending. That may well
+/// be the previous one to this node.
 async fn draw_from_faucet(node: &Node, spec: &ChainSpec) -> Result<(), RequestError> {
     let faucet = ChainSpec::lab_faucet();
     let from = faucet.account_id();
