@@ -12,38 +12,47 @@ use std::ops::Range;
 /// Most lines in a chart.
 const MAX_LINES: usize = 12;
 
-/// Colors of lines. Further lines are dashed.
+/// The number of distinct line colors in a chart. Further lines are dashed.
 const COLORS: usize = 6;
 
-/// From this ratio of the largest value to the smallest one, the axis is logarithmic.
+/// The ratio of the largest value to the smallest one from which the horizontal axis is
+/// logarithmic.
 const LOGARITHMIC: f64 = 50.0;
 
-/// Size of a chart, and of what surrounds its lines.
+/// The width of a chart, in SVG units.
 const WIDTH: f64 = 520.0;
+/// The height of a chart, in SVG units.
 const HEIGHT: f64 = 270.0;
+/// The margin to the left of a chart's plot area, in SVG units.
 const LEFT: f64 = 76.0;
+/// The margin to the right of a chart's plot area, in SVG units.
 const RIGHT: f64 = 16.0;
+/// The margin above a chart's plot area, in SVG units.
 const TOP: f64 = 20.0;
+/// The margin below a chart's plot area, in SVG units.
 const BOTTOM: f64 = 56.0;
 
 /// Distance of the outer points from the ends of the axis.
 const INSET: f64 = 12.0;
 
-/// Size of a character on a phone, where text is largest in relation to the chart.
+/// The width of a character in SVG units, as on a phone, where text is largest in relation to the
+/// chart.
 const CHARACTER: f64 = 9.0;
+/// The height of a row of text in a chart, in SVG units.
 const ROW: f64 = 16.0;
 
 /// Longest label of the horizontal axis, in characters.
 const MAX_LABEL: usize = 24;
 
-/// What all charts of a page have in common.
+/// The layout that all charts of a page share: the horizontal axis, and the lines to draw.
 pub(super) struct Charts<'a> {
     study: &'a Study,
     groups: &'a [Group],
-    /// The key on the horizontal axis.
+    /// The index of the varied key on the horizontal axis.
     key: usize,
-    /// The [lines](Study::lines) that are drawn, and the number of the others.
+    /// The [lines](Study::lines) that are drawn, each as a list of setting indices.
     lines: Vec<Vec<usize>>,
+    /// The number of lines that are not drawn, because a chart has no room for them.
     left_out: usize,
     /// The horizontal position of each point of a line.
     xs: Vec<f64>,
@@ -51,7 +60,8 @@ pub(super) struct Charts<'a> {
 }
 
 impl<'a> Charts<'a> {
-    /// The line with the `named` settings is among those that are drawn.
+    /// Lays out the charts with `key` on the horizontal axis. The line with the `named` settings is
+    /// always among those drawn.
     pub(super) fn new(study: &'a Study, groups: &'a [Group], key: usize, named: &[usize]) -> Self {
         let mut lines = study.lines(key);
         if let Some(line @ MAX_LINES..) =
@@ -86,7 +96,7 @@ impl<'a> Charts<'a> {
         Self { study, groups, key, lines, left_out, xs, is_logarithmic }
     }
 
-    /// The other keys of each line.
+    /// Returns the legend as HTML, which labels each line with the values of the other keys.
     pub(super) fn legend(&self) -> String {
         let mut html = String::new();
         if self.lines.len() < 2 {
@@ -107,7 +117,8 @@ impl<'a> Charts<'a> {
         html
     }
 
-    /// A chart with its title. The `named` settings show their means.
+    /// Renders a figure's chart and its title as HTML. The points of the `named` settings are
+    /// labeled with their means.
     pub(super) fn section(&self, figure: usize, named: &[usize], baseline: Baseline) -> String {
         let column = &self.study.figures[figure];
         let title = escape(title(column));
@@ -146,7 +157,7 @@ impl<'a> Charts<'a> {
         Scale { low, high: if high > low { high } else { low + 1.0 } }
     }
 
-    /// The values of the key, as far as they have room, and its name.
+    /// Draws the horizontal axis: as many of the key's values as fit, and its name.
     fn draw_axis(&self, svg: &mut String, named: &[usize]) {
         let vary = &self.study.vary[self.key];
         let mut places: Vec<_> =
@@ -208,15 +219,15 @@ impl<'a> Charts<'a> {
             );
         }
 
-        // There is nothing between two words, so a line only serves to tell its points from those
-        // of others.
+        // There are no values between two words, so a line only serves to tell its points from
+        // those of others.
         if self.study.vary[self.key].numbers.is_some() || self.lines.len() > 1 {
             let _ = write!(svg, "<polyline points=\"{}\"/>", way.trim_end());
         }
         *svg += "</g>";
     }
 
-    /// Writes the means that a sentence names above their points.
+    /// Labels the points of the `named` settings with their means.
     fn draw_means(&self, svg: &mut String, figure: usize, named: &[usize], scale: &Scale) {
         for setting in named {
             let Some(place) = self.place_of(*setting) else { continue };
@@ -244,13 +255,14 @@ impl<'a> Charts<'a> {
 /// Where the vertical axis begins.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Baseline {
-    /// So that a small change looks small.
+    /// The axis starts at zero, so that a small change looks small.
     Zero,
-    /// At the lowest value if all are far from zero, so that small differences are visible.
+    /// The axis starts at the lowest value if all are far from zero, so that small differences are
+    /// visible.
     Fitted,
 }
 
-/// The vertical axis.
+/// The range of a chart's vertical axis.
 struct Scale {
     low: f64,
     high: f64,
@@ -283,7 +295,7 @@ impl Scale {
     }
 }
 
-/// Where a number is between two others, from 0 to 1.
+/// Returns the relative position of `number` between `low` and `high`, from 0 to 1.
 fn place(number: f64, low: f64, high: f64, is_logarithmic: bool) -> f64 {
     let place = if is_logarithmic {
         (number / low).ln() / (high / low).ln()
@@ -298,7 +310,7 @@ fn interval(sample: &Sample) -> [f64; 2] {
     [sample.mean - half, sample.mean + half]
 }
 
-/// The start of what belongs to a line.
+/// Returns the opening tag of the SVG group for a line, with its color and dashes.
 fn line_start(line: usize) -> String {
     let class = if line < COLORS { "" } else { " class=\"dashed\"" };
     format!("<g stroke=\"var(--c{})\"{class}>", line % COLORS)
@@ -311,7 +323,8 @@ fn shorten(label: &str) -> String {
     label.chars().take(MAX_LABEL - 1).chain(['…']).collect()
 }
 
-/// The room of a text around `x`, moved so that it is between `left` and the right edge.
+/// Returns the horizontal range of a text centered on `x`, moved so that it is between `left` and
+/// the right edge.
 fn extent(x: f64, text: &str, left: f64) -> Range<f64> {
     let width = (text.chars().count() + 1) as f64 * CHARACTER;
     let start = (x - width / 2.0).min(WIDTH - width).max(left);
@@ -327,7 +340,7 @@ fn draw_text(svg: &mut String, attributes: &str, extent: &Range<f64>, y: f64, te
     );
 }
 
-/// A round number that fits four to ten times into an axis of this length.
+/// Returns a round distance between ticks that fits four to ten times into an axis of this length.
 fn tick_step(span: f64) -> f64 {
     let power = 10_f64.powf((span / 4.0).log10().floor());
     [5.0, 2.0, 1.0]

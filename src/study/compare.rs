@@ -28,7 +28,7 @@ const MAX_REPORT: u64 = 1 << 30;
 /// Reads a figure from the report of a run.
 type Read<'a> = &'a dyn Fn(&FullReport) -> Option<f64>;
 
-/// Runs with the same settings, which are a column of the table.
+/// The reports of runs with the same settings, which form one column of a comparison table.
 pub(crate) struct Column {
     pub name: String,
     pub reports: Vec<FullReport>,
@@ -40,7 +40,8 @@ impl Column {
         Self::read_with(path, |report| report)
     }
 
-    /// The same with only what the table shows, which is a small part of each report.
+    /// Reads a JSON report, but keeps only what the comparison table shows, which is a small part
+    /// of it.
     fn read_figures(path: &Path) -> Result<Self, CliError> {
         Self::read_with(path, |mut report| {
             let RunReport { preset, seed, set, verdict, figures, nothing_checked, .. } = report.run;
@@ -68,20 +69,21 @@ impl Column {
         })
     }
 
-    /// A figure of each run that has it.
+    /// Returns the value of a figure in each run that has it.
     fn values(&self, figure: Read<'_>) -> Vec<f64> {
         self.reports.iter().filter_map(figure).collect()
     }
 
-    /// The same by seed; `None` if a run has no seed, or two have the same.
+    /// Returns the values of a figure by seed, or `None` if a run has no seed or two have the same.
     fn values_by_seed(&self, figure: Read<'_>) -> Option<SmallMap<u64, f64>> {
         let values: SmallMap<_, _> =
             self.reports.iter().filter_map(|run| run.seed.zip(figure(run))).collect();
         (values.len() == self.values(figure).len()).then_some(values)
     }
 
-    /// Whether chance explains the difference to other runs. Runs with the same seed resemble each
-    /// other, so they are compared in pairs.
+    /// Returns whether a figure's difference from another column is statistically insignificant. If
+    /// both have the same seeds, it uses a paired t-test, because runs with the same seed resemble
+    /// each other.
     fn may_differ_by_chance(&self, other: &Self, figure: Read<'_>) -> Option<bool> {
         match self.values_by_seed(figure).zip(other.values_by_seed(figure)) {
             Some((own, others)) if own.keys().eq(others.keys()) => may_be_chance_in_pairs(
@@ -131,8 +133,8 @@ fn changes(run: &RunReport) -> String {
 /// Formats a figure for people.
 pub(crate) type Format = fn(f64) -> String;
 
-/// Whether a figure's row belongs to the last one before it that does not, and is indented below
-/// it.
+/// Returns whether a figure is a detail, whose row is indented below that of the preceding main
+/// figure.
 const fn is_detail(figure: Figure) -> bool {
     use Figure::{
         Blocks, BytesSent, Deliveries, DoubleSpendAttempts, Duplicates, FirstBan, LowestHeight,
@@ -160,7 +162,8 @@ pub(crate) const fn style(figure: Figure) -> (&'static str, Format) {
     (title(figure), figure.formatter())
 }
 
-/// A detail relies on the title of its group.
+/// Returns the title of a figure's row. That of a detail is indented, and only makes sense below
+/// the title of its group.
 const fn title(figure: Figure) -> &'static str {
     match figure {
         Figure::Blocks => "blocks",
@@ -194,7 +197,8 @@ const fn title(figure: Figure) -> &'static str {
     }
 }
 
-/// What the runs are, and all their figures with the change relative to the first column.
+/// Formats a comparison table: a description of the runs, and all their figures with the change
+/// relative to the first column.
 pub(crate) fn side_by_side(columns: &[Column]) -> String {
     let values = |figure| {
         columns
@@ -219,12 +223,13 @@ pub(crate) fn side_by_side(columns: &[Column]) -> String {
     format_rows(columns, rows.concat())
 }
 
-/// Only some figures of the runs.
+/// Formats a comparison table with only the figures in `shown`.
 pub(crate) fn figures_side_by_side(columns: &[Column], shown: &[Figure]) -> String {
     format_rows(columns, figures(columns, shown))
 }
 
-/// A title, and for each column a value, its change from the first column, and a remark.
+/// A row of the comparison table: a title, and for each column a value, its change from the first
+/// column, and a remark.
 type Row = (String, Vec<[String; 3]>);
 
 fn row(title: &str, texts: impl IntoIterator<Item = String>) -> Row {
@@ -235,7 +240,8 @@ fn plain_cell(text: String) -> [String; 3] {
     [text, String::new(), String::new()]
 }
 
-/// What the runs are, where they differ, and whether they met their expectations.
+/// Returns the rows that describe the runs: their presets, overrides and seeds where those differ,
+/// and their verdicts.
 fn properties(columns: &[Column]) -> Vec<Row> {
     let preset = |run: &FullReport| run.preset.clone();
     let first = |text: &dyn Fn(&FullReport) -> String| -> Vec<String> {
@@ -279,8 +285,8 @@ fn properties(columns: &[Column]) -> Vec<Row> {
     rows.into_iter().flatten().collect()
 }
 
-/// The figures that are shown and that a run has. An indented title makes sense only below that of
-/// its group, so it gets this heading.
+/// Returns the rows of the figures in `shown` that some run has. An indented row gets the title of
+/// its group as a heading if that has no row of its own.
 fn figures(columns: &[Column], shown: &[Figure]) -> Vec<Row> {
     let (mut rows, mut heading) = (Vec::new(), None);
     for &figure in Figure::VARIANTS {
@@ -298,7 +304,8 @@ fn figures(columns: &[Column], shown: &[Figure]) -> Vec<Row> {
     rows
 }
 
-/// The protocols' own traffic, and how their published messages and rumors spread.
+/// Returns the rows about custom protocols: their traffic, and how their published messages and
+/// rumors spread.
 fn protocol_figures(columns: &[Column]) -> Vec<Row> {
     let count = Figure::MessagesSent.formatter();
     let time = Figure::BlockTimeToMost.formatter();
@@ -321,7 +328,7 @@ fn protocol_figures(columns: &[Column]) -> Vec<Row> {
         .collect()
 }
 
-/// The numbers that protocols have set, each as the mean of the nodes.
+/// Returns a row for each value that protocols have set, as the mean of the nodes.
 fn protocol_values(columns: &[Column]) -> Vec<Row> {
     let names: SmallSet<_> = columns
         .iter()

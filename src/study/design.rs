@@ -24,17 +24,20 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 use std::str::FromStr;
 use std::sync::atomic::AtomicBool;
 
-/// A preset for each setting is in memory.
+/// The maximum number of settings in a study, because each has its own preset in memory.
 const MAX_SETTINGS: usize = 10_000;
 
-/// Columns that identify a study, between those of its keys and those of the report.
+/// The name of the CSV column with the program's version. It follows the columns of the varied
+/// keys.
 const VERSION: &str = "version";
+/// The name of the CSV column with the hash that identifies a study's inputs.
 const HASH: &str = "preset_hash";
 
-/// Values of a report that a row does not have. The hash there is that of one setting. Several runs
-/// share the memory of the process. Without the commit, a study can be continued by another build
-/// of the same version. The kinds of events that later versions added would move the columns behind
-/// them.
+/// The values of a report that a sweep's CSV row leaves out.
+///
+/// The report's hash is that of one setting. Several runs share the memory of the process. Without
+/// the commit, a study can be continued by another build of the same version. The kinds of events
+/// that later versions added would move the columns behind them.
 const LEFT_OUT: &[&str] = &[
     VERSION,
     "commit",
@@ -65,16 +68,17 @@ const LEFT_OUT: &[&str] = &[
     "events_earlier_payment",
 ];
 
-/// The version in new rows.
+/// The program version that is written in new rows.
 pub(crate) const THIS_VERSION: &str = env!("CARGO_PKG_VERSION");
 
-/// The verdict of a run that ended because of a mistake in the program.
+/// The verdict of a run that ended because of a bug in the program.
 pub(crate) const CRASHED: &str = "crashed";
 
-/// A figure without a column: 1 for a run that has failed, and 0 for any other.
+/// The name of a derived figure without a CSV column, which is 1 for a run that has failed and 0
+/// for any other.
 pub(super) const FAILURE_RATE: &str = "failure_rate";
 
-/// A part of a study: the runs whose number has this remainder.
+/// One part of a study that is split across machines: the runs whose number has this remainder.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Shard {
     remainder: usize,
@@ -101,7 +105,7 @@ impl FromStr for Shard {
     }
 }
 
-/// A combination of values.
+/// One combination of the varied keys' values, with the preset that results from it.
 pub(crate) struct Setting {
     pub values: Vec<String>,
     pub preset: Preset,
@@ -123,12 +127,13 @@ pub(crate) struct Study {
     pub columns: Vec<String>,
     /// Names of the columns with measured figures, and [`FAILURE_RATE`].
     pub figures: Vec<String>,
-    /// The settings by their values, as [`Vary::identity`] spells them.
+    /// The index of each setting by its values, normalized by [`Vary::identity`].
     keys: HashMap<Vec<String>, usize>,
 }
 
 impl Study {
-    /// Checks all settings.
+    /// Creates a study from a preset, its overrides, the varied keys and the seeds. Fails if any
+    /// combination of values is invalid.
     pub(crate) fn new(
         preset: &str,
         set: &[String],
@@ -280,8 +285,8 @@ impl Study {
         Ok(true)
     }
 
-    /// Takes the columns of a file in which another version has varied the same keys, because each
-    /// version can add columns.
+    /// Adopts the columns of an existing results file if another version has written it with the
+    /// same varied keys, because each version can add columns.
     pub(crate) fn adopt_columns(&mut self, header: Vec<String>, first_row: &[String]) {
         let keys = keys_of(&header);
         if keys == keys_of(&self.columns)
@@ -303,8 +308,8 @@ impl Study {
             .collect()
     }
 
-    /// What identifies the inputs of a setting: the hash of the study, and that of a network which
-    /// only `--vary` names.
+    /// Returns the hash that identifies the inputs of a setting: that of the study, plus that of a
+    /// network file which only `--vary` names.
     fn setting_hash(&self, setting: usize) -> String {
         let network = |preset: &Preset| preset.topology.file().map(|file| file.hash());
         match network(&self.settings[setting].preset)
@@ -315,7 +320,8 @@ impl Study {
         }
     }
 
-    /// The positions of a setting's values, those of the last key change first.
+    /// Returns the index of each key's value in a setting. As the setting's number increases, the
+    /// last key changes fastest.
     fn positions(&self, mut setting: usize) -> Vec<usize> {
         let mut positions: Vec<_> = self
             .vary
@@ -339,8 +345,8 @@ impl Study {
             .collect()
     }
 
-    /// For each combination of the other keys, the settings with the values of this one, in their
-    /// [order](Vary::order).
+    /// Returns the lines of a chart over `key`: for each combination of the other keys, the
+    /// settings with this key's values in [order](Vary::order).
     pub(super) fn lines(&self, key: usize) -> Vec<Vec<usize>> {
         let order = self.vary[key].order();
         let stride: usize = self.vary[key + 1..].iter().map(|vary| vary.values.len()).product();
@@ -351,7 +357,7 @@ impl Study {
             .collect()
     }
 
-    /// What tells the line of a setting from the other lines of a key:
+    /// Formats a setting's values of all keys but `key`, which label its line in a chart:
     /// `links.loss = 5%, relay.fan_out = 3`.
     pub(super) fn other_values(&self, key: usize, setting: usize) -> String {
         let mut pairs = Vec::new();
@@ -363,7 +369,7 @@ impl Study {
         pairs.join(", ")
     }
 
-    /// The cells of the varied keys.
+    /// Returns the CSV cells with a setting's values of the varied keys.
     fn key_cells(&self, setting: usize) -> Vec<String> {
         let cells = |(position, vary): (usize, &Vary)| {
             let number = vary
@@ -408,12 +414,12 @@ impl Study {
         self.seeds.all()[self.seed_position(run)]
     }
 
-    /// The preset of a run, with its seed and what that draws.
+    /// Returns the preset of a run, with its seed and the random values drawn from that.
     pub(crate) fn preset(&self, run: usize) -> Result<Preset, PresetError> {
         self.settings[self.setting(run)].preset.with_seed(self.seed(run))
     }
 
-    /// The cells of a run. Without a report, it crashed.
+    /// Returns the cells of a run's CSV row. `report` is `None` if the run has crashed.
     pub(crate) fn row(&self, run: usize, report: Option<&FullReport>) -> Vec<String> {
         let known = match report {
             Some(report) => csv_cells(report),
@@ -445,8 +451,8 @@ impl Study {
         self.cell(row, VERSION)
     }
 
-    /// Whether another version wrote a row with the same command. Its built-in preset may have
-    /// differed, and so may the hash.
+    /// Returns whether another version of the program wrote a row with the same command. Its
+    /// built-in preset may have differed, and so may the hash.
     fn has_earlier_built_in(&self, row: &[String]) -> bool {
         let (set, changes) = (self.cell(row, "set"), &self.base.changes);
         let has_same_changes = changes.iter().all(|change| set.contains(change))
@@ -458,8 +464,8 @@ impl Study {
             && has_same_changes
     }
 
-    /// The run of a row; `None` if other values or seeds are requested now. Fails if the row is not
-    /// from this study.
+    /// Returns the number of the run that a CSV row is for, or `None` if its values or its seed
+    /// aren't requested this time. Fails if the row is not from this study.
     pub(crate) fn find(&self, row: &[String]) -> Result<Option<usize>, String> {
         let (preset, name) = (self.cell(row, "preset"), &self.base.name);
         let hash = match self.version(row) {
@@ -507,7 +513,7 @@ impl Study {
         Ok(position.map(|position| setting * self.seed_count() + position))
     }
 
-    /// How a file with other columns differs.
+    /// Explains how the columns `found` in an existing file differ from those of this study.
     pub(crate) fn difference(&self, found: &[String]) -> String {
         let keys = |columns: &[String]| {
             let mut keys = keys_of(columns).to_vec();
@@ -557,7 +563,7 @@ fn hash_with_draws(preset: &Preset) -> String {
     }
 }
 
-/// The columns of all varied keys, which come first.
+/// Returns the leading columns of a header, which are those of the varied keys.
 fn keys_of(columns: &[String]) -> &[String] {
     &columns[..columns.iter().take_while(|column| *column != VERSION).count()]
 }
@@ -622,8 +628,9 @@ fn read_setting(
     Ok(Setting { values, preset })
 }
 
-/// Empty figures. Those about double spends, fees, routers and bans are columns only where a run
-/// can have them, so that other files keep the columns of earlier releases.
+/// Returns an empty set of the figures that a study can have, to derive its columns from. Those
+/// about double spends, fees, routers and bans are included only where a run can have them, so that
+/// other files keep the columns of earlier releases.
 fn possible_figures(preset: &Preset, vary: &[Vary]) -> Figures {
     let faults = preset
         .timeline

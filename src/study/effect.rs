@@ -1,36 +1,36 @@
-//! What the values of one varied key did to one figure, and how easily chance explains it.
+//! The effect of one varied key on one figure, with its size and its p-value.
 //!
 //! Two settings are compared with the paired t-test of `compare`. Among many settings, some pair
-//! differs by chance, so each result is multiplied by the number of pairs that could have been
+//! differs by chance, so each p-value is multiplied by the number of pairs that could have been
 //! chosen in its place (Bonferroni's correction).
 
 use super::design::Study;
 use super::summary::Group;
 use rumormill_scenario::measure::chance_in_pairs;
 
-/// A difference may be chance if chance gives one at least this often.
+/// The significance level: a difference whose p-value is at least this may be due to chance.
 pub(super) const LEVEL: f64 = 0.05;
 
-/// A smaller difference is no change, however certain it is: both means could have the same three
-/// digits.
+/// The smallest relative difference that counts as a change, however significant it is. Below it,
+/// both means could have the same three digits.
 pub(super) const LEAST_SIZE: f64 = 0.01;
 
 #[derive(Clone, Debug)]
 pub(super) struct Effect {
     pub figure: usize,
-    /// Two settings that differ only in the key, in the order of its values. If the figure turns, a
-    /// third one is between them.
+    /// The two settings that are compared, which differ only in the key, in the order of its
+    /// values. If the figure peaks or dips in between, that setting is a third one in the middle.
     pub settings: Vec<usize>,
-    /// The difference as a share of the larger mean.
+    /// The effect size: the difference of the means as a fraction of the larger one.
     pub size: f64,
-    /// How often chance gives such a difference, at most. `None` if the settings have fewer than
-    /// two seeds in common.
+    /// The Bonferroni-corrected p-value, which may exceed 1. It is `None` if the settings have
+    /// fewer than two seeds in common.
     pub chance: Option<f64>,
 }
 
 impl Effect {
-    /// The most certain one on any of the key's [lines](Study::lines). `None` if the means are all
-    /// but equal on each.
+    /// Returns the most significant effect of a key on a figure, along any of the key's
+    /// [lines](Study::lines). Returns `None` if the means are nearly equal on each.
     pub(super) fn find(study: &Study, groups: &[Group], key: usize, figure: usize) -> Option<Self> {
         let lines = study.lines(key);
         let is_ordered = study.vary[key].numbers.is_some();
@@ -60,15 +60,15 @@ impl Effect {
     }
 }
 
-/// A figure along one line.
+/// The means of a figure along one line of settings, which differ only in one key.
 struct Curve<'a> {
     groups: &'a [Group],
     figure: usize,
-    /// Those that have the figure.
+    /// The settings on the line that have measured the figure.
     settings: Vec<usize>,
     /// Whether the key's values are numbers.
     is_ordered: bool,
-    /// The number of the key's lines.
+    /// The number of lines that the key has, by which p-values are multiplied.
     lines: usize,
 }
 
@@ -83,8 +83,8 @@ impl Curve<'_> {
             return self.compare(left, right, pairs);
         }
 
-        // Most effects show best at the ends of a range, so the ends get half of the level, and all
-        // other pairs share the rest.
+        // Most effects show best at the ends of a range, so the ends get half of the significance
+        // level, and all other pairs share the rest.
         let ends = self.compare(0, last, 2);
         let extremes = self.compare(left, right, 2 * pairs.saturating_sub(1))?;
         let mut effect = match ends {
@@ -99,7 +99,8 @@ impl Curve<'_> {
         Some(effect)
     }
 
-    /// Whether the highest or the lowest mean differs from both ends.
+    /// Returns whether the mean at `place` differs significantly from those at both ends, so that
+    /// the curve has a peak or a dip there.
     fn turns_at(&self, place: usize, last: usize) -> bool {
         let inner = last.saturating_sub(1);
         [0, last].iter().all(|end| {
@@ -107,7 +108,8 @@ impl Curve<'_> {
         })
     }
 
-    /// The difference between two places, which were one of so many `choices` on this line.
+    /// Tests the difference between two points of the curve, correcting the p-value for this many
+    /// `choices` of pair. Returns `None` if the difference is negligible.
     fn compare(&self, from: usize, to: usize, choices: usize) -> Option<Effect> {
         let difference = self.mean(to) - self.mean(from);
         let size = difference.abs() / self.mean(from).abs().max(self.mean(to).abs());

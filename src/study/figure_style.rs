@@ -22,8 +22,9 @@ pub(super) const MAIN: &[(&str, &str)] = &[
     ("bytes_sent", "Bytes sent"),
 ];
 
-/// The figures that a result is about if it can be, with their names in a sentence. Consequences
-/// come before their causes: that a slow network delays blocks says less than that it wastes them.
+/// The figures that a study's finding is preferably about, in order, each with its name in a
+/// sentence. Consequences come before their causes: that a slow network delays blocks says less
+/// than that it wastes them.
 const LEADS: &[(&str, &str)] = &[
     ("nat_reachable_share", "the share of reachable nodes"),
     ("nat_punch_rate", "the success rate of hole punching"),
@@ -42,7 +43,7 @@ const LEADS: &[(&str, &str)] = &[
     ("bytes_sent", "the traffic"),
 ];
 
-/// The positions of the figures that a result should be about, the best one first.
+/// Returns the indices of the figures that a finding is preferably about, the best one first.
 pub(super) fn leads(columns: &[String]) -> Vec<usize> {
     let mut names: Vec<_> =
         columns.iter().map(String::as_str).filter(|column| is_protocol_mean(column)).collect();
@@ -68,7 +69,7 @@ pub(super) fn is_share(column: &str) -> bool {
     column.ends_with("_rate") || column.ends_with("_share") || column == "protocol_coverage"
 }
 
-/// A figure within a sentence: `the stale rate`.
+/// Returns the name of a figure for use within a sentence, such as `the stale rate`.
 pub(super) fn phrase(column: &str) -> String {
     if let Some((_, phrase)) = LEADS.iter().find(|(name, _)| *name == column) {
         return (*phrase).to_owned();
@@ -79,7 +80,7 @@ pub(super) fn phrase(column: &str) -> String {
     }
 }
 
-/// `Block propagation, p95`
+/// Returns the title of the figure in a CSV column, such as `Block propagation, p95`.
 pub(super) fn title(column: &str) -> String {
     if let Some((_, title)) = MAIN.iter().find(|(name, _)| *name == column) {
         return (*title).to_owned();
@@ -126,7 +127,7 @@ pub(super) struct Unit {
 }
 
 impl Unit {
-    /// The one that suits values of this size.
+    /// Returns the unit that suits a value of this size in a figure's column.
     pub(super) fn of(column: &str, value: f64) -> Self {
         let units: &[_] = match column {
             _ if column.ends_with("_us") => &[(1e3, " ms"), (1e6, " s")],
@@ -141,12 +142,14 @@ impl Unit {
         Self { size, suffix }
     }
 
-    /// A number with three digits, or with all digits before the point.
+    /// Formats a value in this unit with three significant digits, or with all digits before the
+    /// point.
     pub(super) fn number(self, value: f64) -> String {
         self.rounded(value, 3)
     }
 
-    /// The same with more digits, because the ticks of an axis can be close to each other.
+    /// Formats an axis tick in this unit. It has four significant digits, because ticks can be
+    /// close to each other.
     pub(super) fn tick(self, value: f64) -> String {
         self.rounded(value, 4)
     }
@@ -162,12 +165,13 @@ impl Unit {
     }
 }
 
-/// `233 ms`
+/// Formats a value of a figure with a suitable unit, as in `233 ms`.
 pub(super) fn number(column: &str, value: f64) -> String {
     Unit::of(column, value).number(value)
 }
 
-/// `233 ±12 ms`, with the digits that the interval needs, but at most three.
+/// Formats a mean with its confidence interval, as in `233 ±12 ms`. It has the digits that the
+/// interval needs, but at most three.
 pub(super) fn mean(column: &str, sample: &Sample) -> String {
     let unit @ Unit { size, suffix } = Unit::of(column, sample.mean);
     match sample.confidence().map(|half| half / size) {
@@ -180,7 +184,7 @@ pub(super) fn mean(column: &str, sample: &Sample) -> String {
     }
 }
 
-/// The digits after the point of a number with this many digits.
+/// Returns the number of decimal places that show `value` with this many significant digits.
 fn decimals(value: f64, digits: i32) -> usize {
     const MOST: i32 = 12;
     // The logarithm of 0 is infinite.

@@ -13,14 +13,16 @@ use std::fmt::Write;
 
 const TEMPLATE: &str = include_str!("page.html");
 
-/// A longer list of failures is folded, because it would push the chart off the screen.
+/// The maximum number of failures that the page shows expanded. A longer list is collapsed, because
+/// it would push the chart off the screen.
 const MAX_OPEN_FAILURES: usize = 3;
 
-/// Overlapping error bars would otherwise seem to contradict the sentence.
+/// A note below the first chart, whose overlapping error bars would otherwise seem to contradict
+/// the finding.
 const PAIRED: &str =
     "Settings are compared seed by seed, so an effect can be clear although its bars overlap.";
 
-/// `version` is that of the program that made the runs.
+/// Renders the HTML report of a study. `version` is that of the program that made the runs.
 pub(super) fn html(
     study: &Study,
     groups: &[Group],
@@ -138,7 +140,8 @@ fn other_figures(
     html
 }
 
-/// What is wrong with the runs, which comes before any curve; empty if nothing is.
+/// Renders the failed and the unchecked runs as HTML, which goes above the charts. It is empty if
+/// there are none.
 fn failures(study: &Study, groups: &[Group], failed: &[FailedRun], is_open: bool) -> String {
     let runs: u64 = groups.iter().map(|group| group.runs).sum();
     let mut html = String::new();

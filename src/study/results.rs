@@ -16,9 +16,9 @@ use std::io::{
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 
-/// Longest first line, in bytes.
+/// The maximum length of a results file's header line, in bytes.
 const LONGEST_HEADER: u64 = 1 << 20;
-/// What spreadsheets write between cells.
+/// The CSV delimiters that spreadsheets use.
 const SEPARATORS: [u8; 3] = *b",;\t";
 
 pub(crate) struct Results {
@@ -27,9 +27,9 @@ pub(crate) struct Results {
     /// The pipe or device that gets a copy of each row, if the path names one.
     stream: Option<output::file::Output>,
     header: String,
-    /// The position behind the last row.
+    /// The file offset just after the last complete row.
     end: u64,
-    /// The parts before it that the last reading did not keep.
+    /// The byte ranges that the last read has rejected, and that a repair removes.
     unwanted: Vec<Range<u64>>,
 }
 
@@ -42,8 +42,8 @@ impl Drop for Results {
 }
 
 impl Results {
-    /// Opens or creates the file. `compare` returns how the columns of an existing file differ from
-    /// these.
+    /// Opens or creates a results file with these columns, and locks it. `compare` explains how the
+    /// columns of an existing file differ.
     pub(crate) fn open(
         path: &Path,
         columns: &[String],
@@ -145,7 +145,7 @@ impl Results {
                 self.end = start;
                 break;
             } else if text.ends_with(self.header.trim_end()) {
-                // The half of a row may stand before it.
+                // Half a row may precede the header.
                 unwanted.extend((number > 1).then_some(start..position));
                 continue;
             } else if text.trim_matches([' ', '\t', ',']).is_empty() {
@@ -210,7 +210,7 @@ impl Results {
             .seek(SeekFrom::Start(self.end))
             .and_then(|_| self.file.write_all(row.as_bytes()));
         if let Err(error) = written {
-            // What cannot be removed now is removed at the next start.
+            // What cannot be removed here is removed at the next start.
             let _ = self.file.set_len(self.end);
             return Err(self.error(&error));
         }
@@ -236,7 +236,7 @@ impl Results {
     }
 }
 
-/// The error for a file with other results, which stays as it is.
+/// Returns the error for a file that holds the results of another study, and is left untouched.
 pub(crate) fn foreign_file(path: &Path, difference: &str) -> CliError {
     CliError::Usage(format!("--out {}: {difference}. Choose another file", path.display()))
 }
@@ -264,14 +264,15 @@ fn first_lines(file: &File) -> io::Result<impl Iterator<Item = io::Result<String
     Ok(lines.filter(|line| !matches!(line, Ok(line) if names_separator(line))))
 }
 
-/// Whether a line tells spreadsheets what separates the cells, as in `sep=;`.
+/// Returns whether a line is a spreadsheet's delimiter hint, such as `sep=;`.
 fn names_separator(line: &str) -> bool {
     line.trim_matches('"')
         .strip_prefix("sep=")
         .is_some_and(|separator| separator.chars().count() == 1)
 }
 
-/// Copies rows as this program writes them.
+/// Copies a CSV file that a spreadsheet has saved into `new`, with the delimiter and the number
+/// format that this program writes.
 fn convert(mut old: &File, separator: u8, columns: &[String], new: &mut File) -> io::Result<()> {
     old.rewind()?;
     let numbers = saved_numbers(BufReader::new(TextReader::new(old)?), separator, columns);
@@ -298,8 +299,8 @@ fn convert(mut old: &File, separator: u8, columns: &[String], new: &mut File) ->
     new.flush()
 }
 
-/// Splits single lines into cells. A reader of the whole file would take the lines after the half
-/// of a quoted cell for its rest.
+/// A CSV parser for single lines. A parser of the whole file would take the lines after a truncated
+/// quoted cell for the rest of that cell.
 struct Splitter(csv::Reader<Cursor<Vec<u8>>>);
 
 impl Splitter {
@@ -326,8 +327,8 @@ impl Splitter {
         cells.iter().map(str::to_owned).collect()
     }
 
-    /// The same for a line that a spreadsheet saved, which may have added empty cells behind the
-    /// columns.
+    /// Splits a line that a spreadsheet has saved into cells, dropping any empty ones that it has
+    /// added after the last column.
     fn split_saved(&mut self, line: &str, columns: usize) -> Vec<String> {
         let mut cells = self.split(line.trim_end_matches(['\r', '\n']));
         let length =
@@ -361,7 +362,7 @@ fn check_length(line: usize, cells: usize, columns: usize) -> Result<(), String>
     ))
 }
 
-/// Replaces the results. The new file is locked as well.
+/// Atomically replaces the results file, and locks the new one.
 fn replace(path: &Path, write: impl FnOnce(&mut File) -> io::Result<()>) -> io::Result<File> {
     output::file::replace(path, |new| {
         new.try_lock().or_else(ignore_unsupported)?;
@@ -380,7 +381,8 @@ fn lock(file: &File, path: &Path) -> Result<(), CliError> {
     })
 }
 
-/// Some network file systems have no locks.
+/// Treats a locking error as success unless the lock is held, because some network file systems
+/// have no locks.
 fn ignore_unsupported(error: TryLockError) -> io::Result<()> {
     match error {
         TryLockError::WouldBlock => Err(ErrorKind::WouldBlock.into()),

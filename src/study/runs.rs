@@ -17,13 +17,15 @@ use std::sync::{Arc, Mutex};
 use std::thread;
 use std::time::Duration;
 
-/// How often [`for_each`] reports that time has passed.
+/// How long [`for_each`] waits for a result before it calls back without one, so that progress can
+/// be shown.
 const TICK: Duration = Duration::from_secs(1);
 
 pub(crate) struct FinishedRun {
-    /// Whether it lasted until its verdict.
+    /// Whether the run lasted until its verdict.
     pub is_complete: bool,
-    /// How its program was killed from outside, which leaves it incomplete.
+    /// A description of how a protocol's program was killed from outside, if it was. That leaves
+    /// the run incomplete.
     pub kill: Option<String>,
     pub has_failed: bool,
     pub report: FullReport,
@@ -33,11 +35,11 @@ pub(crate) struct FinishedRun {
     /// The lines of [`Report::write_arrivals`], if the plan keeps them.
     pub arrivals: Vec<u8>,
     pub failures: Vec<RunFailure>,
-    /// Why its story has left the script, if it has.
+    /// Why the run deviated from its scripted story, if it did.
     pub departure: Option<String>,
     /// All faults that have begun, with fixed times and nodes.
     pub faults: Vec<TimelineEntry>,
-    /// The times of those that aren't random.
+    /// The start times of the faults that are scripted rather than random.
     pub scripted_times: BTreeSet<Duration>,
 }
 
@@ -50,8 +52,8 @@ pub(crate) fn simulate(
     simulate_for(preset, None, protocols, cancelled)
 }
 
-/// The same with the `duration` of `--duration`, which leaves expectations undecided if it is too
-/// short for them.
+/// Simulates a preset for the `duration` of `--duration`, or else up to its verdict. A duration
+/// that is too short leaves expectations undecided.
 pub(super) fn simulate_for(
     preset: &Preset,
     duration: Option<Duration>,
@@ -76,7 +78,7 @@ impl FinishedRun {
     }
 }
 
-/// What JUnit calls the run with a seed.
+/// Returns the name of the JUnit test suite for the run with a seed.
 pub(super) fn suite_name(preset: &Preset, seed: u64) -> String {
     format!("{}.seed-{seed}", preset.name)
 }
@@ -114,9 +116,9 @@ pub(crate) fn finish(
     }
 }
 
-/// How many runs of a preset can take place at the same time without an effect on their results.
-/// Nodes on sockets run in real time, and would slow each other down. Memory is that of the whole
-/// process. `jobs` is the user's limit.
+/// Returns how many runs of a preset can take place in parallel without affecting their results, up
+/// to the user's limit `jobs`. That is 1 on sockets, where runs would slow each other down, and if
+/// an expectation measures memory, which is that of the whole process.
 pub(crate) fn parallel_runs(preset: &Preset, jobs: Option<NonZeroUsize>) -> usize {
     let measures_memory =
         preset.expectations.iter().any(|expectation| expectation.what == What::Memory);
@@ -127,9 +129,9 @@ pub(crate) fn parallel_runs(preset: &Preset, jobs: Option<NonZeroUsize>) -> usiz
     jobs.map_or(cores, |jobs| jobs.get().min(cores))
 }
 
-/// Does `work` for each item on several threads. `on_result` gets each result on this thread, in
-/// the order in which they are there, and `None` once a second. After `cancelled` is set, no
-/// further work begins.
+/// Does `work` for each item on a pool of threads. `on_result` is called on this thread with each
+/// result in order of completion, and with `None` after each second without one. After `cancelled`
+/// is set, no further work begins.
 pub(crate) fn for_each<I: Send, R: Send>(
     threads: usize,
     items: impl Iterator<Item = I> + Send,
@@ -163,7 +165,8 @@ pub(crate) fn for_each<I: Send, R: Send>(
         let is_idle = started.is_empty();
         // The panic hook has reported a panic.
         started.into_iter().for_each(|thread| drop(thread.join()));
-        // Fewer threads do the same work.
+        // Failing to spawn a thread is only an error if none has started, because fewer threads do
+        // the same work.
         failed.filter(|_| is_idle).map_or(Ok(()), |error| Err(CliError::thread(error)))
     })
 }

@@ -6,7 +6,7 @@
 
 use std::borrow::Cow;
 
-/// What separates thousands beside the point or the comma.
+/// The thousands separators that are recognized besides the point and the comma.
 const GROUPING: [char; 5] = [' ', '\u{a0}', '\u{202f}', '\'', '’'];
 
 /// Columns with strings, which stay as they are.
@@ -22,12 +22,12 @@ const TEXTS: [&str; 9] = [
     "drawn",
 ];
 
-/// What a column contains.
+/// The type of the values in a CSV column, which helps to resolve ambiguous numbers.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Kind {
     Text,
     Whole,
-    /// From 0 to 1.
+    /// A fraction from 0 to 1.
     Share,
     Any,
 }
@@ -55,12 +55,13 @@ impl Kind {
     }
 }
 
-/// What a cell can mean, with the numbers written as this program does.
+/// The possible interpretations of a CSV cell as a number, each normalized to this program's
+/// format.
 enum Reading {
     Unchanged,
-    /// Its decimal mark is a point, and a comma separates the thousands.
+    /// A number with a decimal point, in which any commas separate thousands.
     Point(String),
-    /// The other way around.
+    /// A number with a decimal comma, in which any points separate thousands.
     Comma(String),
     Either {
         point: String,
@@ -86,7 +87,8 @@ impl Reading {
     }
 }
 
-/// The number in a cell, if it is one with this decimal mark and this separator.
+/// Normalizes a cell to a plain number, if it is one with this decimal mark and this thousands
+/// separator.
 fn plain(cell: &str, mark: char, separator: char) -> Option<String> {
     let (whole, fraction) = cell.split_once(mark).unwrap_or((cell, ""));
     let groups: Vec<_> = whole.split(|c| c == separator || GROUPING.contains(&c)).collect();
@@ -108,13 +110,13 @@ fn plain(cell: &str, mark: char, separator: char) -> Option<String> {
     number.parse::<f64>().is_ok().then_some(number)
 }
 
-/// How the numbers of one file are written.
+/// The number format of one CSV file, as inferred from its rows.
 pub(super) struct SavedNumbers<'a> {
     columns: &'a [String],
     kinds: Vec<Kind>,
     has_decimal_points: bool,
     has_decimal_commas: bool,
-    /// Some number is not as this program writes it.
+    /// Whether some number is formatted differently from how this program writes it.
     pub is_foreign: bool,
 }
 
@@ -135,7 +137,7 @@ impl<'a> SavedNumbers<'a> {
         }
     }
 
-    /// Call it for every row before [`Self::read`].
+    /// Learns the file's decimal mark from a row. Call it for every row before [`Self::read`].
     pub(super) fn learn(&mut self, row: &[String]) {
         for (cell, kind) in row.iter().zip(&self.kinds) {
             match Reading::of(cell, *kind) {
@@ -155,7 +157,7 @@ impl<'a> SavedNumbers<'a> {
         }
     }
 
-    /// A cell as this program writes it. Fails if it can mean two numbers.
+    /// Converts a cell to this program's number format. Fails if it can mean two numbers.
     pub(super) fn read<'c>(&self, column: usize, cell: &'c str) -> Result<Cow<'c, str>, String> {
         let kind = self.kinds[column];
         let number = match Reading::of(cell, kind) {

@@ -3,10 +3,10 @@
 use std::fmt;
 use std::str::FromStr;
 
-/// Most seeds of a command, and most runs of a study.
+/// The maximum number of seeds in a command, and of runs in a study.
 pub(crate) const MAX_RUNS: usize = 10_000_000;
 
-/// At least one seed, in ascending order and each once.
+/// A non-empty list of random seeds, in ascending order and without duplicates.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Seeds(Vec<u64>);
 
@@ -49,7 +49,7 @@ impl FromStr for Seeds {
     }
 }
 
-/// As the option takes them: `1..5,9`.
+/// Formats the seeds as `--seeds` accepts them: `1..5,9`.
 impl fmt::Display for Seeds {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let ranges = self.0.chunk_by(|seed, next| seed + 1 == *next).map(|range| match range {

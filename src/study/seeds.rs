@@ -26,7 +26,7 @@ use std::time::Duration;
 pub(crate) struct SeedSearch<'a> {
     pub seeds: &'a Seeds,
     pub jobs: Option<NonZeroUsize>,
-    /// The lowest seed that fails is the last one, however many run at a time.
+    /// Whether to stop at the lowest seed that fails, however many run at a time.
     pub stops_at_failure: bool,
 }
 
@@ -117,10 +117,10 @@ struct Results<'a> {
     reports: Vec<FullReport>,
     junit_suites: Vec<String>,
     arrivals: Option<Output>,
-    /// Runs without a result, because their program was killed.
+    /// The number of runs without a result, because their protocol's program was killed.
     killed: u64,
     failed_seeds: Vec<u64>,
-    /// Runs whose story has left its script.
+    /// The number of runs that deviated from their scripted story.
     departures: u64,
     error: Option<CliError>,
 }
@@ -201,7 +201,7 @@ impl<'a> Results<'a> {
         }
     }
 
-    /// Ends the other runs.
+    /// Records an error, and cancels the remaining runs.
     fn fail(&mut self, error: CliError) {
         self.error.get_or_insert(error);
         self.shutdown.flag.store(true, Ordering::Release);
@@ -272,7 +272,7 @@ impl<'a> Results<'a> {
 
 /// Measures the progress of one of several runs.
 struct SeedProgress {
-    /// The percentages of all runs, added up.
+    /// The sum of the progress of all runs, in percent.
     all: Arc<AtomicU64>,
     own: AtomicU64,
 }

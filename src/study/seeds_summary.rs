@@ -7,7 +7,7 @@ use rumormill_scenario::report::FullReport;
 use rumormill_scenario::state::model::Verdict;
 use rumormill_scenario::values::format::{decimal, exact, plural};
 
-/// Describes the runs that are complete, out of `planned` ones.
+/// Sums up the completed runs of `--seeds` in a few sentences. `planned` is how many were to run.
 pub(super) fn text(runs: &[FullReport], planned: u64) -> String {
     let Some(first) = runs.first() else { return String::new() };
     let all = runs.len() as u64;

@@ -10,14 +10,14 @@ use rumormill_scenario::report::ProtocolFigures;
 use rumormill_scenario::state::model::Verdict;
 use std::path::Path;
 
-/// Longest table, in rows.
+/// The maximum number of settings that the summary table lists.
 const MAX_ROWS: usize = 100;
 
-/// Failed runs that the page lists.
+/// The maximum number of failed runs that the HTML report lists.
 const MAX_FAILURES: usize = 100;
 
-/// Runs whose single figures stay in memory, at about a kilobyte each. A larger study is tested
-/// with its first seeds.
+/// The maximum number of runs whose individual figures stay in memory, at about a kilobyte each. A
+/// larger study's significance tests use only its first seeds.
 const MAX_KEPT_RUNS: usize = 100_000;
 
 /// A run whose row says that it has failed.
@@ -39,17 +39,19 @@ impl FailedRun {
     }
 }
 
-/// The runs of a setting.
+/// The aggregated results of all runs with one setting.
 #[derive(Clone, Default)]
 pub(super) struct Group {
     pub runs: u64,
-    /// Runs with this verdict.
+    /// The number of runs that met their expectations.
     pub met: u64,
+    /// The number of runs that missed an expectation.
     pub missed: u64,
+    /// The number of runs that ended because of a bug in the program.
     pub crashed: u64,
-    /// Runs that are met, although nothing was checked.
+    /// The number of runs that count as met, although nothing was checked.
     pub unchecked: u64,
-    /// One for each of [`Study::figures`].
+    /// The statistics of each of [`Study::figures`] over the runs.
     pub figures: Vec<Sample>,
     /// The figures of each run, by the position of its seed. Empty for a run without a row, and NaN
     /// for a figure that it lacks.
@@ -92,7 +94,8 @@ impl Group {
         self.missed + self.crashed
     }
 
-    /// A figure here and in another group, for each seed with which both have it.
+    /// Returns the values of a figure in this group and in another one, paired by seed, for each
+    /// seed with which both have it.
     pub(super) fn pairs(&self, other: &Self, figure: usize) -> Vec<(f64, f64)> {
         let mut pairs = Vec::new();
         for (own, others) in self.by_seed.iter().zip(&other.by_seed) {
@@ -111,8 +114,8 @@ impl Group {
             || self.by_seed.iter().any(|run| run.get(figure).is_some_and(|value| *value < 0.0))
     }
 
-    /// Whether the groups that have a figure differ in its mean by more than the order of their
-    /// rows explains.
+    /// Returns whether the groups that have a figure differ in its mean by more than rounding
+    /// errors.
     pub(super) fn differ(groups: &[Self], figure: usize) -> bool {
         const ROUNDING: f64 = 1e-12;
         let mut samples =
@@ -122,22 +125,22 @@ impl Group {
     }
 }
 
-/// What the results have of a study.
+/// A study's results, as read from its CSV file and aggregated by setting.
 pub(super) struct Summary {
-    /// One for each setting.
+    /// The aggregated results of each setting.
     pub groups: Vec<Group>,
     /// The version of the program that wrote all rows.
     pub version: String,
     /// Whether each run has a row.
     pub is_done: Vec<bool>,
-    /// The number of rows with other values or seeds.
+    /// The number of rows whose values or seeds aren't part of this study.
     pub others: usize,
-    /// The first ones in the file.
+    /// The first failed runs in the file.
     pub failures: Vec<FailedRun>,
 }
 
-/// Reads the results. Fails if they are not those of this study, or come from several versions of
-/// the program.
+/// Reads and aggregates a study's results. Fails if they are not those of this study, or come from
+/// several versions of the program.
 pub(super) fn read(study: &Study, results: &mut Results) -> Result<Summary, CliError> {
     let path = results.path().to_owned();
     let figure_columns = figure_columns(study);
@@ -236,12 +239,13 @@ fn hides_duplicates(study: &Study, row: &[String]) -> bool {
     study.cell(row, "duplicates").parse().is_ok_and(|count| protocol.hides_duplicates(count))
 }
 
-/// R saves an empty cell as `NA`.
+/// Returns the content of a CSV cell. `NA` counts as empty, because R saves empty cells that way.
 fn content(cell: &str) -> &str {
     if cell == "NA" { "" } else { cell }
 }
 
-/// The number in a cell. That of a figure which the run does not have is empty, and gives NaN.
+/// Parses the number in a CSV cell. An empty cell means that the run doesn't have the figure, and
+/// gives NaN.
 fn read_figure(column: &str, cell: &str) -> Result<f64, CliError> {
     if content(cell).is_empty() {
         return Ok(f64::NAN);
@@ -254,9 +258,9 @@ fn read_figure(column: &str, cell: &str) -> Result<f64, CliError> {
     })
 }
 
-/// A row for each setting with its means. `±` is half of the 95 % confidence interval. Figures are
-/// left out until it fits into `width`, first those that are the same in all rows, and then the
-/// least important.
+/// Formats a table with a row of means for each setting. `±` is half of the 95 % confidence
+/// interval. Figures are left out until it fits into `width`, first those that are the same in all
+/// rows, and then the least important.
 pub(super) fn table(study: &Study, groups: &[Group], width: usize) -> String {
     let is_measured = |figure: usize| groups.iter().any(|group| group.figures[figure].count > 0);
     let shown = |name: &str| {
@@ -296,7 +300,7 @@ fn table_of(study: &Study, groups: &[Group], figures: &[usize]) -> String {
     if others > 0 { format!("{table}and {others} more settings\n") } else { table }
 }
 
-/// Made-up results for the tests of what shows them.
+/// Made-up results for the tests of tables, charts and findings.
 #[cfg(test)]
 pub(super) mod tests {
     use super::*;
@@ -312,7 +316,8 @@ pub(super) mod tests {
         assert!(read_figure("stale", "NB").is_err());
     }
 
-    /// Each figure has a value for each setting and seed.
+    /// Builds the groups of a study from made-up figures, each with a value for every setting and
+    /// seed.
     pub(in crate::study) fn groups(study: &Study, figures: &[(&str, Vec<Vec<f64>>)]) -> Vec<Group> {
         let mut groups = vec![Group::new(study); study.settings.len()];
         for (setting, group) in groups.iter_mut().enumerate() {

@@ -1,4 +1,4 @@
-//! Carries out a study: runs what its results do not have yet, and shows them.
+//! Runs a sweep: simulates the runs that its results file doesn't have yet, and shows the results.
 
 use super::design::{Shard, Study, THIS_VERSION};
 use super::finding::Finding;
@@ -25,22 +25,22 @@ use std::time::Duration;
 /// Interval between two lines of progress without a terminal.
 const LINE_INTERVAL: Duration = Duration::from_secs(30);
 
-/// Failures that a sweep prints. Its results have all of them.
+/// The maximum number of failures that a sweep prints. Its results file has all of them.
 const SHOWN_FAILURES: usize = 5;
 
 /// A study, the part of it that runs here, and its files.
 pub(crate) struct Sweep<'a> {
     pub study: &'a Study,
-    /// The name or path of its preset, as the user wrote it.
+    /// The name or path of the sweep's preset, as the user wrote it.
     pub preset: &'a str,
     /// The file with a row for each run.
     pub out: &'a Path,
-    /// The file for a page with curves.
+    /// The file for the HTML report, if one is wanted.
     pub page: Option<&'a Path>,
     pub shard: Shard,
     /// The highest number of runs at the same time.
     pub jobs: Option<NonZeroUsize>,
-    /// The words of the command that has started it.
+    /// The arguments of the command that started the sweep, including the program's name.
     pub command_line: &'a [String],
 }
 
@@ -55,7 +55,8 @@ pub(crate) struct SweepEnd {
 }
 
 impl Sweep<'_> {
-    /// Completes the results until `cancelled` is set, prints their table, and writes the page.
+    /// Simulates the missing runs until they are done or `cancelled` is set, prints the table of
+    /// results, and writes the HTML report.
     pub(crate) fn run(
         &self,
         protocols: &Protocols,
@@ -141,8 +142,8 @@ impl Sweep<'_> {
         self.study.runs(self.shard).filter(|run| !summary.is_done[*run])
     }
 
-    /// The results of another version can be shown, but not continued: there, the same seed may
-    /// have given another run.
+    /// Fails if results from another version of the program are incomplete. They can be shown, but
+    /// not continued, because the same seed may have given another run there.
     fn check_other_version(&self, summary: &Summary) -> Result<(), CliError> {
         let origin = format!("results of version {} of the program", summary.version);
         if let missing @ 1.. = self.missing(summary).count() {
@@ -286,11 +287,11 @@ impl Sweep<'_> {
     }
 }
 
-/// What has become of the runs so far.
+/// Counters of how a sweep's runs have ended so far.
 struct Counts {
-    /// Those with a row, including earlier ones.
+    /// The number of runs that have a row in the results, including those from earlier starts.
     done: usize,
-    /// The failures that were printed.
+    /// The number of failures that have been printed.
     failed: usize,
     killed: usize,
 }
@@ -322,7 +323,7 @@ fn with_out(command_line: &[String], out: &Path) -> String {
     shell::join(&options)
 }
 
-/// `60 of 180 runs, 2.5 per second`
+/// Formats a sweep's progress, as in `60 of 180 runs, 2.5 per second`.
 fn describe_progress(done: u64, all: u64, rate: Option<f64>) -> String {
     let text = format!("{done} of {all} runs");
     let Some(rate) = rate else { return text };
@@ -332,7 +333,7 @@ fn describe_progress(done: u64, all: u64, rate: Option<f64>) -> String {
     format!("{text}, {:.1} per {unit}", rate * seconds)
 }
 
-/// Checks before the runs that the page has the name of one.
+/// Checks that the path of the HTML report ends in `.html`, unless it is a stream.
 fn check_page(path: &Path) -> Result<(), CliError> {
     if !is_stream(path)
         && !path.extension().is_some_and(|extension| extension.eq_ignore_ascii_case("html"))

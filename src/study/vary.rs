@@ -6,31 +6,32 @@ use rumormill_scenario::values::{parse_bandwidth, parse_duration, parse_share, p
 use std::collections::HashSet;
 use std::str::FromStr;
 
-/// A range of more values needs their number: `50ms..200ms` rarely means 151 values.
+/// The maximum number of values in a range without an explicit count. `50ms..200ms` rarely means
+/// 151 values.
 const MAX_STEPS: f64 = 20.0;
 
-/// Most values of a key.
+/// The maximum number of values in a range of `--vary`.
 const MAX_VALUES: usize = 10_000;
 
 #[derive(Clone, Debug)]
 pub(crate) struct Vary {
     pub key: String,
-    /// As they are written in a file, without quotes.
+    /// The values of the varied key, as they would be written in a preset file, without quotes.
     pub values: Vec<String>,
     /// The unit of all values, and their numbers in it. `None` if some are not numbers, or have
     /// other units.
     pub numbers: Option<(&'static str, Vec<f64>)>,
-    /// The whole argument.
+    /// The whole `--vary` argument, as the user wrote it.
     #[cfg_attr(not(feature = "export"), allow(dead_code, reason = "for pods"))]
     pub text: String,
-    /// The values are told apart by their spelling. To a protocol, the parameters `1.1` and `1.10`
-    /// can be different strings.
+    /// Whether values are told apart by their spelling. To a protocol, the parameters `1.1` and
+    /// `1.10` can be different strings.
     is_literal: bool,
 }
 
 impl Vary {
-    /// What identifies a value, whether it comes from the command line or from a cell of the
-    /// results.
+    /// Returns the canonical form of a value, which is the same whether it comes from the command
+    /// line or from a cell of the results.
     pub(crate) fn identity(&self, value: &str) -> String {
         if self.is_literal { text_cell(value) } else { normalize(value) }
     }
@@ -79,8 +80,8 @@ impl FromStr for Vary {
     }
 }
 
-/// A text that is the same for all spellings of a value, such as `1s` and `1000ms`, and for its
-/// cell in the results.
+/// Normalizes a value to a text that is the same for all its spellings, such as `1s` and `1000ms`,
+/// and for its cell in the results.
 fn normalize(value: &str) -> String {
     match quantity(value) {
         // A share can also be written as a fraction.
@@ -97,7 +98,7 @@ fn numbers(values: &[String]) -> Option<(&'static str, Vec<f64>)> {
     units.iter().all(|other| *other == unit).then_some((unit, numbers))
 }
 
-/// A value as a number with the unit that columns of a report have in their names.
+/// Parses a value as a number, and returns it with its unit as a report's column names spell it.
 fn quantity(text: &str) -> Option<(&'static str, f64)> {
     if let Some(plain) = text.trim().parse().ok().filter(|number: &f64| number.is_finite()) {
         Some(("", plain))
@@ -145,13 +146,14 @@ fn read_values(list: &str, keeps_spelling: bool) -> Result<Vec<String>, String> 
     Ok(values)
 }
 
-/// `50ms-200ms`. Without units it can be a name, or a list of nodes.
+/// Returns whether a value looks like a range written with a dash, as in `50ms-200ms`. Both ends
+/// need units, because otherwise it can be a name or a list of nodes.
 fn is_range_with_dash(value: &str) -> bool {
     let Some((first, last)) = value.split_once('-') else { return false };
     [first, last].iter().all(|end| quantity(end).is_some_and(|(unit, _)| !unit.is_empty()))
 }
 
-/// `1s..10s`, or `1s..10s/4` for four values.
+/// A range of values in `--vary`: `1s..10s`, or `1s..10s/4` for four values.
 struct Range<'t> {
     text: &'t str,
     ends: [Number<'t>; 2],
@@ -160,7 +162,7 @@ struct Range<'t> {
 
 struct Number<'t> {
     value: f64,
-    /// Digits after the point.
+    /// The number of digits after the decimal point.
     decimals: usize,
     unit: &'t str,
 }
@@ -178,7 +180,8 @@ impl<'t> Number<'t> {
 }
 
 impl<'t> Range<'t> {
-    /// `None` if the text is something else, such as the nodes `n0..n3`.
+    /// Parses a range of numbers. Returns `None` if the text is something else, such as the nodes
+    /// `n0..n3`.
     fn read(text: &'t str) -> Option<Self> {
         let (first, rest) = text.split_once("..")?;
         // The unit of a bandwidth contains a slash too.

@@ -11,37 +11,38 @@ use super::figure_style::leads;
 use super::summary::Group;
 use rumormill_node::shared_sort::SharedSort;
 
-/// The part of [`LEVEL`] that the [`leads`] share. All other figures share the rest. Without this,
-/// one of a hundred figures would nearly always seem to have changed.
+/// The part of [`LEVEL`] that is divided among the [`leads`]. All other figures share the rest.
+/// Without this correction, one of a hundred figures would nearly always seem to have changed.
 const LEVEL_OF_LEADS: f64 = 0.8 * LEVEL;
 
-/// An effect of this size goes before a smaller one on a more important figure.
+/// The relative size from which an effect is preferred to a smaller one on a more important figure.
 const LARGE: f64 = 0.2;
 
-/// The result of a study.
+/// The conclusion of a study: which keys changed which figures, in sentences and as a chart to lead
+/// with.
 pub(super) struct Finding {
-    /// The key for the horizontal axis: the first one with a clear effect. `None` if there are no
-    /// two settings to compare.
+    /// The index of the key for the horizontal axis: the first one with a clear effect. It is
+    /// `None` if there are no two settings to compare.
     pub key: Option<usize>,
     /// The figure for the first chart.
     pub figure: Option<usize>,
     /// The settings that the first sentence names.
     pub settings: Vec<usize>,
-    /// One for each key that has several values, that of `key` first. At least one.
+    /// A sentence for each key that has several values, starting with `key`. There is at least one.
     pub sentences: Vec<String>,
     /// The figures that any key has changed.
     pub changed: Vec<usize>,
 }
 
-/// What a key did.
+/// The result of testing whether a varied key had an effect.
 enum Outcome {
-    /// Chance doesn't explain this effect.
+    /// A statistically significant effect.
     Clear(Effect),
-    /// There are too few seeds for a test.
+    /// An effect with too few seeds for a significance test.
     Untested(Effect),
-    /// Chance explains all differences, of which this is the most telling one.
+    /// No difference is significant, and this is the most notable one.
     Unclear(Effect),
-    /// No mean has moved.
+    /// The key changed no figure's mean.
     Same,
 }
 
@@ -53,7 +54,7 @@ impl Outcome {
         }
     }
 
-    /// The lowest one opens the report.
+    /// Returns the sort key by which outcomes are reported. The lowest one opens the report.
     const fn rank(&self) -> u8 {
         match self {
             Self::Clear(_) => 0,
@@ -119,7 +120,7 @@ fn is_compared(study: &Study, groups: &[Group], key: usize) -> bool {
         .any(|line| line.iter().filter(|setting| groups[**setting].runs > 0).count() > 1)
 }
 
-/// Chooses among the effects of a key.
+/// Picks the effect of a key to report, and classifies it by significance.
 fn outcome(effects: &[Effect], leads: &[usize], groups: &[Group]) -> Outcome {
     let main: Vec<_> = leads
         .iter()
@@ -127,7 +128,7 @@ fn outcome(effects: &[Effect], leads: &[usize], groups: &[Group]) -> Outcome {
         .collect();
     let others: Vec<_> = effects.iter().filter(|effect| !leads.contains(&effect.figure)).collect();
 
-    // A figure that is the same everywhere had no chance to be chosen.
+    // A figure that is the same everywhere can't be chosen, so it doesn't count for the correction.
     let varying: Vec<_> =
         (0..groups[0].figures.len()).filter(|figure| Group::differ(groups, *figure)).collect();
     let varying_leads = varying.iter().filter(|figure| leads.contains(figure)).count();
@@ -150,7 +151,8 @@ fn outcome(effects: &[Effect], leads: &[usize], groups: &[Group]) -> Outcome {
     }
 }
 
-/// The first large one of effects in the order of their importance, or else the first.
+/// Returns the first large effect in a list that is ordered by importance, or else the first of any
+/// size.
 fn most_telling<'a>(effects: &[&'a Effect]) -> Option<&'a Effect> {
     effects.iter().find(|effect| effect.size >= LARGE).or(effects.first()).copied()
 }

@@ -7,7 +7,7 @@ use crate::study::figure_style::{mean, number, phrase};
 use crate::study::summary::Group;
 use rumormill_scenario::values::format::plural;
 
-/// What a key did.
+/// Returns a sentence that says what varying a key did.
 pub(super) fn of_key(study: &Study, groups: &[Group], key: usize, outcome: &Outcome) -> String {
     let name = &study.vary[key].key;
     let Some(effect) = outcome.effect() else {
@@ -33,7 +33,8 @@ pub(super) fn of_key(study: &Study, groups: &[Group], key: usize, outcome: &Outc
     }
 }
 
-/// The result of runs among which no key varies. `figure` is the most important one that they have.
+/// Returns the sentence that sums up runs among which no key varies. `figure` is the most important
+/// one that they have.
 pub(super) fn without_comparison(study: &Study, groups: &[Group], figure: Option<usize>) -> String {
     let runs: u64 = groups.iter().map(|group| group.runs).sum();
     let failed: u64 = groups.iter().map(Group::failed).sum();
@@ -95,7 +96,7 @@ impl<'a> Words<'a> {
         }
     }
 
-    /// The effect as a fact.
+    /// Returns a sentence that states a significant effect as a fact, without its final period.
     fn change(&self, key: &str, is_ordered: bool) -> String {
         let Self { figure, first, turn, last } = self;
         let action = if is_ordered { "Raising" } else { "Changing" };

@@ -10,8 +10,8 @@ use std::collections::BTreeSet;
 use std::iter::successors;
 use std::time::Duration;
 
-/// When the first fault begins after the earlier ones were dropped. The nodes need that long to
-/// connect and begin their work.
+/// The time to which the first remaining fault is moved when earlier ones are dropped. The nodes
+/// need that long to connect and begin their work.
 const LEAD: Duration = Duration::from_secs(2);
 /// How much later than before a smaller preset may fail.
 const SLACK: Duration = Duration::from_secs(2);
@@ -23,14 +23,14 @@ const SHORTEST_FAULT: Duration = Duration::from_millis(250);
 pub(super) struct Case {
     pub preset: Preset,
     pub failure: RunFailure,
-    /// The times of the faults that must stay. An expectation is written for the script of its
-    /// preset, and without those steps a correct program could miss it too. A violation or an
-    /// exception is wrong whatever has led to it.
+    /// The start times of the faults that shrinking must keep. An expectation is written for the
+    /// script of its preset, and without those steps a correct program could miss it too. A
+    /// violation or an exception is wrong whatever has led to it.
     pub premise: BTreeSet<Duration>,
 }
 
 impl Case {
-    /// A preset exactly as it was run. `duration` is that of `--duration`.
+    /// Creates a case from a preset exactly as it was run. `duration` is that of `--duration`.
     pub(super) fn as_run(
         preset: &Preset,
         duration: Option<Duration>,
@@ -53,11 +53,11 @@ impl Case {
             && self.preset.triggers.iter().all(|trigger| trigger.fault.is_none())
     }
 
-    /// The same run up to its failure, with the `faults` that it has had, and without its story and
-    /// its other expectations.
+    /// Returns two versions of this case that end at its failure, with the `faults` that it has
+    /// had, and without its story and its other expectations.
     ///
-    /// A preset can't undo a fault after its end. In the first of the two cases such faults end
-    /// with the run, and in the second they last for good. Neither is sure to fail.
+    /// A preset can't undo a fault after its end. In the first version such faults end with the
+    /// run, and in the second they are permanent. Neither is sure to fail.
     pub(super) fn trimmed(&self, faults: Vec<TimelineEntry>) -> [Self; 2] {
         let Self { preset, failure, .. } = self;
         let is_missed = |expectation: &&Expectation| {
@@ -97,8 +97,8 @@ impl Case {
         [ending.ending_at(duration), lasting.ending_at(duration)]
     }
 
-    /// A fault that would end after the run ends with it. If it lasted for good, no program could
-    /// recover from it.
+    /// Makes the case end at `end`, and shortens the faults that would outlast it. They aren't made
+    /// permanent, because no program could recover from that.
     fn ending_at(mut self, end: Duration) -> Self {
         self.preset.duration = Some(end);
         self.preset
@@ -111,15 +111,15 @@ impl Case {
         self
     }
 
-    /// Its preset as it is read from a file.
+    /// Returns the case's preset as it would be after saving it to a file and reading it back.
     ///
     /// # Errors
-    /// Without a fault, another one may have become a mistake.
+    /// Removing one fault may have made another one invalid.
     pub(super) fn as_saved(&self) -> Result<Preset, PresetError> {
         Preset::parse(&self.preset.name, &self.preset.to_toml())
     }
 
-    /// Whether another failure means the same as this one.
+    /// Returns whether another failure is of the same kind as this case's, and so reproduces it.
     pub(super) fn is_repeated_by(&self, other: &RunFailure) -> bool {
         other.kind == self.failure.kind && other.is_unmeasured == self.failure.is_unmeasured
     }
@@ -128,7 +128,7 @@ impl Case {
         plural(self.preset.timeline.len() as u64, "fault", "faults")
     }
 
-    /// `5 faults in 9s`
+    /// Formats the size of the case, as in `5 faults in 9s`.
     pub(super) fn size(&self) -> String {
         format!(
             "{} in {}",
@@ -169,8 +169,8 @@ impl Case {
         cases
     }
 
-    /// More and more of the last faults, moved to the start of the run, each time with how much
-    /// earlier they are.
+    /// Returns ever longer suffixes of the timeline, moved to the start of the run, each with how
+    /// far it was moved.
     fn last_faults(&self) -> impl Iterator<Item = (Vec<TimelineEntry>, Duration)> {
         let timeline = &self.preset.timeline;
         let counts = successors(Some(1), |count| Some(count + 1 + count / 3))

@@ -28,17 +28,18 @@ use std::process::ExitCode;
 use std::sync::atomic::AtomicBool;
 use std::time::{Duration, Instant};
 
-/// Runs that the search for a smaller preset may take. It is no time, so that the result does not
-/// depend on the machine.
+/// The maximum number of runs that shrinking may take. It isn't a time limit, so that the result
+/// does not depend on the machine.
 const BUDGET: u64 = 3_000;
-/// The seeds that are tried for a smaller preset, as distances from its own.
+/// The rounds of seeds that are tried for a smaller preset, as offsets from its own seed.
 const SEEDS: [Range<u64>; 3] = [0..2, 2..8, 8..24];
-/// What the title of a saved preset gets before its number of faults.
+/// The text between a shrunk preset's original title and its number of faults.
 const SHRUNK: &str = " (shrunk to ";
 const NOT_DETERMINISTIC: &str = "The program isn't deterministic: look for a clock, unseeded \
                                  random numbers, or state outside the program";
 
-/// The arguments of `rumormill cluster` with the same names describe most fields.
+/// The settings for `cluster --shrink`, which minimizes a failing run. The arguments of
+/// `rumormill cluster` with the same names describe most fields.
 pub(crate) struct Shrink<'a> {
     pub preset: &'a Preset,
     pub seeds: &'a [u64],
@@ -139,7 +140,7 @@ impl Shrink<'_> {
         Ok(ExitCode::FAILURE)
     }
 
-    /// The file of a case.
+    /// Returns the TOML text of the preset file that is saved for a failing case.
     fn text_of(&self, case: &Case) -> String {
         let title = case
             .preset
@@ -205,7 +206,8 @@ fn report_no_failure(search: &Search<'_>) -> ExitCode {
     ExitCode::SUCCESS
 }
 
-/// The smallest case that repeats the failure of the first one. None runs for more than `longest`.
+/// Searches for the smallest case that repeats the failure of `first`, and also returns why the
+/// search ended. No case runs for more than `longest`.
 fn minimize(
     search: &mut Search<'_>,
     first: &Case,
@@ -252,7 +254,7 @@ fn minimize(
     }
 }
 
-/// Says how far the result can be trusted.
+/// Returns a sentence that says whether the shrunk case is minimal, and how far it can be trusted.
 fn conclusion(case: &Case, end: End, replay: &Replay) -> String {
     let scripted = (case.preset.timeline.len() - case.optional().len()) as u64;
     let text = match (replay, end) {
@@ -296,7 +298,7 @@ fn conclusion(case: &Case, end: End, replay: &Replay) -> String {
     text.to_owned()
 }
 
-/// `at 2s 150ms: kill n1 for 1s`
+/// Formats a timeline entry, as in `at 2s 150ms: kill n1 for 1s`.
 fn describe(TimelineEntry { at, fault }: &TimelineEntry) -> String {
     let duration = fault
         .duration

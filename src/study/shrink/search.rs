@@ -12,25 +12,26 @@ use std::num::NonZeroUsize;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-/// The seeds with which an expectation is tried without the random faults.
+/// The number of seeds with which an expectation is tried without the random faults, as a control.
 const CONTROL_SEEDS: u64 = 8;
 
 pub(super) struct Search<'a> {
     pub protocols: &'a Protocols,
     pub cancelled: &'a AtomicBool,
     pub jobs: Option<NonZeroUsize>,
-    /// Those that were complete, and those among them in which nothing was checked.
+    /// The number of runs that have completed.
     pub runs: u64,
+    /// The number of completed runs in which nothing was checked.
     pub unchecked: u64,
 }
 
-/// What happens when a saved preset is played.
+/// The result of playing a shrunk preset twice, to check that its failure is reproducible.
 #[derive(PartialEq, Eq)]
 pub(super) enum Replay {
     Fails,
-    /// At least one run doesn't fail.
+    /// At least one of the two replays doesn't fail.
     Passes,
-    /// Both runs fail, but they differ.
+    /// Both replays fail, but they differ.
     Varies,
     Interrupted,
 }
@@ -40,9 +41,11 @@ impl Search<'_> {
         self.cancelled.load(Ordering::Acquire)
     }
 
+    /// Simulates one run of a preset.
+    ///
     /// # Errors
-    /// A program couldn't start or was killed, which must not pass for a failure or for the lack of
-    /// one.
+    /// A protocol's program couldn't start or was killed, which must not pass for a failure or for
+    /// the lack of one.
     fn simulate(
         &self,
         preset: &Preset,
@@ -58,9 +61,9 @@ impl Search<'_> {
         }
     }
 
-    /// Runs a preset with these seeds, until one has a failure that `is_wanted`. The case that it
-    /// returns has been seen to fail. Neither that nor the count of runs depends on how many take
-    /// place at a time.
+    /// Runs a preset with these seeds until one has a failure that `is_wanted`, and returns a case
+    /// that has been seen to fail. Neither that case nor the count of runs depends on how many run
+    /// in parallel.
     pub(super) fn first_failing(
         &mut self,
         preset: &Preset,
@@ -92,7 +95,7 @@ impl Search<'_> {
                 }
                 self.runs += 1;
                 self.unchecked += u64::from(run.report.nothing_checked);
-                // That of a protocol is the one that `--seeds` names.
+                // Prefer a protocol's failure, which is the one that `--seeds` reports.
                 let wanted = run.failures.iter().filter(|failure| is_wanted(failure));
                 if let Some(failure) =
                     wanted.min_by_key(|failure| !failure.is_of_protocol()).cloned()
