@@ -11,7 +11,7 @@ use rumormill_scenario::state::model::{
 };
 use std::sync::Arc;
 
-/// What a command for nodes in other processes needs.
+/// Carries out the dashboard's commands on watched nodes, which run in other processes.
 pub(super) struct WatchHost {
     pub host: Host,
     pub commands: NodeCommands,
@@ -20,7 +20,8 @@ pub(super) struct WatchHost {
 }
 
 impl WatchHost {
-    /// Returns `None` if the command needs no answer.
+    /// Carries out a command from the dashboard, and returns its answer, or `None` if it needs
+    /// none.
     pub(super) async fn perform(&self, command: &HostCommand) -> Option<Answer> {
         let snapshot = self.outputs.state.as_ref()?.snapshot();
         let missing = match command {
@@ -52,8 +53,8 @@ impl WatchHost {
         Some(Err(self.host.refusal(missing)))
     }
 
-    /// Stops or resumes the mining of all nodes that run. One that fails doesn't keep the others
-    /// from it.
+    /// Stops or resumes mining on all running nodes. A failure on one node doesn't affect the
+    /// others.
     async fn switch_all_miners(&self, is_on: bool, snapshot: &Snapshot) -> Answer {
         let mut receipts = Vec::new();
         let mut failure = None;

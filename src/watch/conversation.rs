@@ -9,10 +9,12 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::{sleep, timeout};
 
-/// A frozen node keeps its connection open, and never answers.
+/// The timeout for fetching a node's captured messages. A frozen node keeps its connection open,
+/// and never answers.
 const TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Runs until it is aborted.
+/// Polls a watched node for the messages on one link, and passes them to the dashboard. It runs
+/// until its task is aborted.
 pub(super) async fn follow(
     mut reader: ConversationReader,
     commands: NodeCommands,

@@ -17,14 +17,15 @@ use std::path::Path;
 use std::sync::Arc;
 use tokio::task::AbortHandle;
 
-/// What is watched. The arguments of `rumormill watch` with the same names describe the fields.
+/// The settings of a `rumormill watch` session. The arguments with the same names describe the
+/// fields.
 pub(crate) struct Watch<'a> {
     pub nodes: &'a [String],
     pub token: Option<String>,
     pub name: &'a str,
     pub topology: ClassTopology,
     pub page: Option<&'a Path>,
-    /// Other origins whose pages may join.
+    /// Other web origins whose pages may join the class.
     pub origins: &'a [String],
     pub record: Option<&'a Path>,
     pub report: Option<&'a Path>,
@@ -42,19 +43,20 @@ impl Watch<'_> {
     }
 }
 
-/// Nodes in other processes.
+/// The nodes in other processes that a session follows and controls over RPC.
 pub(super) struct RemoteNodes {
     host: Host,
     names: Vec<String>,
     token: Option<String>,
     aggregator: Aggregator,
     commands: NodeCommands,
-    /// The task that follows the conversation on the screen.
+    /// The task that polls the messages of the link that is on the screen.
     listening: Option<AbortHandle>,
 }
 
 impl RemoteNodes {
-    /// Gives each node its row at once, because the tasks that follow them start in any order.
+    /// Creates the set of watched nodes. Each gets its row at once, because the tasks that follow
+    /// them start in any order.
     pub(super) fn new(
         host: Host,
         names: Vec<String>,
@@ -78,7 +80,7 @@ impl RemoteNodes {
         }
     }
 
-    /// Also follows the user's nodes that start on this machine later.
+    /// Starts a task that finds and follows the user's nodes that start on this machine later.
     pub(super) fn follow_new(&self) {
         let known = self.names.iter().cloned().collect();
         tokio::spawn(follow_new(

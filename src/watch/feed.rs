@@ -6,7 +6,8 @@ use serde_json::value::RawValue;
 use std::sync::Arc;
 use tokio::sync::broadcast::error::TryRecvError;
 
-/// Whether the dashboard needs a line. It knows the names.
+/// Returns whether an event is sent to the teacher's dashboard. Peer names aren't, because it knows
+/// them.
 fn is_reported(line: &EventLine) -> bool {
     line.name != "peer-names"
 }

@@ -9,10 +9,10 @@ use rumormill_scenario::state::model::LogLevel;
 use std::net::IpAddr;
 use std::path::Path;
 
-/// The parts of the instructions that don't depend on this machine's address.
+/// The parts of the instructions for joining a class that don't depend on this machine's address.
 pub(super) struct Invitation {
     node_port: u16,
-    /// `None` if the program was built without the page.
+    /// The port of the browser page, or `None` if the program was built without the page.
     page_port: Option<u16>,
     has_qr_code: bool,
 }

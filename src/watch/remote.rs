@@ -18,17 +18,24 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::{Instant, sleep, sleep_until, timeout, timeout_at};
 
-/// First and longest time between two attempts to connect.
-const RETRY: (Duration, Duration) = (Duration::from_secs(1), Duration::from_secs(4));
-/// A node reports its traffic every second. After this time without an event it is asked, because a
-/// cluster may just be paused.
+/// The time between the first attempts to reconnect to a watched node. It doubles with each
+/// failure.
+const MIN_BACKOFF: Duration = Duration::from_secs(1);
+/// The longest time between two attempts to reconnect to a watched node.
+const MAX_BACKOFF: Duration = Duration::from_secs(4);
+/// How long a watched node may send no events before it is probed. A node reports its traffic every
+/// second, but a cluster may just be paused.
 const QUIET: Duration = Duration::from_secs(2);
-/// How long it may take to answer then.
+/// The timeout for the probe of a node that has stopped sending events.
 const ANSWER: Duration = Duration::from_millis(1_500);
-/// A server without a history does not tell where its current state ends. That is at the first such
-/// pause, or else after such a time.
-const END_OF_STATE: (Duration, Duration) = (Duration::from_millis(200), Duration::from_secs(2));
-/// A crash is dated at the node's last sign of life, which can be this much earlier.
+/// The pause in a new subscription's events that is taken for the end of the current state. A
+/// server without a history does not mark that end.
+const END_OF_STATE_PAUSE: Duration = Duration::from_millis(200);
+/// The longest time for which a new subscription's events count as the current state, if the server
+/// does not mark its end.
+const END_OF_STATE_TIMEOUT: Duration = Duration::from_secs(2);
+/// How much earlier than a crash its recorded time can be, because it is dated at the node's last
+/// heartbeat.
 const LAST_BEAT: Duration = Duration::from_secs(3);
 /// Interval at which the list of the user's nodes is read.
 pub(super) const SEARCH: Duration = Duration::from_secs(1);
@@ -51,7 +58,7 @@ pub(super) fn own_nodes() -> Vec<String> {
     nodes
 }
 
-/// Follows those of [`own_nodes`] that start later than the `known` ones.
+/// Polls [`own_nodes`] forever, and follows each node that isn't among the `known` ones.
 pub(super) async fn follow_new(
     mut known: BTreeSet<String>,
     token: Option<String>,
@@ -85,7 +92,8 @@ pub async fn follow(
         ended: None,
     };
     commands.set(&node, None).await;
-    let (mut pause, mut last_failure) = (RETRY.0, None);
+    let mut pause = MIN_BACKOFF;
+    let mut last_failure = None;
     loop {
         let began = Instant::now();
         let result = async {
@@ -97,9 +105,9 @@ pub async fn follow(
         let failure = result.await.err().map(|error| watched.outage_of(error));
         commands.set(&node, None).await;
         pause = if failure.is_some() && last_failure.is_some() {
-            (pause * 2).min(RETRY.1)
+            (pause * 2).min(MAX_BACKOFF)
         } else {
-            RETRY.0
+            MIN_BACKOFF
         };
         // A node that starts again has no server for a moment.
         let may_be_starting =
@@ -118,20 +126,20 @@ pub async fn follow(
 #[derive(Clone, PartialEq, Eq)]
 enum Outage {
     Stopped(String),
-    /// It may still run.
+    /// The node doesn't answer, for this reason, but may still be running.
     Silent(String),
 }
 
 struct Watched {
     source: SourceName,
     aggregator: Aggregator,
-    /// It has run on this machine.
+    /// Whether the node has been seen running on this machine.
     was_local: bool,
-    /// What the dashboard shows.
+    /// The outage that the dashboard currently shows for the node, if any.
     outage: Option<Outage>,
     /// When the last subscription began.
     attached: Option<Time>,
-    /// The end of the last run that was read from its data directory.
+    /// When the node's last run ended, as last read from its data directory.
     ended: Option<Time>,
 }
 
@@ -232,7 +240,8 @@ impl Watched {
     }
 }
 
-/// Returns the lines that describe the past and the present of a server, and those that follow.
+/// Subscribes to a server's events. Returns the lines that describe its history and its current
+/// state, and the subscription for those that follow.
 async fn subscribe(client: &Client) -> Result<(Vec<Box<RawValue>>, Subscription), ClientError> {
     if let Ok(mut events) = client.events_with_history().await {
         let mut lines: Vec<Box<RawValue>> = Vec::new();
@@ -247,9 +256,10 @@ async fn subscribe(client: &Client) -> Result<(Vec<Box<RawValue>>, Subscription)
     }
     let mut events = client.events().await?;
     let mut lines = vec![events.next().await?];
-    let end = Instant::now() + END_OF_STATE.1;
+    let end = Instant::now() + END_OF_STATE_TIMEOUT;
     while Instant::now() < end
-        && let Ok(line) = timeout_at(end.min(Instant::now() + END_OF_STATE.0), events.next()).await
+        && let Ok(line) =
+            timeout_at(end.min(Instant::now() + END_OF_STATE_PAUSE), events.next()).await
     {
         lines.push(line?);
     }

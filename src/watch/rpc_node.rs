@@ -1,4 +1,4 @@
-//! The way to a watched node: the RPC method for each of its commands.
+//! Carries out commands on a watched node, by mapping each to its RPC method.
 
 use crate::rpc::client::{CallError, Client};
 use rumormill_node::chain::Hash256;
@@ -14,7 +14,7 @@ use tokio::sync::Mutex;
 /// Sends commands to the nodes that this dashboard follows.
 #[derive(Clone, Default)]
 pub struct NodeCommands {
-    /// `None`: there is no connection at the moment.
+    /// The RPC client of each watched node by name, or `None` while it isn't connected.
     clients: Arc<Mutex<SmallMap<String, Option<Arc<Client>>>>>,
     /// The hashes per second of the nodes whose mining the user has stopped, by index. Before
     /// 0.1.7, a node forgets them.
@@ -46,6 +46,8 @@ impl NodeCommands {
         NodeExecutor { access, index, name: &name }.execute(request).await
     }
 
+    /// Returns the RPC client for the node with this index on the dashboard.
+    ///
     /// # Errors
     /// Why the node takes no commands, for the user.
     async fn client_of(

@@ -24,11 +24,11 @@ use std::time::Duration;
 use tokio::sync::mpsc;
 use tokio::time::Instant;
 
-/// How often the class gets orders, and its ranking is updated.
+/// How often a class's members get their orders, and its ranking is updated.
 const CLASS_INTERVAL: Duration = Duration::from_secs(1);
 
-/// Connections of the node that others join. A class may share one IP address, so that is not
-/// limited.
+/// The maximum number of inbound connections to the teacher's node. There is no limit per IP
+/// address, because a class may share one.
 const MAX_INBOUND: usize = 1_000;
 
 /// Runs a class on a port until the shutdown.
@@ -84,7 +84,7 @@ pub(crate) async fn run(
         }
     };
 
-    // Before the members are disconnected.
+    // Take the last snapshot before the members are disconnected.
     let last = session.outputs.state.as_ref().map(|run| run.snapshot());
     let results = teacher.report.zip(last).map(|(report, last)| report.data(&last, system_time()));
     teacher.node.stop().await.map_err(|error| CliError::Runtime(error.to_string()))?;
@@ -180,7 +180,8 @@ impl Teacher {
     }
 }
 
-/// Merges the records of the members, who get the indices after the teacher's.
+/// Creates the aggregator that merges the records of a class's members, who get the node indices
+/// after the teacher's.
 fn aggregate(
     events: EventSink,
     outputs: Arc<Outputs>,
