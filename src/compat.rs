@@ -28,7 +28,7 @@ pub mod run_state {
 pub mod scenario {
     pub use rumormill_scenario::{NodeCommand as PeerCommand, node_command as peer_command, *};
 
-    /// The kinds of events.
+    /// The names of all kinds of node events.
     pub const EVENTS: &[&str] = rumormill_node::proto::Event::NAMES;
 }
 
@@ -46,13 +46,14 @@ pub mod telemetry {
     }
 }
 
-/// What [`rpc`](crate::rpc) re-exports, because it was defined there.
+/// Items that [`rpc`](crate::rpc) still re-exports, because earlier releases defined them there.
 pub(crate) mod moved_from_rpc {
     #[deprecated(since = "0.1.1", note = "use `session::EventLine`")]
     pub use crate::session::EventLine;
 }
 
-/// What [`rpc::client`](crate::rpc::client) re-exports, because it was defined there.
+/// Items that [`rpc::client`](crate::rpc::client) still re-exports, because earlier releases
+/// defined them there.
 #[cfg(feature = "rpc")]
 pub(crate) mod moved_from_client {
     use crate::rpc::client::ClientError;
@@ -63,7 +64,8 @@ pub(crate) mod moved_from_client {
     }
 }
 
-/// What [`watch`](crate::watch) re-exports, because it was defined there.
+/// Items that [`watch`](crate::watch) still re-exports, because earlier releases defined them
+/// there.
 pub(crate) mod moved_from_watch {
     #[deprecated(since = "0.1.1", note = "use `rumormill_scenario::class`")]
     pub use rumormill_scenario::class::{
@@ -72,8 +74,8 @@ pub(crate) mod moved_from_watch {
     };
 }
 
-/// What [`cli::compare`](crate::cli::compare) re-exports: its items from the time when reports were
-/// untyped, or had no figures of protocols.
+/// Items that [`cli::compare`](crate::cli::compare) still re-exports, from releases whose reports
+/// were untyped or had no protocol figures.
 pub(crate) mod moved_from_compare {
     use crate::error::CliError;
     use crate::study::compare::{self, Format, style};
@@ -83,7 +85,7 @@ pub(crate) mod moved_from_compare {
     use serde_json::{Value, json};
     use std::path::Path;
 
-    /// Runs with the same settings, which are a column of the table.
+    /// The reports of runs with the same settings, which form one column of a comparison table.
     pub struct Runs {
         pub name: String,
         pub reports: Vec<RunReport>,
@@ -104,12 +106,13 @@ pub(crate) mod moved_from_compare {
         }
     }
 
-    /// What the runs are, and all their figures with the change relative to the first column.
+    /// Formats a comparison table: a description of the runs, and all their figures with the change
+    /// relative to the first column.
     pub fn side_by_side(columns: &[Runs]) -> String {
         compare::side_by_side(&columns.iter().map(Runs::to_column).collect::<Vec<_>>())
     }
 
-    /// Only some figures of the runs.
+    /// Formats a comparison table with only the figures in `shown`.
     pub fn figures_side_by_side(columns: &[Runs], shown: &[Figure]) -> String {
         compare::figures_side_by_side(
             &columns.iter().map(Runs::to_column).collect::<Vec<_>>(),
@@ -211,6 +214,6 @@ mod commands {
     }
 }
 
-// The guard had these traits in earlier releases. A panic cannot leave it half changed.
+// `LogGuard` had these traits in earlier releases. A panic cannot leave it half changed.
 impl std::panic::RefUnwindSafe for crate::session::log::LogGuard {}
 impl std::panic::UnwindSafe for crate::session::log::LogGuard {}

@@ -10,7 +10,8 @@ pub enum CliError {
     /// An invalid argument, configuration or file: exit code 2.
     #[error("{0}")]
     Usage(String),
-    /// This machine does not allow it at the moment: exit code 1.
+    /// A failure at run time, caused by the state of the machine rather than the arguments: exit
+    /// code 1.
     #[error("{0}")]
     Runtime(String),
     #[error(transparent)]

@@ -22,29 +22,31 @@ use tokio::sync::broadcast;
 /// Interval between the snapshots that a dashboard draws: four a second look live and cost little.
 /// Without new events, RPC answers within this time show the same snapshot.
 pub const SNAPSHOT_INTERVAL: Duration = Duration::from_millis(250);
-/// How long events of a run in virtual time are collected. It may produce many.
+/// How long the events of a run in virtual time are batched before they are processed. Such a run
+/// may produce many.
 const VIRTUAL_BATCH: Duration = Duration::from_millis(20);
-/// Events that wait for a subscriber.
+/// The maximum number of events that can be queued for a subscriber.
 const SUBSCRIBER_EVENTS: usize = 8_192;
-/// Time services correct less than this in small steps.
+/// The size below which a change of the system clock is ignored. Time services make such
+/// corrections in small steps.
 const SMALL_CORRECTION: Duration = Duration::from_secs(1);
 /// Capacity of the queue of a run in virtual time: several times the events of one slice at full
 /// speed.
 const VIRTUAL_CAPACITY: usize = 1 << 18;
 
-/// The clock of a run.
+/// The clock of a run: either the system clock, or a virtual time that a runner or a replay sets.
 #[derive(Clone, Default)]
 pub struct RunClock {
     /// The time that a runner or a replay has set, in microseconds since the Unix epoch; `None`:
     /// the system's clock.
     virtual_time: Option<Arc<AtomicU64>>,
-    /// How far the run was behind its clock at most since this was last read, in microseconds.
+    /// The largest lag of the run behind its clock since this field was last read, in microseconds.
     lag: Arc<AtomicU64>,
 }
 
 impl RunClock {
-    /// A clock that moves only with [`Self::set`]. A cluster has one on sockets too, where its
-    /// runner follows real time.
+    /// Creates a clock that moves only with [`Self::set`]. A cluster on sockets has one too, which
+    /// its runner keeps at real time.
     pub fn starting_at(start: Time) -> Self {
         Self { virtual_time: Some(Arc::new(AtomicU64::new(start.0))), lag: Arc::default() }
     }
@@ -55,25 +57,25 @@ impl RunClock {
             .map_or_else(system_time, |time| Time(time.load(Ordering::Acquire)))
     }
 
-    /// How far real time is ahead of the system clock, because that was set back. Small corrections
-    /// do not count.
+    /// Returns how far real time is ahead of the system clock, because the system clock was set
+    /// back. Small corrections do not count.
     pub fn lead(&self) -> Duration {
         let lead = if self.virtual_time.is_some() { Duration::ZERO } else { clock_lead() };
         if lead < SMALL_CORRECTION { Duration::ZERO } else { lead }
     }
 
-    /// Sets the time of a run that is behind its clock by `lag`.
+    /// Sets the virtual time, and records that the run is `lag` behind its clock.
     pub fn set(&self, now: Time, lag: Duration) {
         self.virtual_time.iter().for_each(|time| time.store(now.0, Ordering::Release));
         self.lag.fetch_max(u64::try_from(lag.as_micros()).unwrap_or(u64::MAX), Ordering::AcqRel);
     }
 
-    /// The longest lag since this was last called.
+    /// Returns the longest lag since the previous call, and resets it.
     fn take_lag(&self) -> Duration {
         Duration::from_micros(self.lag.swap(0, Ordering::AcqRel))
     }
 
-    /// A queue that is large enough for the events of such a run.
+    /// Creates an event queue that is large enough for a run on this clock.
     pub fn queue(&self) -> Arc<EventQueue> {
         if self.virtual_time.is_some() {
             EventQueue::with_capacity(VIRTUAL_CAPACITY)
@@ -83,17 +85,17 @@ impl RunClock {
     }
 }
 
-/// A line of a recording, for all subscribers.
+/// An event in the JSON form that a recording has, as it is broadcast to subscribers.
 #[derive(Clone, Debug)]
 pub struct EventLine {
-    /// `None`: it concerns the whole run.
+    /// The index of the node that the event is about, or `None` if it concerns the whole run.
     pub node: Option<u32>,
-    /// The name of the event or control; empty for the header.
+    /// The name of the node event or run event. It is empty for the recording's header.
     pub name: &'static str,
     pub json: Arc<RawValue>,
 }
 
-/// Changes the log level. Returns why a level is invalid.
+/// A callback that changes the log level, or returns why the level is invalid.
 pub type SetLevel = Box<dyn Fn(&str) -> Result<(), String> + Send + Sync>;
 
 /// A snapshot, and what the diagnosis has concluded from it.
@@ -102,30 +104,33 @@ type Assessed = (Arc<Snapshot>, Arc<Assessment>);
 /// The latest snapshot, for the thread that draws it.
 pub(crate) type RunSlot = Arc<Mutex<RunSnapshot>>;
 
-/// The same without the facts that only a [`RunSnapshot`] has.
+/// The latest [`Snapshot`], shared with another program's thread that draws it. It lacks the facts
+/// that only a [`RunSnapshot`] has.
 pub type SnapshotSlot = Arc<Mutex<Arc<Snapshot>>>;
 
 struct Folded {
     fold: EventFold,
-    /// The last snapshot and when it was made, until something happens.
+    /// The cached snapshot and the time it was taken. The next event clears it.
     snapshot: Option<(Instant, Assessed)>,
 }
 
-/// Follows a run while it lasts.
+/// The live state of a run. It folds events into snapshots on its own thread, and broadcasts them
+/// to subscribers.
 pub struct LiveRun {
     run: RunInfo,
     clock: RunClock,
     queue: Arc<EventQueue>,
     state: Mutex<Folded>,
     subscribers: broadcast::Sender<EventLine>,
-    /// Set if there is a dashboard.
+    /// The slot in which snapshots are published for the dashboard, set if there is one.
     drawn: OnceLock<RunSlot>,
-    /// Set if another program draws it.
+    /// The slot in which snapshots are published for another program to draw, set by
+    /// [`LiveRun::draw`].
     drawn_elsewhere: OnceLock<SnapshotSlot>,
     /// The nodes that a cluster doesn't start with. Events can't tell them from those that it is
     /// about to start.
     late_nodes: OnceLock<BTreeSet<u32>>,
-    /// Where the node or the cluster keeps its data, if it does.
+    /// The data directory of the node or the cluster, if it has one.
     directory: OnceLock<PathBuf>,
     thread: Mutex<Option<JoinHandle<()>>>,
 }
@@ -166,7 +171,7 @@ impl LiveRun {
         self.late_nodes.get_or_init(|| nodes);
     }
 
-    /// Whether the run has begun without this node.
+    /// Returns whether this node joins the cluster later, rather than at the start of the run.
     #[cfg(feature = "rpc")]
     pub(crate) fn is_late(&self, node: u32) -> bool {
         self.late_nodes.get().is_some_and(|nodes| nodes.contains(&node))
@@ -181,7 +186,8 @@ impl LiveRun {
         self.directory.get().cloned()
     }
 
-    /// See [`RunState::bytes_sent`](rumormill_scenario::state::RunState::bytes_sent).
+    /// Returns the number of bytes that a node has sent. See
+    /// [`RunState::bytes_sent`](rumormill_scenario::state::RunState::bytes_sent).
     pub(crate) fn bytes_sent(&self, node: u32) -> u64 {
         self.process().fold.state.bytes_sent(node)
     }
@@ -190,22 +196,23 @@ impl LiveRun {
         self.process().fold.state.bytes_received(node)
     }
 
-    /// A sink for the nodes' events.
+    /// Returns a sink through which nodes feed their events into this run.
     pub fn sink(&self) -> EventSink {
         self.queue.sink()
     }
 
-    /// Adds a change that no event reports.
+    /// Queues a run event: a change that no node's event reports.
     pub fn control(&self, at: Time, control: RunEvent) {
         self.queue.control(at, control);
     }
 
-    /// Says what runs the nodes. Call it before the first snapshot is drawn.
+    /// Declares which kind of host runs the nodes. Call it before the first snapshot is drawn.
     pub(crate) fn declare(&self, host: Host) {
         self.process().fold.state.report(HostReport::Identity(host));
     }
 
-    /// Tells the dashboard something, after all that has happened so far.
+    /// Passes a report from the host to the dashboard, if there is one, ordered after all events so
+    /// far.
     pub(crate) fn report(&self, report: HostReport) {
         if self.drawn.get().is_some() {
             self.process().fold.state.report(report);
@@ -230,15 +237,16 @@ impl LiveRun {
         self.queue.wait_for_room(4, cancelled);
     }
 
-    /// Begins to make snapshots for a dashboard, with the title of `run`. The first one already
-    /// shows the start.
+    /// Starts publishing snapshots, with the title of `run`, for a dashboard that another program
+    /// draws. The first one already shows the start.
     pub fn draw(&self, run: &RunInfo, controls: Abilities, log_level: LogLevel) -> SnapshotSlot {
         self.process().fold.state.base.controls = controls;
         let first = Arc::clone(&lock(&self.draw_run(run, log_level)).snapshot);
         Arc::clone(self.drawn_elsewhere.get_or_init(|| Arc::new(Mutex::new(first))))
     }
 
-    /// The same for our own dashboard.
+    /// Starts publishing snapshots, with the title of `run`, for the built-in dashboard, and
+    /// returns their slot.
     pub(crate) fn draw_run(&self, run: &RunInfo, log_level: LogLevel) -> RunSlot {
         self.set_description(run);
 
@@ -302,7 +310,8 @@ impl LiveRun {
         }
     }
 
-    /// Processes what has arrived.
+    /// Folds all queued events into the state, broadcasts them to subscribers, and returns the
+    /// locked state.
     fn process(&self) -> MutexGuard<'_, Folded> {
         let mut state = lock(&self.state);
         let Folded { fold, snapshot } = &mut *state;
@@ -324,14 +333,14 @@ impl LiveRun {
         EventLine { node, name: line.name(), json: line.to_json(self.run.start).into() }
     }
 
-    /// Returns the lines that describe the current state, the header of a recording first, and all
-    /// lines that follow.
+    /// Subscribes to the run's events. Returns a recording's header and the lines that describe the
+    /// current state, and a receiver for all later lines.
     pub fn subscribe(&self) -> (Vec<EventLine>, broadcast::Receiver<EventLine>) {
         self.subscribe_with(false)
     }
 
-    /// The same, and if the run is that of a single node and it is `with_history`, its history
-    /// between the two.
+    /// Subscribes to the run's events like [`Self::subscribe`]. With `with_history`, the initial
+    /// lines of a single node's run end with its history.
     pub(crate) fn subscribe_with(
         &self,
         with_history: bool,
@@ -352,7 +361,7 @@ impl LiveRun {
         (lines, self.subscribers.subscribe())
     }
 
-    /// Passes on what has happened so far. Returns whether there are subscribers.
+    /// Broadcasts all queued events, and returns whether there are any subscribers.
     pub(crate) fn flush(&self) -> bool {
         drop(self.process());
         self.subscribers.receiver_count() > 0
@@ -362,17 +371,17 @@ impl LiveRun {
         &self.run
     }
 
-    /// See [`RunClock::lead`].
+    /// Returns how far real time is ahead of the system clock. See [`RunClock::lead`].
     pub(crate) fn clock_lead(&self) -> Duration {
         self.clock.lead()
     }
 
-    /// The journal of a single node.
+    /// Returns the incidents in the journal of a single node.
     pub(crate) fn journal(&self) -> Vec<Incident> {
         self.process().fold.state.journal(0).to_vec()
     }
 
-    /// The current state of the run.
+    /// Returns a snapshot of the run's current state.
     pub fn snapshot(&self) -> Arc<Snapshot> {
         self.assessed().0
     }
@@ -390,8 +399,8 @@ impl LiveRun {
         assessed
     }
 
-    /// Processes the last events. Returns the last state that the dashboard has shown, if there is
-    /// one.
+    /// Processes the last events and stops the run's thread. Returns the last snapshot that the
+    /// dashboard has shown, if there is one.
     pub fn close(&self) -> Option<Arc<Snapshot>> {
         self.queue.close();
         if let Some(thread) = lock(&self.thread).take() {

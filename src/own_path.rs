@@ -3,8 +3,8 @@
 use std::io;
 use std::path::PathBuf;
 
-/// Linux needs `/proc` for this. Without it, the name by which the program was started leads to the
-/// same file.
+/// Returns the path of this program's executable. Linux needs `/proc` for that, so it falls back on
+/// the name by which the program was started.
 pub(crate) fn own_path() -> io::Result<PathBuf> {
     let error = match std::env::current_exe() {
         Ok(path) => return Ok(path),

@@ -16,7 +16,7 @@ pub(crate) enum Reason {
     Signal,
     /// The user quit the dashboard.
     Quit,
-    /// They have picked something else to run.
+    /// The user has picked another preset or lesson to run.
     Switch(Choice),
     /// The reader of standard output has closed the pipe.
     OutputClosed,
@@ -42,7 +42,7 @@ impl Reason {
 #[derive(Clone)]
 pub(crate) struct Shutdown {
     reason: watch::Sender<Option<Reason>>,
-    /// Set by the trigger, for threads that poll.
+    /// Set once the shutdown is triggered, for threads that poll.
     pub flag: Arc<AtomicBool>,
     failure: Arc<OnceLock<String>>,
     earlier_runs: Arc<AtomicU64>,
@@ -74,7 +74,8 @@ impl Shutdown {
         });
     }
 
-    /// If the run has ended for a switch, returns what to run next, and can be triggered again.
+    /// If the run has ended for a switch of presets, returns what to run next, and resets the
+    /// shutdown so that it can be triggered again.
     pub(crate) fn begin_next_run(&self) -> Option<Choice> {
         let mut next = None;
         self.reason.send_modify(|current| {
@@ -143,7 +144,7 @@ pub(crate) fn install_panic_hook(shutdown: Shutdown) {
     }));
 }
 
-/// The message and the location.
+/// Formats a panic's message and source location.
 fn describe(info: &PanicHookInfo<'_>) -> String {
     let message = info.payload_as_str().unwrap_or("no message");
     let location = info

@@ -1,4 +1,4 @@
-//! The answer to a request for a file of the page: compressed, and with a tag by which a browser
+//! Responds to a request for one of the page's files: gzipped, and with an ETag by which a browser
 //! revalidates its copy.
 
 use flate2::Compression;
@@ -15,8 +15,8 @@ use std::sync::Mutex;
 
 type Answer = Response<Full<Bytes>>;
 
-/// The latest version of each file that was asked for with compression. A whole class asks for the
-/// program at the same moment.
+/// A cache of the latest gzipped version of each requested file. A whole class asks for the
+/// WebAssembly program at the same moment.
 #[derive(Debug, Default)]
 pub(super) struct Compressed(Mutex<Vec<CompressedFile>>);
 
@@ -29,7 +29,8 @@ struct CompressedFile {
 
 impl Compressed {
     fn get(&self, path: &Path, tag: &str, content: &[u8]) -> io::Result<Bytes> {
-        // Others wait for the result, which is quicker than compressing it too.
+        // Hold the lock while compressing: for other requests, waiting is quicker than compressing
+        // it too.
         let mut files = lock(&self.0);
         if let Some(known) = files.iter().find(|file| file.path == path && file.tag == tag) {
             return Ok(known.bytes.clone());
@@ -49,7 +50,8 @@ impl Compressed {
     }
 }
 
-/// The type of a file of the page. Other files, and those in other directories, are not served.
+/// Returns the MIME type of one of the page's files, or `None` for other names and for paths into
+/// other directories, which aren't served.
 fn content_type(name: &str) -> Option<&'static str> {
     let (stem, extension) = name.split_once('.')?;
     let is_plain = stem.bytes().all(|byte| byte.is_ascii_lowercase() || b"_-".contains(&byte));
@@ -69,7 +71,7 @@ pub(super) fn error(status: StatusCode) -> Answer {
     response
 }
 
-/// Reads the file, so it blocks.
+/// Responds to an HTTP request for a static file in `directory`. It blocks while it reads the file.
 pub(super) fn respond(request: &Request<()>, directory: &Path, compressed: &Compressed) -> Answer {
     if !matches!(*request.method(), Method::GET | Method::HEAD) {
         let mut refusal = error(StatusCode::METHOD_NOT_ALLOWED);
@@ -124,14 +126,14 @@ fn file(
     response.map_err(io::Error::other)
 }
 
-/// The items of a header that is a list. It can have several lines.
+/// Returns the items of a comma-separated HTTP header, which can have several lines.
 fn items(request: &Request<()>, name: header::HeaderName) -> impl Iterator<Item = &str> {
     let lines = request.headers().get_all(name).into_iter().filter_map(|value| value.to_str().ok());
     lines.flat_map(|line| line.split(',')).map(str::trim)
 }
 
-/// RFC 9110, 12.5.3: a coding has a weight, where 0 refuses it, and `*` stands for those that are
-/// not named.
+/// Returns whether the client accepts gzip, by RFC 9110, 12.5.3: a coding has a weight, where 0
+/// refuses it, and `*` stands for those that are not named.
 fn accepts_gzip(request: &Request<()>) -> bool {
     let weight = |names: &[&str]| {
         items(request, header::ACCEPT_ENCODING).find_map(|item| {

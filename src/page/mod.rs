@@ -26,7 +26,7 @@ use std::time::Duration;
 use tokio::net::TcpListener;
 use tokio::sync::Semaphore;
 
-/// Without these, a directory is not that of the page.
+/// The files that a directory must contain to count as the browser page.
 const REQUIRED: [&str; 7] = [
     "index.html",
     "style.css",
@@ -36,16 +36,16 @@ const REQUIRED: [&str; 7] = [
     "rumormill.js",
     "rumormill_bg.wasm",
 ];
-/// The page loads nothing from elsewhere, and no other page can contain it. `#join=` names the node
-/// of a class, which can be anywhere.
+/// The page's content security policy: it loads nothing from elsewhere, and no other page can embed
+/// it. WebSockets may go anywhere, because `#join=` can name a class's node on any host.
 const POLICY: &str = "default-src 'none'; script-src 'self' 'wasm-unsafe-eval'; worker-src \
                       'self'; connect-src 'self' ws: wss:; style-src 'self'; img-src 'self' \
                       data:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
-/// The page of a class has the port of its node plus this, if it is free.
+/// The offset from the port of a class's node to the port of its page, which is used if it is free.
 const PAGE_PORT: u16 = 1_000;
-/// Connections at the same time. Browsers open up to six each.
+/// The maximum number of concurrent HTTP connections. Browsers open up to six each.
 const CONNECTIONS: usize = 512;
-/// How long a request may take to arrive.
+/// The timeout for receiving the headers of an HTTP request.
 const HEADERS: Duration = Duration::from_secs(10);
 
 #[derive(Clone, Debug)]
@@ -59,8 +59,8 @@ pub(crate) struct Site {
     origins: Arc<[String]>,
 }
 
-/// Where the page can be: beside this program as in the archives, in `share` as in a wheel, or
-/// where `scripts/web` puts it in a checkout.
+/// Returns the directories in which to look for the page: beside this program as in the archives,
+/// in `share` as in a wheel, or where `scripts/web` puts it in a checkout.
 fn usual_directories() -> Vec<PathBuf> {
     const IN_CHECKOUT: &str = "dist/web";
 
@@ -83,8 +83,8 @@ fn missing_file(directory: &Path) -> Option<PathBuf> {
 }
 
 impl Site {
-    /// The page in the given directory, or else in the first of the [usual ones](usual_directories)
-    /// that has it.
+    /// Locates the page's files in the given directory, or else in the first of the [usual
+    /// ones](usual_directories) that has them.
     pub(crate) fn find(given: Option<PathBuf>) -> Result<Self, CliError> {
         let candidates = given.map_or_else(usual_directories, |directory| vec![directory]);
         if let Some(directory) =
@@ -108,8 +108,9 @@ impl Site {
         )))
     }
 
-    /// The policy for a request to this host. The page of a class may connect only to its node, at
-    /// the same host. Nodes accept only pages from IP addresses and from trusted origins.
+    /// Returns the content security policy for a request to this host. The page of a class may
+    /// connect only to its node, at the same host. Nodes accept only pages from IP addresses and
+    /// from trusted origins.
     fn policy(&self, host: Option<&str>) -> HeaderValue {
         let Some(port) = self.node else { return HeaderValue::from_static(POLICY) };
         let host = without_port(host.unwrap_or_default());
@@ -151,7 +152,8 @@ pub(crate) fn serve_class(
     Ok(port)
 }
 
-/// A QR code as text, with two rows of squares in a line. Its squares are dark on a light ground.
+/// Renders a QR code as text, with two rows of squares in a line. Its squares are dark on a light
+/// ground.
 pub(crate) fn qr_code(text: &str) -> String {
     // It fails for texts of thousands of characters.
     let Ok(code) = QrCode::with_error_correction_level(text, EcLevel::L) else {
