@@ -61,7 +61,7 @@ impl Shutdown {
     pub(crate) fn trigger(&self, reason: Reason) {
         // This applies to a run that is over already too, and that only waits for its reader.
         if matches!(reason, Reason::Signal | Reason::Quit | Reason::DashboardFailed) {
-            stream::hurry();
+            stream::begin_grace_period();
         }
         self.reason.send_modify(|current| {
             // A run that reaches its end while it is being left doesn't end the program.

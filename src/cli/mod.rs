@@ -50,7 +50,7 @@ pub use crate::config::configuration_table;
 pub use crate::error::CliError;
 
 use crate::config::paths;
-use crate::output::standard::warn_of_dropped_lines;
+use crate::output::stdio::warn_of_dropped_lines;
 use crate::output::{check_stdout, has_lost_output, write_stderr};
 use crate::shutdown::{self, Shutdown};
 use clap::error::ErrorKind;
@@ -253,7 +253,7 @@ fn parse_or_exit() -> ArgMatches {
     let matches = parse();
     let is_only_help = matches.as_ref().is_err_and(|error| !error.use_stderr());
     if !is_only_help && let Some(path) = cluster::junit_file() {
-        crate::output::junit::void(&path);
+        crate::output::junit::invalidate(&path);
     }
 
     matches.unwrap_or_else(|error| {

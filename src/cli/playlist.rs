@@ -37,7 +37,7 @@ pub(super) fn start_with_picker(
     let arguments = ClusterArguments::by_default()?;
     signals::listen(shutdown.clone())?;
     let reason = display::pick_first_run(arguments.display.dashboard_options()?, shutdown)?;
-    go_on(reason.exit_code(), &arguments, protocols, shutdown)
+    run_next_choices(reason.exit_code(), &arguments, protocols, shutdown)
 }
 
 pub(super) fn start_with_cluster(
@@ -46,12 +46,12 @@ pub(super) fn start_with_cluster(
     shutdown: &Shutdown,
 ) -> Result<ExitCode, CliError> {
     let exit_code = cluster::run(arguments, protocols.clone(), shutdown)?;
-    go_on(exit_code, arguments, protocols, shutdown)
+    run_next_choices(exit_code, arguments, protocols, shutdown)
 }
 
 /// Runs each preset or lesson that the user picks next, until they quit. Returns the exit code of
 /// the last run.
-fn go_on(
+fn run_next_choices(
     exit_code: ExitCode,
     first: &ClusterArguments,
     protocols: &ProtocolFactories,

@@ -24,7 +24,7 @@ const ANSWER_TIMEOUT: Duration = Duration::from_secs(10);
 const END_TIMEOUT: Duration = Duration::from_secs(60);
 /// How long to wait before looking for a node a second time. A process whose files have just been
 /// deleted has listed itself again by then.
-const RELISTING: Duration = DELETION_CHECK.saturating_mul(3);
+const RELISTING_DELAY: Duration = DELETION_CHECK.saturating_mul(3);
 /// The maximum number of bytes read from the answer to a stop request, which is a sentence or two.
 const MAX_ANSWER: u64 = 4_096;
 
@@ -52,7 +52,7 @@ It's 1 if it couldn't save its blocks, its report or its recording.";
 pub(super) fn run(arguments: &StopArguments) -> Result<ExitCode, CliError> {
     let node = arguments.node.as_deref().or(arguments.node_option.as_deref());
     let target = Target::find(node).or_else(|_| {
-        std::thread::sleep(RELISTING);
+        std::thread::sleep(RELISTING_DELAY);
         Target::find(node)
     })?;
 

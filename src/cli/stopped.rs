@@ -38,8 +38,10 @@ pub(super) fn explain(
     }
 
     if let ClientError::Unreachable { node, is_refused: false, .. } = &error
-        && let Some(silence) =
-            lookup::find(&Query::node(node)).on_roster().as_ref().and_then(unreachable::silence)
+        && let Some(silence) = lookup::find(&Query::node(node))
+            .on_roster()
+            .as_ref()
+            .and_then(unreachable::frozen_since)
     {
         return Err(CliError::Runtime(format!(
             "{error}. Its process exists, but has given no sign of life {silence}"

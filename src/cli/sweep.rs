@@ -3,8 +3,8 @@
 use super::preset::print_remarks;
 use crate::config::values;
 use crate::error::CliError;
+use crate::output::file_kind::{self, ExpectedFile};
 use crate::output::guard::{Files, Force};
-use crate::output::mixup::{self, Wanted};
 use crate::output::write_stderr;
 use crate::program::{ProgramArguments, Protocols};
 use crate::session::cluster::INTERRUPTED;
@@ -106,7 +106,7 @@ fn gist(warning: &str) -> Option<&str> {
 fn explain(arguments: &SweepArguments, error: CliError) -> CliError {
     let preset = &arguments.preset;
     if Preset::find_with(preset, &[]).is_err() {
-        let mixup = mixup::explain(Path::new(preset), Wanted::Preset);
+        let mixup = file_kind::explain(Path::new(preset), ExpectedFile::Preset);
         return mixup.map_or(error, |mixup| CliError::Usage(format!("PRESET: {preset}: {mixup}")));
     }
 

@@ -12,10 +12,10 @@ use std::time::{Duration, Instant};
 const DEFAULT: Duration = Duration::from_secs(60);
 /// The lowest port that nodes usually have. A smaller number after `--wait` is more likely a time
 /// without its unit.
-const USUAL_PORTS: u16 = 1_024;
+const FIRST_USUAL_PORT: u16 = 1_024;
 /// How long to wait for a node to appear on a port below 1024, before taking the number for a time
 /// without its unit.
-const LOW_PORT_PATIENCE: Duration = Duration::from_secs(3);
+const LOW_PORT_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Removes the timeout from the positional arguments and returns it, for a `--wait` without a
 /// value. Returns the default if none of them is a time.
@@ -30,7 +30,9 @@ pub(super) fn take(words: &mut Vec<&str>) -> Result<Duration, CliError> {
     }
 
     match words.as_slice() {
-        [word] if word.parse::<u16>().is_ok_and(|port| port < USUAL_PORTS) && !appears(word) => {
+        [word]
+            if word.parse::<u16>().is_ok_and(|port| port < FIRST_USUAL_PORT) && !appears(word) =>
+        {
             Err(CliError::Usage(format!(
                 "--wait: none of your nodes has port {word}. For a time, write --wait={word}s; to \
                  wait for that port, add --wait=1m"
@@ -45,12 +47,12 @@ fn is_known(node: &str) -> bool {
 }
 
 fn appears(node: &str) -> bool {
-    let deadline = Instant::now() + LOW_PORT_PATIENCE;
+    let deadline = Instant::now() + LOW_PORT_TIMEOUT;
     while !is_known(node) {
         if Instant::now() >= deadline {
             return false;
         }
-        std::thread::sleep(LOW_PORT_PATIENCE / 30);
+        std::thread::sleep(LOW_PORT_TIMEOUT / 30);
     }
     true
 }

@@ -10,7 +10,7 @@ use crate::rpc::client::ClientError;
 use crate::session::display::DisplayArguments;
 use crate::session::{start_runtime, thread_count};
 use crate::shutdown::Shutdown;
-use crate::watch::dashboard::Watch;
+use crate::watch::settings::WatchSettings;
 use crate::watch::{operator, teacher};
 use rumormill_scenario::state::model::ClassTopology;
 use std::path::PathBuf;
@@ -119,7 +119,7 @@ pub(super) fn run(arguments: &WatchArguments, shutdown: Shutdown) -> Result<Exit
     let token = arguments.token.read()?;
     let nodes =
         arguments.nodes.iter().map(|node| source_of(node)).collect::<Result<Vec<_>, _>>()?;
-    let watch = Watch {
+    let watch = WatchSettings {
         nodes: &nodes,
         token,
         name: &arguments.name.0,

@@ -55,7 +55,7 @@ impl JournalFiles {
             // The next save would overwrite the rest. If renaming fails, so does that.
             let _ = fs::rename(self.directory.join(JOURNAL_FILE), self.directory.join(BROKEN_FILE));
         }
-        add_last_beat(&mut incidents, &self.directory, Happening::Crashed);
+        add_at_last_heartbeat(&mut incidents, &self.directory, Happening::Crashed);
 
         // An incident from the future is shown just before the one that followed it.
         let mut next = start;
@@ -174,7 +174,7 @@ pub(super) fn inspect(directory: &Path) -> Vec<Incident> {
         running.is_ok_and(|file| matches!(file.try_lock_shared(), Err(TryLockError::WouldBlock)));
 
     let (mut incidents, _) = read(directory);
-    add_last_beat(
+    add_at_last_heartbeat(
         &mut incidents,
         directory,
         if is_alive { Happening::Silent { time: None } } else { Happening::Crashed },
@@ -202,7 +202,7 @@ fn read(directory: &Path) -> (Vec<Incident>, bool) {
 }
 
 /// Appends an incident at the time of the node's last heartbeat, unless its run has ended cleanly.
-fn add_last_beat(incidents: &mut Vec<Incident>, directory: &Path, what: Happening) {
+fn add_at_last_heartbeat(incidents: &mut Vec<Incident>, directory: &Path, what: Happening) {
     if let Ok(alive) = fs::metadata(directory.join(RUNNING_FILE)).and_then(|file| file.modified()) {
         let alive = Time(0) + alive.duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
         incidents

@@ -37,7 +37,7 @@ impl Unreachable {
         let entry = node.entry.as_ref()?;
         Some(Self {
             name: sanitize(&entry.label()),
-            reason: format!("is frozen: no sign of life {}", silence(node)?),
+            reason: format!("is frozen: no sign of life {}", frozen_since(node)?),
         })
     }
 
@@ -68,7 +68,7 @@ impl Unreachable {
 
 /// Returns how long a node has been frozen, as in `since 14:32:07, 3m 02s ago`. Returns `None` if
 /// it runs, and only its server doesn't answer.
-pub(crate) fn silence(node: &Local) -> Option<String> {
+pub(crate) fn frozen_since(node: &Local) -> Option<String> {
     let last = node.entry.as_ref()?.journal().pop()?;
     let now = system_time();
     let age = now.since(last.at);

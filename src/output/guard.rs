@@ -1,7 +1,7 @@
 //! Checks before a command begins that its outputs destroy nothing: no input, no other output, and
 //! no file that took work to make.
 
-use super::mixup::Content;
+use super::file_kind::FileKind;
 use super::report::write_error;
 use crate::error::CliError;
 use rumormill_scenario::Preset;
@@ -76,8 +76,8 @@ impl<'a> Files<'a> {
                 path.metadata().map_err(|error| write_error(option, path, &error))?;
                 continue;
             }
-            let place = Place::of(path).filter(|_| !force);
-            let is_same = |other: &Path| place.is_some() && Place::of(other) == place;
+            let identity = FileIdentity::of(path).filter(|_| !force);
+            let is_same = |other: &Path| identity.is_some() && FileIdentity::of(other) == identity;
             if let Some(other) = self.outputs[..position].iter().find(|other| is_same(other.path)) {
                 return refusal(format!(
                     "{} writes the same file. Choose another name",
@@ -91,8 +91,9 @@ impl<'a> Files<'a> {
                 ));
             }
             if replaces {
-                if let Some(content) =
-                    place.and_then(|_| Content::of(path)).filter(|content| content.is_valuable())
+                if let Some(content) = identity
+                    .and_then(|_| FileKind::of(path))
+                    .filter(|content| content.is_valuable())
                 {
                     let content = content.name();
                     return refusal(format!(
@@ -108,14 +109,14 @@ impl<'a> Files<'a> {
 
 /// The identity of a file, which is equal for all paths that lead to it, even before it exists.
 #[derive(PartialEq, Eq)]
-enum Place {
+enum FileIdentity {
     Path(PathBuf),
     /// The device and the inode, which hard links share.
     #[cfg(unix)]
     Inode(u64, u64),
 }
 
-impl Place {
+impl FileIdentity {
     /// Returns the identity of the file at `path`, or `None` if something other than a regular file
     /// is there.
     fn of(path: &Path) -> Option<Self> {

@@ -8,11 +8,11 @@ use std::io::Read;
 use std::path::Path;
 
 /// The number of bytes read from the start of a file to recognize it as a JUnit result.
-const BEGINNING: u64 = 64 << 10;
+const SNIFFED_BYTES: u64 = 64 << 10;
 
 /// Replaces an earlier run's JUnit file with one that reports an error, which stays unless this run
 /// writes its own result. Other files are left alone.
-pub(crate) fn void(path: &Path) {
+pub(crate) fn invalidate(path: &Path) {
     if !is_earlier_result(path) {
         return;
     }
@@ -32,7 +32,7 @@ fn is_earlier_result(path: &Path) -> bool {
         return false;
     }
     let mut bytes = Vec::new();
-    let _ = File::open(path).and_then(|file| file.take(BEGINNING).read_to_end(&mut bytes));
+    let _ = File::open(path).and_then(|file| file.take(SNIFFED_BYTES).read_to_end(&mut bytes));
     bytes.starts_with(b"<?xml")
         && String::from_utf8_lossy(&bytes).contains("<testcase classname=\"rumormill.")
 }

@@ -9,22 +9,22 @@
 //! control characters escaped.
 
 pub(crate) mod file;
+pub(crate) mod file_kind;
 pub(crate) mod guard;
 pub(crate) mod junit;
-pub(crate) mod mixup;
 pub(crate) mod node_table;
 pub(crate) mod progress;
 pub(crate) mod report;
-pub(crate) mod standard;
+pub(crate) mod stdio;
 pub(crate) mod stream;
 pub(crate) mod time_zone;
 
 use rumormill_node::util::{escape_unprintable, lock};
 use rumormill_scenario::values::shell;
-use standard::{Backpressure, to_stderr, to_stdout};
 use std::fmt;
 use std::io::{self, ErrorKind, IsTerminal};
 use std::sync::{LazyLock, Mutex};
+use stdio::{Backpressure, to_stderr, to_stdout};
 
 /// Like `eprintln!`, but does not panic if the terminal was closed. The commands in its advice are
 /// made [runnable](shell::runnable).

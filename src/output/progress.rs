@@ -1,6 +1,6 @@
 //! How much of a long command is done, on standard error.
 
-use super::standard::to_stderr;
+use super::stdio::to_stderr;
 use super::write_stderr;
 use rumormill_scenario::state::progress_bar;
 use rumormill_scenario::values::format_duration;

@@ -27,11 +27,11 @@ const CHUNK_BYTES: usize = 4_096;
 /// wait are dropped. It holds some 40,000 lines.
 const MAX_BACKLOG: usize = 4 << 20;
 
-static IS_HURRIED: AtomicBool = AtomicBool::new(false);
+static HAS_GRACE_PERIOD_BEGUN: AtomicBool = AtomicBool::new(false);
 
 /// Starts the grace period of all output streams, after which they stop waiting for their readers.
-pub(crate) fn hurry() {
-    IS_HURRIED.store(true, Ordering::Relaxed);
+pub(crate) fn begin_grace_period() {
+    HAS_GRACE_PERIOD_BEGUN.store(true, Ordering::Relaxed);
 }
 
 type Opener = Box<dyn FnOnce() -> io::Result<Box<dyn Write>> + Send>;
@@ -104,7 +104,7 @@ impl Stream {
             let start = Instant::now();
             state =
                 self.0.emptied.wait_timeout(state, POLL).unwrap_or_else(PoisonError::into_inner).0;
-            if IS_HURRIED.load(Ordering::Relaxed) {
+            if HAS_GRACE_PERIOD_BEGUN.load(Ordering::Relaxed) {
                 // A late wake-up on a busy machine isn't the reader's fault.
                 state.grace_used += start.elapsed().min(POLL);
             }

@@ -18,7 +18,7 @@ type Answer = Response<Full<Bytes>>;
 /// A cache of the latest gzipped version of each requested file. A whole class asks for the
 /// WebAssembly program at the same moment.
 #[derive(Debug, Default)]
-pub(super) struct Compressed(Mutex<Vec<CompressedFile>>);
+pub(super) struct GzipCache(Mutex<Vec<CompressedFile>>);
 
 #[derive(Debug)]
 struct CompressedFile {
@@ -27,7 +27,7 @@ struct CompressedFile {
     bytes: Bytes,
 }
 
-impl Compressed {
+impl GzipCache {
     fn get(&self, path: &Path, tag: &str, content: &[u8]) -> io::Result<Bytes> {
         // Hold the lock while compressing: for other requests, waiting is quicker than compressing
         // it too.
@@ -72,7 +72,7 @@ pub(super) fn error(status: StatusCode) -> Answer {
 }
 
 /// Responds to an HTTP request for a static file in `directory`. It blocks while it reads the file.
-pub(super) fn respond(request: &Request<()>, directory: &Path, compressed: &Compressed) -> Answer {
+pub(super) fn respond(request: &Request<()>, directory: &Path, compressed: &GzipCache) -> Answer {
     if !matches!(*request.method(), Method::GET | Method::HEAD) {
         let mut refusal = error(StatusCode::METHOD_NOT_ALLOWED);
         refusal.headers_mut().insert(header::ALLOW, HeaderValue::from_static("GET, HEAD"));
@@ -97,7 +97,7 @@ fn file(
     request: &Request<()>,
     path: &Path,
     kind: &str,
-    compressed: &Compressed,
+    compressed: &GzipCache,
 ) -> io::Result<Answer> {
     let content = std::fs::read(path)?;
     let mut hasher = FixedHasher::default();
@@ -177,7 +177,7 @@ mod tests {
             fs::write(page.join(name), name).unwrap();
         }
         let get =
-            |path| respond(&Request::get(path).body(()).unwrap(), &page, &Compressed::default());
+            |path| respond(&Request::get(path).body(()).unwrap(), &page, &GzipCache::default());
         assert_eq!(
             (body(get("/")), body(get("/rumormill_bg.wasm"))),
             ("index.html".into(), "rumormill_bg.wasm".into())
@@ -195,7 +195,7 @@ mod tests {
             assert_eq!(get(path).status(), 404, "{path}");
         }
         assert_eq!(
-            respond(&Request::post("/").body(()).unwrap(), &page, &Compressed::default()).status(),
+            respond(&Request::post("/").body(()).unwrap(), &page, &GzipCache::default()).status(),
             405
         );
     }
@@ -206,7 +206,7 @@ mod tests {
         let path = directory.path().join("page.js");
         let request =
             Request::get("/page.js").header(header::ACCEPT_ENCODING, "gzip").body(()).unwrap();
-        let compressed = Compressed::default();
+        let compressed = GzipCache::default();
 
         fs::write(&path, "first").unwrap();
         let first = body(respond(&request, directory.path(), &compressed));
@@ -230,7 +230,7 @@ mod tests {
             respond(
                 &Request::get("/page.js").header(name, value).body(()).unwrap(),
                 directory.path(),
-                &Compressed::default(),
+                &GzipCache::default(),
             )
         };
         write("first");

@@ -42,16 +42,16 @@ const POLICY: &str = "default-src 'none'; script-src 'self' 'wasm-unsafe-eval'; 
                       'self'; connect-src 'self' ws: wss:; style-src 'self'; img-src 'self' \
                       data:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
 /// The offset from the port of a class's node to the port of its page, which is used if it is free.
-const PAGE_PORT: u16 = 1_000;
+const PAGE_PORT_OFFSET: u16 = 1_000;
 /// The maximum number of concurrent HTTP connections. Browsers open up to six each.
-const CONNECTIONS: usize = 512;
+const MAX_CONNECTIONS: usize = 512;
 /// The timeout for receiving the headers of an HTTP request.
-const HEADERS: Duration = Duration::from_secs(10);
+const HEADER_TIMEOUT: Duration = Duration::from_secs(10);
 
 #[derive(Clone, Debug)]
 pub(crate) struct Site {
     directory: Arc<Path>,
-    compressed: Arc<files::Compressed>,
+    compressed: Arc<files::GzipCache>,
     /// The port of the node that the page may connect to.
     node: Option<u16>,
     /// Origins under which a proxy may serve the page of a class, such as
@@ -146,7 +146,8 @@ pub(crate) fn serve_class(
     let bind =
         |port| bind_tcp((Ipv4Addr::UNSPECIFIED, port).into()).and_then(TcpListener::from_std);
     let failed = |error| CliError::Runtime(format!("cannot serve the page for browsers: {error}"));
-    let listener = bind(node.saturating_add(PAGE_PORT)).or_else(|_| bind(0)).map_err(failed)?;
+    let listener =
+        bind(node.saturating_add(PAGE_PORT_OFFSET)).or_else(|_| bind(0)).map_err(failed)?;
     let port = listener.local_addr().map_err(failed)?.port();
     tokio::spawn(serve(listener, site));
     Ok(port)
@@ -168,11 +169,11 @@ pub(crate) fn qr_code(text: &str) -> String {
 }
 
 pub(crate) async fn serve(listener: TcpListener, site: Site) {
-    let places = Arc::new(Semaphore::new(CONNECTIONS));
+    let permits = Arc::new(Semaphore::new(MAX_CONNECTIONS));
     let mut http = http1::Builder::new();
-    http.timer(TokioTimer::new()).header_read_timeout(HEADERS);
+    http.timer(TokioTimer::new()).header_read_timeout(HEADER_TIMEOUT);
     loop {
-        let Ok(place) = Arc::clone(&places).acquire_owned().await else { return };
+        let Ok(permit) = Arc::clone(&permits).acquire_owned().await else { return };
         let Ok((stream, _)) = listener.accept().await else {
             // Most likely there are too many open files.
             tokio::time::sleep(ACCEPT_RETRY).await;
@@ -199,7 +200,7 @@ pub(crate) async fn serve(listener: TcpListener, site: Site) {
         tokio::spawn(async move {
             // Fails if the browser disconnects.
             let _ = connection.await;
-            drop(place);
+            drop(permit);
         });
     }
 }

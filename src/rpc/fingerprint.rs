@@ -18,7 +18,7 @@ pub(crate) struct Fingerprint(String);
 impl Fingerprint {
     /// Returns the fingerprint of a directory, or `None` if it is missing or inaccessible.
     pub(crate) fn of(directory: &Path) -> Option<Self> {
-        let mut digits = Hash256(Sha256::digest(place(directory)?).into()).to_string();
+        let mut digits = Hash256(Sha256::digest(identity(directory)?).into()).to_string();
         digits.truncate(DIGITS);
         Some(Self(digits))
     }
@@ -41,7 +41,7 @@ impl Fingerprint {
 /// Returns a directory's device and inode numbers, which stay the same when it is renamed, or
 /// mounted in a container.
 #[cfg(unix)]
-fn place(directory: &Path) -> Option<String> {
+fn identity(directory: &Path) -> Option<String> {
     use std::os::unix::fs::MetadataExt;
     let metadata = std::fs::metadata(directory).ok()?;
     Some(format!("{}:{}", metadata.dev(), metadata.ino()))
@@ -50,6 +50,6 @@ fn place(directory: &Path) -> Option<String> {
 /// Returns a directory's canonical path. That is stable enough, because Windows doesn't rename a
 /// directory in which a process has open files.
 #[cfg(not(unix))]
-fn place(directory: &Path) -> Option<String> {
+fn identity(directory: &Path) -> Option<String> {
     Some(std::fs::canonicalize(directory).ok()?.to_string_lossy().into_owned())
 }

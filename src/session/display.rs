@@ -5,7 +5,7 @@ use super::{signals, start_runtime};
 use crate::config::preferences;
 use crate::error::CliError;
 use crate::live_run::RunSlot;
-use crate::output::standard::{Backpressure, Printer, abandon_terminal};
+use crate::output::stdio::{Backpressure, Printer, abandon_terminal};
 use crate::output::write_stderr;
 use crate::shutdown::{Reason, Shutdown};
 use rumormill_node::util::lock;

@@ -18,7 +18,7 @@ use std::sync::mpsc::{self, RecvTimeoutError};
 use std::thread::{self, JoinHandle};
 use std::time::Duration;
 
-const BEAT: Duration = Duration::from_secs(1);
+const HEARTBEAT_INTERVAL: Duration = Duration::from_secs(1);
 
 /// A handle to the thread that saves a node's journal. Dropping it records a clean end of the run.
 pub(super) struct JournalWriter {
@@ -50,7 +50,7 @@ impl JournalWriter {
         let (end, ended) = mpsc::channel::<Option<String>>();
         let keep = move || {
             let failure = loop {
-                match ended.recv_timeout(BEAT) {
+                match ended.recv_timeout(HEARTBEAT_INTERVAL) {
                     Err(RecvTimeoutError::Timeout) => add(heartbeat.take_absences()),
                     end => break end.unwrap_or_default(),
                 }

@@ -41,7 +41,7 @@ pub(crate) use plan::SessionPlan;
 pub(crate) use runtime::{start_runtime, thread_count};
 
 use crate::error::CliError;
-use crate::output::standard::Printer;
+use crate::output::stdio::Printer;
 use crate::output::write_stderr;
 use crate::shutdown::{Reason, Shutdown};
 use display::{HandOver, start_dashboard, wait_for_dashboard};

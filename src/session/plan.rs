@@ -1,7 +1,7 @@
 //! Decides which outputs a run has, and what they need it to collect.
 
 use super::display::DisplayArguments;
-use crate::output::standard::Backpressure;
+use crate::output::stdio::Backpressure;
 use crate::shutdown::{Reason, Shutdown};
 use rumormill_scenario::state::Format;
 use rumormill_scenario::state::model::LogLevel;

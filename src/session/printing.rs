@@ -1,7 +1,7 @@
 //! Prints the events of a run as lines, in a thread of its own.
 
 use super::{RunClock, SNAPSHOT_INTERVAL};
-use crate::output::standard::{Printer, count_dropped_lines, is_stdout_congested};
+use crate::output::stdio::{Printer, count_dropped_lines, is_stdout_congested};
 use crate::output::{check_stdout, is_lost};
 use rumormill_scenario::state::{EventQueue, Lines, RunInfo};
 use std::io;

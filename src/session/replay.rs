@@ -4,9 +4,9 @@ use super::SNAPSHOT_INTERVAL;
 use super::display::{DisplayArguments, start_dashboard, wait_for_dashboard};
 use crate::error::CliError;
 use crate::live_run::RunSlot;
-use crate::output::mixup::{self, Wanted};
+use crate::output::file_kind::{self, ExpectedFile};
 use crate::output::report::{self, write_error};
-use crate::output::standard::{Backpressure, Printer};
+use crate::output::stdio::{Backpressure, Printer};
 use crate::output::{is_lost, write_stderr, write_stdout};
 use crate::shutdown::{Reason, Shutdown};
 use flate2::bufread::MultiGzDecoder;
@@ -306,7 +306,7 @@ fn warn_of_skipped_lines(reader: &Reader) {
 fn recording_error(path: &Path, error: &RecordingError) -> CliError {
     let message = match error {
         RecordingError::NotARecording | RecordingError::Io(_)
-            if let Some(mixup) = mixup::explain(path, Wanted::Recording) =>
+            if let Some(mixup) = file_kind::explain(path, ExpectedFile::Recording) =>
         {
             format!("FILE {}: {mixup}", path.display())
         }

@@ -17,7 +17,7 @@ const COLORS: usize = 6;
 
 /// The ratio of the largest value to the smallest one from which the horizontal axis is
 /// logarithmic.
-const LOGARITHMIC: f64 = 50.0;
+const LOGARITHMIC_RATIO: f64 = 50.0;
 
 /// The width of a chart, in SVG units.
 const WIDTH: f64 = 520.0;
@@ -37,9 +37,9 @@ const INSET: f64 = 12.0;
 
 /// The width of a character in SVG units, as on a phone, where text is largest in relation to the
 /// chart.
-const CHARACTER: f64 = 9.0;
+const CHARACTER_WIDTH: f64 = 9.0;
 /// The height of a row of text in a chart, in SVG units.
-const ROW: f64 = 16.0;
+const ROW_HEIGHT: f64 = 16.0;
 
 /// Longest label of the horizontal axis, in characters.
 const MAX_LABEL: usize = 24;
@@ -79,7 +79,7 @@ impl<'a> Charts<'a> {
             Some((_, numbers)) => {
                 let low = numbers[order[0]];
                 let high = numbers[order[order.len() - 1]];
-                is_logarithmic = low > 0.0 && high / low >= LOGARITHMIC;
+                is_logarithmic = low > 0.0 && high / low >= LOGARITHMIC_RATIO;
                 order
                     .iter()
                     .map(|position| place(numbers[*position], low, high, is_logarithmic))
@@ -177,7 +177,13 @@ impl<'a> Charts<'a> {
             if let Some(row) = free
                 && !is_drawn[place]
             {
-                draw_text(svg, "", &extent, HEIGHT - BOTTOM + 2.0 + ROW * (row + 1) as f64, &label);
+                draw_text(
+                    svg,
+                    "",
+                    &extent,
+                    HEIGHT - BOTTOM + 2.0 + ROW_HEIGHT * (row + 1) as f64,
+                    &label,
+                );
                 rows[row].push(extent);
                 is_drawn[place] = true;
             }
@@ -189,7 +195,7 @@ impl<'a> Charts<'a> {
     }
 
     fn draw_line(&self, svg: &mut String, index: usize, figure: usize, scale: &Scale) {
-        let mut way = String::new();
+        let mut points = String::new();
         *svg += &line_start(index);
         for (setting, x) in self.lines[index].iter().zip(&self.xs) {
             let sample = &self.groups[*setting].figures[figure];
@@ -197,7 +203,7 @@ impl<'a> Charts<'a> {
                 continue;
             }
             let y = scale.y(sample.mean);
-            let _ = write!(way, "{x:.1},{y:.1} ");
+            let _ = write!(points, "{x:.1},{y:.1} ");
 
             let ends = interval(sample);
             let _ =
@@ -222,7 +228,7 @@ impl<'a> Charts<'a> {
         // There are no values between two words, so a line only serves to tell its points from
         // those of others.
         if self.study.vary[self.key].numbers.is_some() || self.lines.len() > 1 {
-            let _ = write!(svg, "<polyline points=\"{}\"/>", way.trim_end());
+            let _ = write!(svg, "<polyline points=\"{}\"/>", points.trim_end());
         }
         *svg += "</g>";
     }
@@ -237,7 +243,7 @@ impl<'a> Charts<'a> {
                 svg,
                 " class=\"named\"",
                 &extent(self.xs[place], &text, LEFT),
-                scale.y(mean) - ROW / 2.0,
+                scale.y(mean) - ROW_HEIGHT / 2.0,
                 &text,
             );
         }
@@ -326,7 +332,7 @@ fn shorten(label: &str) -> String {
 /// Returns the horizontal range of a text centered on `x`, moved so that it is between `left` and
 /// the right edge.
 fn extent(x: f64, text: &str, left: f64) -> Range<f64> {
-    let width = (text.chars().count() + 1) as f64 * CHARACTER;
+    let width = (text.chars().count() + 1) as f64 * CHARACTER_WIDTH;
     let start = (x - width / 2.0).min(WIDTH - width).max(left);
     start..start + width
 }

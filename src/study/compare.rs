@@ -2,7 +2,7 @@
 //! whether chance explains that.
 
 use crate::error::CliError;
-use crate::output::mixup::{self, Wanted};
+use crate::output::file_kind::{self, ExpectedFile};
 use crate::output::report::{seed_name, write_error};
 use crate::output::{self, align, write_stdout};
 use rumormill_node::proto::ProtocolValue;
@@ -95,7 +95,7 @@ impl Column {
 }
 
 fn invalid_report(path: &Path, error: String) -> CliError {
-    let reason = mixup::explain(path, Wanted::Report).unwrap_or(error);
+    let reason = file_kind::explain(path, ExpectedFile::Report).unwrap_or(error);
     CliError::Usage(format!("REPORT: {}: {reason}", path.display()))
 }
 

@@ -9,11 +9,11 @@ use super::summary::Group;
 use rumormill_scenario::measure::chance_in_pairs;
 
 /// The significance level: a difference whose p-value is at least this may be due to chance.
-pub(super) const LEVEL: f64 = 0.05;
+pub(super) const SIGNIFICANCE: f64 = 0.05;
 
 /// The smallest relative difference that counts as a change, however significant it is. Below it,
 /// both means could have the same three digits.
-pub(super) const LEAST_SIZE: f64 = 0.01;
+pub(super) const MIN_EFFECT_SIZE: f64 = 0.01;
 
 #[derive(Clone, Debug)]
 pub(super) struct Effect {
@@ -25,7 +25,7 @@ pub(super) struct Effect {
     pub size: f64,
     /// The Bonferroni-corrected p-value, which may exceed 1. It is `None` if the settings have
     /// fewer than two seeds in common.
-    pub chance: Option<f64>,
+    pub p_value: Option<f64>,
 }
 
 impl Effect {
@@ -43,7 +43,7 @@ impl Effect {
                 .collect();
             let curve = Curve { groups, figure, settings, is_ordered, lines: lines.len() };
             if let Some(effect) = curve.effect()
-                && best.as_ref().is_none_or(|best| effect.is_more_certain_than(best))
+                && best.as_ref().is_none_or(|best| effect.is_more_significant_than(best))
             {
                 best = Some(effect);
             }
@@ -51,12 +51,12 @@ impl Effect {
         best
     }
 
-    pub(super) fn has_chance_below(&self, level: f64) -> bool {
-        self.chance.is_some_and(|chance| chance < level)
+    pub(super) fn is_significant_at(&self, level: f64) -> bool {
+        self.p_value.is_some_and(|p_value| p_value < level)
     }
 
-    fn is_more_certain_than(&self, other: &Self) -> bool {
-        self.has_chance_below(other.chance.unwrap_or(f64::INFINITY))
+    fn is_more_significant_than(&self, other: &Self) -> bool {
+        self.is_significant_at(other.p_value.unwrap_or(f64::INFINITY))
     }
 }
 
@@ -88,7 +88,7 @@ impl Curve<'_> {
         let ends = self.compare(0, last, 2);
         let extremes = self.compare(left, right, 2 * pairs.saturating_sub(1))?;
         let mut effect = match ends {
-            Some(ends) if !extremes.is_more_certain_than(&ends) => ends,
+            Some(ends) if !extremes.is_more_significant_than(&ends) => ends,
             _ => extremes,
         };
 
@@ -104,7 +104,8 @@ impl Curve<'_> {
     fn turns_at(&self, place: usize, last: usize) -> bool {
         let inner = last.saturating_sub(1);
         [0, last].iter().all(|end| {
-            self.compare(*end, place, inner).is_some_and(|effect| effect.has_chance_below(LEVEL))
+            self.compare(*end, place, inner)
+                .is_some_and(|effect| effect.is_significant_at(SIGNIFICANCE))
         })
     }
 
@@ -113,7 +114,7 @@ impl Curve<'_> {
     fn compare(&self, from: usize, to: usize, choices: usize) -> Option<Effect> {
         let difference = self.mean(to) - self.mean(from);
         let size = difference.abs() / self.mean(from).abs().max(self.mean(to).abs());
-        if size.is_nan() || size < LEAST_SIZE {
+        if size.is_nan() || size < MIN_EFFECT_SIZE {
             return None;
         }
 
@@ -123,12 +124,13 @@ impl Curve<'_> {
         // nothing.
         let is_confirmed =
             pairs.iter().map(|(first, second)| second - first).sum::<f64>() * difference > 0.0;
-        let chance = chance_in_pairs(&pairs).map(|chance| if is_confirmed { chance } else { 1.0 });
+        let p_value =
+            chance_in_pairs(&pairs).map(|p_value| if is_confirmed { p_value } else { 1.0 });
         Some(Effect {
             figure: self.figure,
             settings,
             size,
-            chance: chance.map(|chance| chance * (choices * self.lines) as f64),
+            p_value: p_value.map(|p_value| p_value * (choices * self.lines) as f64),
         })
     }
 

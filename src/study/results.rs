@@ -1,7 +1,7 @@
 //! The file with the results of a study: a header and a row for each run, to which every start of
 //! the study adds.
 
-use super::saved_numbers::SavedNumbers;
+use super::number_format::NumberFormat;
 use crate::error::CliError;
 use crate::output::file::unless_closed;
 use crate::output::report::write_error;
@@ -17,11 +17,11 @@ use std::ops::Range;
 use std::path::{Path, PathBuf};
 
 /// The maximum length of a results file's header line, in bytes.
-const LONGEST_HEADER: u64 = 1 << 20;
+const MAX_HEADER_BYTES: u64 = 1 << 20;
 /// The CSV delimiters that spreadsheets use.
 const SEPARATORS: [u8; 3] = *b",;\t";
 
-pub(crate) struct Results {
+pub(crate) struct ResultsFile {
     path: PathBuf,
     file: File,
     /// The pipe or device that gets a copy of each row, if the path names one.
@@ -33,7 +33,7 @@ pub(crate) struct Results {
     unwanted: Vec<Range<u64>>,
 }
 
-impl Drop for Results {
+impl Drop for ResultsFile {
     fn drop(&mut self) {
         // Closing isn't enough: a process that another thread is starting has a copy of the
         // descriptor, which keeps the lock.
@@ -41,7 +41,7 @@ impl Drop for Results {
     }
 }
 
-impl Results {
+impl ResultsFile {
     /// Opens or creates a results file with these columns, and locks it. `compare` explains how the
     /// columns of an existing file differ.
     pub(crate) fn open(
@@ -80,8 +80,8 @@ impl Results {
 
         let mut reader = BufReader::new(file);
         let mut found = Vec::new();
-        reader.by_ref().take(LONGEST_HEADER).read_until(b'\n', &mut found).map_err(failed)?;
-        let has_foreign_numbers = saved_numbers(reader, b',', columns).is_foreign;
+        reader.by_ref().take(MAX_HEADER_BYTES).read_until(b'\n', &mut found).map_err(failed)?;
+        let has_foreign_numbers = infer_number_format(reader, b',', columns).is_foreign;
         if header.as_bytes().starts_with(&found) && !has_foreign_numbers {
             // The program may have been killed while it wrote the header.
             let written = file.rewind().and_then(|()| {
@@ -100,12 +100,12 @@ impl Results {
                 _ => Err(failed(error)),
             })?;
             let fits = |separator: &u8| {
-                Splitter::new(*separator).split_saved(&line, columns.len()) == columns
+                LineSplitter::new(*separator).split_saved(&line, columns.len()) == columns
             };
             let Some(separator) = SEPARATORS.into_iter().find(fits) else {
                 return Err(foreign_file(
                     path,
-                    &compare(&Splitter::new(b',').split(line.trim_end())),
+                    &compare(&LineSplitter::new(b',').split(line.trim_end())),
                 ));
             };
             let converted = replace(path, |new| convert(file, separator, columns, new));
@@ -130,7 +130,7 @@ impl Results {
         mut keep: impl FnMut(&[String]) -> Result<bool, CliError>,
     ) -> Result<(), CliError> {
         let failed = |error: io::Error| write_error("--out", &self.path, &error);
-        let mut splitter = Splitter::new(b',');
+        let mut splitter = LineSplitter::new(b',');
         let columns = splitter.split(self.header.trim_end()).len();
         self.file.rewind().map_err(failed)?;
         let (mut reader, mut line, mut position) = (BufReader::new(&self.file), Vec::new(), 0);
@@ -242,14 +242,14 @@ pub(crate) fn foreign_file(path: &Path, difference: &str) -> CliError {
 }
 
 /// The header and the first row of a file; `None` if it lacks them or cannot be read, which
-/// [`Results::open`] reports.
+/// [`ResultsFile::open`] reports.
 pub(crate) fn peek(path: &Path) -> Option<(Vec<String>, Vec<String>)> {
     // Opening a pipe would wait for a writer.
     let file = path.is_file().then(|| File::open(path))?.ok()?;
     let mut lines = first_lines(&file).ok()?.map_while(Result::ok);
     let header = lines.next()?;
     let splits = SEPARATORS
-        .map(Splitter::new)
+        .map(LineSplitter::new)
         .map(|mut splitter| (splitter.split_saved(&header, 0), splitter));
     let (columns, mut splitter) = splits.into_iter().max_by_key(|(columns, _)| columns.len())?;
     // In joined files, a header can follow the header.
@@ -260,7 +260,7 @@ pub(crate) fn peek(path: &Path) -> Option<(Vec<String>, Vec<String>)> {
 
 /// The first lines of a file, beginning with the names of the columns.
 fn first_lines(file: &File) -> io::Result<impl Iterator<Item = io::Result<String>>> {
-    let lines = BufReader::new(TextReader::new(file)?.take(LONGEST_HEADER)).lines();
+    let lines = BufReader::new(TextReader::new(file)?.take(MAX_HEADER_BYTES)).lines();
     Ok(lines.filter(|line| !matches!(line, Ok(line) if names_separator(line))))
 }
 
@@ -275,11 +275,11 @@ fn names_separator(line: &str) -> bool {
 /// format that this program writes.
 fn convert(mut old: &File, separator: u8, columns: &[String], new: &mut File) -> io::Result<()> {
     old.rewind()?;
-    let numbers = saved_numbers(BufReader::new(TextReader::new(old)?), separator, columns);
+    let numbers = infer_number_format(BufReader::new(TextReader::new(old)?), separator, columns);
     old.rewind()?;
 
     let mut new = BufWriter::new(new);
-    let mut splitter = Splitter::new(separator);
+    let mut splitter = LineSplitter::new(separator);
     for (number, line) in (1..).zip(BufReader::new(TextReader::new(old)?).lines()) {
         let line = line?;
         let mut cells = splitter.split_saved(&line, columns.len());
@@ -301,9 +301,9 @@ fn convert(mut old: &File, separator: u8, columns: &[String], new: &mut File) ->
 
 /// A CSV parser for single lines. A parser of the whole file would take the lines after a truncated
 /// quoted cell for the rest of that cell.
-struct Splitter(csv::Reader<Cursor<Vec<u8>>>);
+struct LineSplitter(csv::Reader<Cursor<Vec<u8>>>);
 
-impl Splitter {
+impl LineSplitter {
     fn new(separator: u8) -> Self {
         let mut builder = csv::ReaderBuilder::new();
         builder
@@ -339,9 +339,9 @@ impl Splitter {
 }
 
 /// Finds out how the numbers in these rows are written.
-fn saved_numbers(rows: impl BufRead, separator: u8, columns: &[String]) -> SavedNumbers<'_> {
-    let mut numbers = SavedNumbers::new(columns);
-    let mut splitter = Splitter::new(separator);
+fn infer_number_format(rows: impl BufRead, separator: u8, columns: &[String]) -> NumberFormat<'_> {
+    let mut numbers = NumberFormat::new(columns);
+    let mut splitter = LineSplitter::new(separator);
     for row in rows.lines().map_while(Result::ok) {
         // In joined files, the half of a row can stand before a header, and its cells are in the
         // wrong columns.
@@ -397,14 +397,14 @@ mod tests {
 
     const HEADER: &str = "a,b\n";
 
-    fn open(path: &Path) -> Result<Results, CliError> {
-        Results::open(path, &["a", "b"].map(str::to_owned), |found| {
+    fn open(path: &Path) -> Result<ResultsFile, CliError> {
+        ResultsFile::open(path, &["a", "b"].map(str::to_owned), |found| {
             format!("other columns: {found:?}")
         })
     }
 
     /// The first cells of all rows.
-    fn rows(results: &mut Results) -> Vec<String> {
+    fn rows(results: &mut ResultsFile) -> Vec<String> {
         let mut rows = Vec::new();
         results
             .read(|row| {
@@ -490,7 +490,7 @@ mod tests {
     #[test]
     fn line_has_the_cells_that_were_written() {
         let (texts, mut splitter) =
-            (["", "a", "b,c", "say \"d\"", "\"", "e;f", ""], Splitter::new(b','));
+            (["", "a", "b,c", "say \"d\"", "\"", "e;f", ""], LineSplitter::new(b','));
         assert_eq!(splitter.split("1,\"half of a"), ["1", "half of a"]);
         assert_eq!(
             splitter.split(csv_line(texts).trim_end()),

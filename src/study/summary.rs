@@ -2,7 +2,7 @@
 
 use super::design::{CRASHED, FAILURE_RATE, Study, THIS_VERSION};
 use super::figure_style::{MAIN, is_protocol_mean, mean, title};
-use super::results::{Results, foreign_file};
+use super::results::{ResultsFile, foreign_file};
 use crate::error::CliError;
 use crate::output::align;
 use rumormill_scenario::measure::Sample;
@@ -141,7 +141,7 @@ pub(super) struct Summary {
 
 /// Reads and aggregates a study's results. Fails if they are not those of this study, or come from
 /// several versions of the program.
-pub(super) fn read(study: &Study, results: &mut Results) -> Result<Summary, CliError> {
+pub(super) fn read(study: &Study, results: &mut ResultsFile) -> Result<Summary, CliError> {
     let path = results.path().to_owned();
     let figure_columns = figure_columns(study);
     let mut groups = vec![Group::new(study); study.settings.len()];

@@ -3,7 +3,7 @@
 use super::design::{Shard, Study, THIS_VERSION};
 use super::finding::Finding;
 use super::page;
-use super::results::Results;
+use super::results::ResultsFile;
 use super::runs::{self, FinishedRun};
 use super::summary::{self, Group, Summary};
 use crate::error::CliError;
@@ -74,7 +74,8 @@ impl Sweep<'_> {
                  --report"
             ));
         }
-        let mut results = Results::open(self.out, &study.columns, |found| study.difference(found))?;
+        let mut results =
+            ResultsFile::open(self.out, &study.columns, |found| study.difference(found))?;
         let mut summary = summary::read(study, &mut results)?;
         if summary.others > 0 {
             let (path, others) = (self.out.display(), summary.others);
@@ -164,7 +165,7 @@ impl Sweep<'_> {
     fn run_missing(
         &self,
         summary: &Summary,
-        results: &mut Results,
+        results: &mut ResultsFile,
         protocols: &Protocols,
         cancelled: &AtomicBool,
     ) -> Result<usize, CliError> {
@@ -233,7 +234,7 @@ impl Sweep<'_> {
         &self,
         run: usize,
         finished: Option<FinishedRun>,
-        results: &mut Results,
+        results: &mut ResultsFile,
         protocols: &Protocols,
         counts: &mut Counts,
     ) -> Result<(), CliError> {
@@ -399,7 +400,7 @@ mod tests {
             let end = sweep.run(&protocols, &false.into()).unwrap();
             assert!(end.is_complete && end.has_failed);
             let mut results =
-                Results::open(&path, &study.columns, |found| study.difference(found)).unwrap();
+                ResultsFile::open(&path, &study.columns, |found| study.difference(found)).unwrap();
             let groups = summary::read(&study, &mut results).unwrap().groups;
             assert_eq!(
                 (groups[0].runs, groups[0].crashed),

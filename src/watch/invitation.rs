@@ -1,6 +1,6 @@
 //! Tells students how to join a class: with a command, a link and a QR code.
 
-use super::dashboard::Watch;
+use super::settings::WatchSettings;
 use crate::error::CliError;
 use crate::page;
 use crate::session::Session;
@@ -19,7 +19,7 @@ pub(super) struct Invitation {
 
 impl Invitation {
     /// Begins to serve the page, for a class whose node listens on `node_port`.
-    pub(super) fn open(watch: &Watch<'_>, node_port: u16) -> Result<Self, CliError> {
+    pub(super) fn open(watch: &WatchSettings<'_>, node_port: u16) -> Result<Self, CliError> {
         let page_port =
             match page::serve_class(node_port, watch.page.map(Path::to_owned), watch.origins) {
                 Ok(port) => Some(port),

@@ -8,8 +8,6 @@
 mod commands;
 #[cfg(feature = "rpc")]
 mod conversation;
-#[cfg(feature = "rpc")]
-pub(crate) mod dashboard;
 mod feed;
 #[cfg(feature = "rpc")]
 mod invitation;
@@ -18,7 +16,11 @@ pub(crate) mod operator;
 #[cfg(feature = "rpc")]
 mod remote;
 #[cfg(feature = "rpc")]
+mod remote_nodes;
+#[cfg(feature = "rpc")]
 mod rpc_node;
+#[cfg(feature = "rpc")]
+pub(crate) mod settings;
 #[cfg(feature = "rpc")]
 pub(crate) mod teacher;
 #[cfg(test)]

@@ -1,7 +1,8 @@
 //! The session of an operator, who watches running nodes.
 
-use super::dashboard::{RemoteNodes, Watch, pass_on};
-use super::remote::{SEARCH, own_nodes};
+use super::remote::{SEARCH_INTERVAL, own_nodes};
+use super::remote_nodes::{RemoteNodes, pass_on};
+use super::settings::WatchSettings;
 use crate::error::CliError;
 use crate::lookup::unreachable::Unreachable;
 use crate::output::{report, write_stderr};
@@ -19,7 +20,10 @@ use tokio::sync::mpsc;
 use tokio::time::Instant;
 
 /// Follows the given nodes, or else all of the user's nodes on this machine, until the shutdown.
-pub(crate) async fn run(watch: &Watch<'_>, shutdown: Shutdown) -> Result<ExitCode, CliError> {
+pub(crate) async fn run(
+    watch: &WatchSettings<'_>,
+    shutdown: Shutdown,
+) -> Result<ExitCode, CliError> {
     signals::listen(shutdown.clone())?;
     watch.check_files()?;
 
@@ -57,7 +61,7 @@ pub(crate) async fn run(watch: &Watch<'_>, shutdown: Shutdown) -> Result<ExitCod
     }
 
     let mut shut_down = pin!(shutdown.wait());
-    let mut search = timer::every(SEARCH, Instant::now());
+    let mut search = timer::every(SEARCH_INTERVAL, Instant::now());
     let mut unreachable = Vec::new();
     let reason = loop {
         tokio::select! {

@@ -25,9 +25,9 @@ const MIN_BACKOFF: Duration = Duration::from_secs(1);
 const MAX_BACKOFF: Duration = Duration::from_secs(4);
 /// How long a watched node may send no events before it is probed. A node reports its traffic every
 /// second, but a cluster may just be paused.
-const QUIET: Duration = Duration::from_secs(2);
+const IDLE_BEFORE_PROBE: Duration = Duration::from_secs(2);
 /// The timeout for the probe of a node that has stopped sending events.
-const ANSWER: Duration = Duration::from_millis(1_500);
+const PROBE_TIMEOUT: Duration = Duration::from_millis(1_500);
 /// The pause in a new subscription's events that is taken for the end of the current state. A
 /// server without a history does not mark that end.
 const END_OF_STATE_PAUSE: Duration = Duration::from_millis(200);
@@ -36,9 +36,9 @@ const END_OF_STATE_PAUSE: Duration = Duration::from_millis(200);
 const END_OF_STATE_TIMEOUT: Duration = Duration::from_secs(2);
 /// How much earlier than a crash its recorded time can be, because it is dated at the node's last
 /// heartbeat.
-const LAST_BEAT: Duration = Duration::from_secs(3);
+const HEARTBEAT_SLACK: Duration = Duration::from_secs(3);
 /// Interval at which the list of the user's nodes is read.
-pub(super) const SEARCH: Duration = Duration::from_secs(1);
+pub(super) const SEARCH_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The user's nodes on this machine by port: those that run, and those that have crashed lately. If
 /// none runs, the user's clusters too.
@@ -66,7 +66,7 @@ pub(super) async fn follow_new(
     commands: NodeCommands,
 ) {
     loop {
-        sleep(SEARCH).await;
+        sleep(SEARCH_INTERVAL).await;
         for node in tokio::task::spawn_blocking(own_nodes).await.unwrap_or_default() {
             if known.insert(node.clone()) {
                 aggregator.add(&SourceName::Server(node.clone()));
@@ -92,7 +92,7 @@ pub async fn follow(
         ended: None,
     };
     commands.set(&node, None).await;
-    let mut pause = MIN_BACKOFF;
+    let mut backoff = MIN_BACKOFF;
     let mut last_failure = None;
     loop {
         let began = Instant::now();
@@ -104,8 +104,8 @@ pub async fn follow(
         // Only the next attempt tells why a connection has ended.
         let failure = result.await.err().map(|error| watched.outage_of(error));
         commands.set(&node, None).await;
-        pause = if failure.is_some() && last_failure.is_some() {
-            (pause * 2).min(MAX_BACKOFF)
+        backoff = if failure.is_some() && last_failure.is_some() {
+            (backoff * 2).min(MAX_BACKOFF)
         } else {
             MIN_BACKOFF
         };
@@ -118,7 +118,7 @@ pub async fn follow(
             watched.report(outage.clone());
         }
         last_failure = failure;
-        sleep_until(began + pause).await;
+        sleep_until(began + backoff).await;
     }
 }
 
@@ -186,7 +186,7 @@ impl Watched {
         // An earlier run, or an earlier node on this port, is not the one that was watched.
         if let Some(stopped) = local
             .stopped()
-            .filter(|stopped| self.attached.is_none_or(|at| stopped.at + LAST_BEAT >= at))
+            .filter(|stopped| self.attached.is_none_or(|at| stopped.at + HEARTBEAT_SLACK >= at))
         {
             if self.ended != Some(stopped.at) {
                 self.show_offline(entry, stopped.journal);
@@ -223,12 +223,12 @@ impl Watched {
         self.outage = None;
         self.attached = Some(system_time());
         loop {
-            match timeout(QUIET, events.next()).await {
+            match timeout(IDLE_BEFORE_PROBE, events.next()).await {
                 Ok(Ok(line)) if self.outage.is_none() => {
                     self.aggregator.on_line(&self.source, line.get())
                 }
                 Ok(_) => return Ok(()),
-                Err(_) => match timeout(ANSWER, client.sync_status()).await {
+                Err(_) => match timeout(PROBE_TIMEOUT, client.sync_status()).await {
                     Ok(_) if self.outage.is_some() => return Ok(()),
                     Ok(_) => {}
                     Err(_) => self.report(Outage::Silent(

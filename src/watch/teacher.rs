@@ -1,7 +1,8 @@
 //! The session of a teacher, who runs the node that a class joins.
 
-use super::dashboard::{RemoteNodes, Watch, pass_on};
 use super::invitation::Invitation;
+use super::remote_nodes::{RemoteNodes, pass_on};
+use super::settings::WatchSettings;
 use crate::error::CliError;
 use crate::output::{report, write_stderr};
 use crate::session::own_address::AddressWatcher;
@@ -33,7 +34,7 @@ const MAX_INBOUND: usize = 1_000;
 
 /// Runs a class on a port until the shutdown.
 pub(crate) async fn run(
-    watch: &Watch<'_>,
+    watch: &WatchSettings<'_>,
     port: u16,
     shutdown: Shutdown,
 ) -> Result<ExitCode, CliError> {
@@ -108,7 +109,11 @@ pub(super) struct Teacher {
 }
 
 impl Teacher {
-    async fn start(watch: &Watch<'_>, port: u16, session: &Session) -> Result<Self, CliError> {
+    async fn start(
+        watch: &WatchSettings<'_>,
+        port: u16,
+        session: &Session,
+    ) -> Result<Self, CliError> {
         let start = session.info.start;
         let outputs = Arc::clone(&session.outputs);
         let report = watch.report.is_some().then(|| Arc::new(ClassReport::new(start)));

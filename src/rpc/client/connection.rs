@@ -22,11 +22,11 @@ use tokio_tungstenite::tungstenite::{Bytes, Error, Message};
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(60);
 /// The interval between keepalive pings. A server that sends nothing for twice this time counts as
 /// gone.
-const PING: Duration = Duration::from_secs(5);
+const PING_INTERVAL: Duration = Duration::from_secs(5);
 /// The capacity of a subscription's event queue. The subscription ends if the queue fills up.
-const EVENTS: usize = 65_536;
+const EVENT_QUEUE_CAPACITY: usize = 65_536;
 /// The capacity of the queue of calls that wait to be sent.
-const CALLS: usize = 64;
+const CALL_QUEUE_CAPACITY: usize = 64;
 
 /// Why a call has no result.
 #[derive(Debug, thiserror::Error)]
@@ -83,7 +83,7 @@ impl Connection {
             .max_frame_size(Some(RESPONSE_BYTES));
         let (socket, response) =
             tokio_tungstenite::client_async_with_config(handshake, stream, Some(config)).await?;
-        let (calls, queued) = mpsc::channel(CALLS);
+        let (calls, queued) = mpsc::channel(CALL_QUEUE_CAPACITY);
         tokio::spawn(serve(socket, queued));
         Ok((Self { calls }, response))
     }
@@ -115,7 +115,7 @@ impl Connection {
 
     /// Subscribes to events. Dropping the `Subscription` unsubscribes when the next event arrives.
     pub(super) async fn subscribe(&self, parameters: Value) -> Result<Subscription, CallError> {
-        let (events, received) = mpsc::channel(EVENTS);
+        let (events, received) = mpsc::channel(EVENT_QUEUE_CAPACITY);
         self.send("events_subscribe", parameters, Some(events)).await?;
         Ok(Subscription(received))
     }
@@ -159,13 +159,13 @@ fn to_answer(result: Option<&RawValue>, error: Option<Failure>) -> Answer {
 
 /// The calls and subscriptions of a connection that are waiting for messages from the server.
 #[derive(Default)]
-struct Waiting {
+struct PendingRequests {
     last: u64,
     calls: SmallMap<u64, Call>,
     subscriptions: SmallMap<u64, mpsc::Sender<Answer>>,
 }
 
-impl Waiting {
+impl PendingRequests {
     /// Registers a call and returns its JSON-RPC request, or fails the call if the request is too
     /// long. The server's refusal would have no id, so it couldn't be matched to the call.
     fn add(&mut self, call: Call) -> Option<String> {
@@ -216,8 +216,8 @@ impl Waiting {
 
 /// Exchanges messages with the server until one of the sides ends the connection.
 async fn serve(mut socket: WebSocketStream<TcpStream>, mut calls: mpsc::Receiver<Call>) {
-    let (mut waiting, mut heard) = (Waiting::default(), Instant::now());
-    let mut pings = timer::every(PING, heard + PING);
+    let (mut waiting, mut heard) = (PendingRequests::default(), Instant::now());
+    let mut pings = timer::every(PING_INTERVAL, heard + PING_INTERVAL);
     loop {
         let sent = tokio::select! {
             call = calls.recv() => {
@@ -238,7 +238,7 @@ async fn serve(mut socket: WebSocketStream<TcpStream>, mut calls: mpsc::Receiver
                 }
             }
             _ = pings.tick() => {
-                if heard.elapsed() > PING * 2 {
+                if heard.elapsed() > PING_INTERVAL * 2 {
                     return;
                 }
                 socket.send(Message::Ping(Bytes::new())).await
@@ -272,8 +272,10 @@ mod tests {
     #[tokio::test]
     async fn subscriber_that_falls_behind_learns_that_and_unsubscribes() {
         let (events, received) = mpsc::channel(3);
-        let mut waiting =
-            Waiting { subscriptions: SmallMap::from_iter([(7, events)]), ..Waiting::default() };
+        let mut waiting = PendingRequests {
+            subscriptions: SmallMap::from_iter([(7, events)]),
+            ..PendingRequests::default()
+        };
         let event = json!({ "params": { "subscription": 7, "result": 1 } }).to_string();
         let ended: Vec<_> = (0..5).filter_map(|_| waiting.on_message(event.as_bytes())).collect();
         assert_eq!(ended, [7]);

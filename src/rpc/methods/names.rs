@@ -17,13 +17,13 @@ const LISTED: usize = 10;
 /// The id, name and address by which a node or a peer can be looked up. A peer that has never
 /// answered has its address as its id.
 #[derive(Clone, Copy)]
-struct Known<'a> {
+struct Candidate<'a> {
     id: &'a str,
     name: &'a str,
     address: &'a str,
 }
 
-impl<'a> Known<'a> {
+impl<'a> Candidate<'a> {
     fn of(node: &'a Node) -> Self {
         Self { id: &node.id, name: &node.name, address: &node.address }
     }
@@ -48,7 +48,7 @@ impl<'a> Known<'a> {
 }
 
 /// Returns the id of the entry in `known` that `text` names, if any. Fails if it names several.
-fn select<'a>(known: &[Known<'a>], text: &str) -> Result<Option<&'a str>, RpcError> {
+fn select<'a>(known: &[Candidate<'a>], text: &str) -> Result<Option<&'a str>, RpcError> {
     let mut ids = Vec::new();
     for one in known {
         if one.is_called(text) && !ids.contains(&one.id) {
@@ -70,7 +70,7 @@ pub(super) fn find_node<'a>(snapshot: &'a Snapshot, text: &str) -> Result<&'a No
         return Ok(node);
     }
 
-    let nodes: Vec<_> = snapshot.nodes.iter().map(Known::of).collect();
+    let nodes: Vec<_> = snapshot.nodes.iter().map(Candidate::of).collect();
     let id = select(&nodes, text)?;
     let found = snapshot.nodes.iter().find(|node| Some(&*node.id) == id);
     found.ok_or_else(|| {
@@ -84,27 +84,28 @@ pub(super) fn find_node<'a>(snapshot: &'a Snapshot, text: &str) -> Result<&'a No
     })
 }
 
-fn banned(node: &Node) -> Vec<Known<'_>> {
-    node.bans.iter().map(|ban| Known { id: &ban.id, name: &ban.name, address: "" }).collect()
+fn banned(node: &Node) -> Vec<Candidate<'_>> {
+    node.bans.iter().map(|ban| Candidate { id: &ban.id, name: &ban.name, address: "" }).collect()
 }
 
 /// Returns all nodes that a node knows, in groups by lookup priority. The connected peers come
 /// first, because others may have had their addresses before them.
-fn acquaintances<'a>(snapshot: &'a Snapshot, node: &'a Node) -> [Vec<Known<'a>>; 5] {
+fn known_nodes<'a>(snapshot: &'a Snapshot, node: &'a Node) -> [Vec<Candidate<'a>>; 5] {
     let mut connected = Vec::new();
     for peer in &node.peers {
-        connected.push(Known { id: &peer.id, name: &peer.name, address: &peer.address });
+        connected.push(Candidate { id: &peer.id, name: &peer.name, address: &peer.address });
     }
     let mut absent = Vec::new();
     for peer in &node.absent_peers {
-        absent.push(Known {
+        absent.push(Candidate {
             id: peer.id.as_ref().unwrap_or(&peer.address),
             name: &peer.name,
             address: &peer.address,
         });
     }
-    let members = snapshot.nodes.iter().map(Known::of).collect();
-    let others = snapshot.others.iter().map(|(name, id)| Known { id, name, address: "" }).collect();
+    let members = snapshot.nodes.iter().map(Candidate::of).collect();
+    let others =
+        snapshot.others.iter().map(|(name, id)| Candidate { id, name, address: "" }).collect();
     [connected, members, absent, banned(node), others]
 }
 
@@ -116,7 +117,7 @@ pub(super) fn find_peer(snapshot: &Snapshot, node: &Node, text: &str) -> Result<
     }
 
     let mut found = None;
-    for group in acquaintances(snapshot, node) {
+    for group in known_nodes(snapshot, node) {
         if found.is_none() {
             found = select(&group, text)?;
         }
@@ -151,7 +152,7 @@ impl<P> Call<P> {
     /// The accounts of everyone that the node knows.
     pub(super) fn known_accounts(&self) -> Result<Vec<AccountId>, RpcError> {
         let snapshot = self.server.run.snapshot();
-        let groups = acquaintances(&snapshot, self.find_node(&snapshot)?);
+        let groups = known_nodes(&snapshot, self.find_node(&snapshot)?);
         Ok(groups.concat().iter().filter_map(|known| known.id.parse().ok()).collect())
     }
 
@@ -197,7 +198,7 @@ mod tests {
     #[test]
     fn peer_is_found_by_whatever_is_printed_for_it() {
         let id = format!("{:0<64}", "0081234567abc");
-        let bob = [Known { id: &id, name: "bob", address: "127.0.0.1:8081" }];
+        let bob = [Candidate { id: &id, name: "bob", address: "127.0.0.1:8081" }];
         for text in [
             "bob",
             "bob#0081",
@@ -218,8 +219,8 @@ mod tests {
 
     #[test]
     fn name_that_imitates_a_short_id_is_ambiguous() {
-        let honest = Known { id: "5d41a7c3ff", name: "bob", address: "" };
-        let impostor = Known { id: "e80b92f6ff", name: "5d41a7c3", address: "" };
+        let honest = Candidate { id: "5d41a7c3ff", name: "bob", address: "" };
+        let impostor = Candidate { id: "e80b92f6ff", name: "5d41a7c3", address: "" };
         let error = select(&[impostor, honest], "5d41a7c3").unwrap_err().to_string();
         assert!(error.contains(honest.id) && error.contains(impostor.id), "{error}");
     }

@@ -45,7 +45,7 @@ impl Access {
 pub(crate) type Response = http::Response<Full<Bytes>>;
 
 /// The access control of the RPC server, which decides what each HTTP request may do.
-pub(crate) struct Rules {
+pub(crate) struct AccessControl {
     address: SocketAddr,
     /// The hash of the RPC token. Comparing hashes keeps timing from revealing anything about the
     /// token.
@@ -53,7 +53,7 @@ pub(crate) struct Rules {
     context: Arc<Context>,
 }
 
-impl Rules {
+impl AccessControl {
     pub(crate) fn new(address: SocketAddr, token: &str, context: Arc<Context>) -> Self {
         Self { address, token: hash(token), context }
     }

@@ -1,7 +1,7 @@
 //! Publishes an RPC server's address in files, and moves the server to another port when a node
 //! needs its current one.
 
-use super::FAILURE;
+use super::COMPONENT;
 use super::access::Response;
 use crate::error::CliError;
 use crate::rpc::fingerprint::DIRECTORIES_HEADER;
@@ -73,7 +73,7 @@ impl Binding {
         let retry = error.is_some().then(|| Instant::now() + PUBLISH_RETRY);
         let has_failed_before = std::mem::replace(&mut *lock(&self.retry), retry).is_some();
         if has_failed_before != error.is_some() {
-            self.context.report(FAILURE, error.clone());
+            self.context.report(COMPONENT, error.clone());
         }
         error
     }

@@ -97,7 +97,7 @@ impl Drop for ConnectionSlot {
 
 /// Returns the RPC server's connection limit: a quarter of the files that this process may open, up
 /// to [`CONNECTIONS`].
-pub(crate) fn most_connections() -> usize {
+pub(crate) fn max_connections() -> usize {
     #[cfg(unix)]
     {
         let files = rustix::process::getrlimit(rustix::process::Resource::Nofile).current;

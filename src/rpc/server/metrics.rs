@@ -18,7 +18,7 @@ use strum::VariantArray;
 const CUSTOM: &str = "custom";
 
 #[derive(Default)]
-struct Text(String);
+struct MetricsText(String);
 
 /// The labels of a sample, as pairs of name and value.
 type Labels<'a> = Vec<(&'a str, &'a str)>;
@@ -156,7 +156,7 @@ const MESSAGE_METRICS: &[Metric<MessageCount>] = &[
     },
 ];
 
-impl Text {
+impl MetricsText {
     /// Adds a metric with all its samples. Counters have a name that ends with `_total`.
     fn add<'a>(
         &mut self,
@@ -202,7 +202,7 @@ pub(crate) async fn of_run(run: &LiveRun) -> String {
     let disk_bytes = disk_use::measure(run.directory()).await;
     let snapshot = run.snapshot();
 
-    let mut text = Text(text(&snapshot));
+    let mut text = MetricsText(text(&snapshot));
     text.add_nodes(&snapshot, "rumormill_sent_bytes_total", "Bytes sent to peers.", |node| {
         run.bytes_sent(node.index) as f64
     });
@@ -218,7 +218,7 @@ pub(crate) async fn of_run(run: &LiveRun) -> String {
 
 /// Formats all metrics that can be derived from a snapshot.
 fn text(snapshot: &Snapshot) -> String {
-    let mut text = Text::default();
+    let mut text = MetricsText::default();
     add_process(&mut text);
     add_node_values(&mut text, snapshot);
     add_peers(&mut text, snapshot);
@@ -241,7 +241,7 @@ fn node_labels<'a>(node: &'a Node, label: &'a str, value: &'a str) -> Labels<'a>
     vec![("node", node.stable_name()), (label, value)]
 }
 
-fn add_process(text: &mut Text) {
+fn add_process(text: &mut MetricsText) {
     let labels = vec![("version", env!("CARGO_PKG_VERSION"))];
     text.add("rumormill_build_info", "The version of the program.", [(labels, 1.0)]);
 
@@ -254,7 +254,7 @@ fn add_process(text: &mut Text) {
     }
 }
 
-fn add_node_values(text: &mut Text, snapshot: &Snapshot) {
+fn add_node_values(text: &mut MetricsText, snapshot: &Snapshot) {
     for metric in NODE_METRICS {
         text.add_nodes(snapshot, metric.name, metric.help, metric.value);
     }
@@ -263,7 +263,7 @@ fn add_node_values(text: &mut Text, snapshot: &Snapshot) {
     text.add_nodes(snapshot, "rumormill_tip_age_seconds", "Time since the tip changed.", tip_age);
 }
 
-fn add_peers(text: &mut Text, snapshot: &Snapshot) {
+fn add_peers(text: &mut MetricsText, snapshot: &Snapshot) {
     let directions = [("inbound", Direction::Inbound), ("outbound", Direction::Outbound)];
     let mut samples = Vec::new();
     for node in &snapshot.nodes {
@@ -276,7 +276,7 @@ fn add_peers(text: &mut Text, snapshot: &Snapshot) {
     text.add("rumormill_peers", "Connected peers.", samples);
 }
 
-fn add_reachability(text: &mut Text, snapshot: &Snapshot) {
+fn add_reachability(text: &mut MetricsText, snapshot: &Snapshot) {
     let mut samples = Vec::new();
     for node in &snapshot.nodes {
         for state in ["reachable", "behind-router", "unknown", "blocked", "wrong-family"] {
@@ -291,7 +291,7 @@ fn add_reachability(text: &mut Text, snapshot: &Snapshot) {
     );
 }
 
-fn add_failures(text: &mut Text, snapshot: &Snapshot) {
+fn add_failures(text: &mut MetricsText, snapshot: &Snapshot) {
     let mut samples = Vec::new();
     for node in &snapshot.nodes {
         for (part, _) in node.failures.iter() {
@@ -301,7 +301,7 @@ fn add_failures(text: &mut Text, snapshot: &Snapshot) {
     text.add("rumormill_failures", "1 for each part of the node that is failing.", samples);
 }
 
-fn add_messages(text: &mut Text, snapshot: &Snapshot) {
+fn add_messages(text: &mut MetricsText, snapshot: &Snapshot) {
     let kinds = message_kinds(&snapshot.messages);
     for Metric { name, help, value } in MESSAGE_METRICS {
         let samples = kinds.iter().map(|(kind, count)| (vec![("kind", *kind)], value(count)));
@@ -321,7 +321,7 @@ fn add_messages(text: &mut Text, snapshot: &Snapshot) {
     );
 }
 
-fn add_problems(text: &mut Text, snapshot: &Snapshot) {
+fn add_problems(text: &mut MetricsText, snapshot: &Snapshot) {
     let severities = [
         ("notice", Severity::Notice),
         ("warning", Severity::Warning),
@@ -338,7 +338,7 @@ fn add_problems(text: &mut Text, snapshot: &Snapshot) {
     );
 }
 
-fn add_sync(text: &mut Text, snapshot: &Snapshot) {
+fn add_sync(text: &mut MetricsText, snapshot: &Snapshot) {
     let mut statuses = Vec::new();
     for node in &snapshot.nodes {
         for status in SyncStatus::VARIANTS {
@@ -363,7 +363,7 @@ fn add_sync(text: &mut Text, snapshot: &Snapshot) {
 
 /// Adds the metrics about dialing and peer discovery. All labels are there from the start, so that
 /// a rate sees the first failure too.
-fn add_discovery(text: &mut Text, snapshot: &Snapshot) {
+fn add_discovery(text: &mut MetricsText, snapshot: &Snapshot) {
     let counter = |node: &Node, name: &str| {
         node.connectivity.iter().find(|(known, _)| known == name).map_or(0, |(_, count)| *count)
     };

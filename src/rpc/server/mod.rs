@@ -21,9 +21,9 @@ use super::methods::Methods;
 use super::{Context, RpcDirectory, TOKEN_VARIABLE, token_variable};
 use crate::output::write_stderr;
 use crate::timer;
-use access::{Response, Rules, allow_origin, response};
+use access::{AccessControl, Response, allow_origin, response};
 use binding::{Binding, MOVE};
-use connections::{ConnectionSlot, Connections, most_connections};
+use connections::{ConnectionSlot, Connections, max_connections};
 use http::header::{CONTENT_TYPE, HeaderValue, ORIGIN, SEC_WEBSOCKET_VERSION, UPGRADE};
 use http::{Method, Request, StatusCode};
 use http_body_util::{BodyExt, Full, LengthLimitError, Limited};
@@ -46,7 +46,7 @@ use tokio::time::Instant;
 use tokio_tungstenite::tungstenite::handshake::server::create_response_with_body;
 
 /// The component name under which the node reports failures of its RPC server.
-const FAILURE: &str = "rpc";
+const COMPONENT: &str = "rpc";
 
 /// A handle to a running RPC server.
 pub struct RpcServer {
@@ -84,7 +84,7 @@ impl RpcServer {
         let (stop, stopped) = watch::channel(false);
         let service = Service {
             context: Arc::clone(&context),
-            rules: Rules::new(address, &token, Arc::clone(&context)),
+            rules: AccessControl::new(address, &token, Arc::clone(&context)),
             methods: Arc::new(Methods::new(context)),
             stop: stopped,
             binding: Arc::clone(&binding),
@@ -145,13 +145,13 @@ impl RpcServer {
 
 /// Accepts connections until the server stops.
 async fn serve(mut listener: TcpListener, service: Arc<Service>) {
-    let connections = Arc::new(Connections::new(most_connections()));
+    let connections = Arc::new(Connections::new(max_connections()));
     let mut http = http1::Builder::new();
     http.timer(TokioTimer::new()).header_read_timeout(HEADERS);
     // Clients such as `nc -N` close their side once they have sent the request.
     http.half_close(true);
     let mut stop = service.stop.clone();
-    let mut failure = Failure::new(Arc::clone(&service.context));
+    let mut failure = FailureReporter::new(Arc::clone(&service.context));
     let mut deletion_check = timer::every(DELETION_CHECK, Instant::now());
     let mut has_lost_files = false;
     loop {
@@ -232,19 +232,19 @@ async fn serve(mut listener: TcpListener, service: Arc<Service>) {
 
 /// Debounces the reports of an RPC server's failures. Clients can cause one again and again, so it
 /// is reported once, and counts as over after a while without a repeat.
-struct Failure {
+struct FailureReporter {
     context: Arc<Context>,
     ends: Option<Instant>,
 }
 
-impl Failure {
+impl FailureReporter {
     fn new(context: Arc<Context>) -> Self {
         Self { context, ends: None }
     }
 
     fn begin(&mut self, error: String) {
         if self.ends.replace(Instant::now() + ACCEPT_RECOVERY).is_none() {
-            self.context.report(FAILURE, Some(error));
+            self.context.report(COMPONENT, Some(error));
         }
     }
 
@@ -253,7 +253,7 @@ impl Failure {
         let Some(ends) = self.ends else { return std::future::pending().await };
         tokio::time::sleep_until(ends).await;
         self.ends = None;
-        self.context.report(FAILURE, None);
+        self.context.report(COMPONENT, None);
     }
 }
 
@@ -265,7 +265,7 @@ pub(super) async fn stopped(stop: &mut watch::Receiver<bool>) {
 
 struct Service {
     context: Arc<Context>,
-    rules: Rules,
+    rules: AccessControl,
     methods: Arc<Methods>,
     stop: watch::Receiver<bool>,
     binding: Arc<Binding>,

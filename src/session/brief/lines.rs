@@ -17,7 +17,7 @@ use std::ops::RangeInclusive;
 use std::sync::Arc;
 use std::time::Duration;
 
-const LOOK_INTERVAL: Duration = Duration::from_secs(1);
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// At full speed, the polling interval grows to the elapsed time divided by this, because each poll
 /// costs a snapshot.
 const LONG_RUN_DIVISOR: u32 = 100;
@@ -64,11 +64,11 @@ pub(super) struct Brief {
     state: RunState,
     start: Time,
     is_full_speed: bool,
-    next_look: Time,
+    next_poll: Time,
     /// The time before which all events have been reported.
-    told_until: Time,
+    reported_until: Time,
     /// The events that have been given a line, going back as far as [`HINDSIGHT`].
-    told: Vec<Arc<RecentEvent>>,
+    reported: Vec<Arc<RecentEvent>>,
     /// The lines that are held back, because events with earlier times may still appear.
     pending: Vec<Line>,
     settled: Vec<String>,
@@ -86,9 +86,9 @@ impl Brief {
             state,
             start: run.start,
             is_full_speed,
-            next_look: run.start + LOOK_INTERVAL,
-            told_until: run.start,
-            told: Vec::new(),
+            next_poll: run.start + POLL_INTERVAL,
+            reported_until: run.start,
+            reported: Vec::new(),
             pending: Vec::new(),
             settled: Vec::new(),
             repeats: Repeats::default(),
@@ -119,23 +119,23 @@ impl Brief {
 
     /// Runs all polls of the dashboard's events that are due before `now`.
     pub(super) fn advance(&mut self, now: Time) {
-        while self.next_look < now {
-            let elapsed = self.next_look.since(self.start);
-            self.look(self.next_look, self.start + elapsed.saturating_sub(SETTLING));
+        while self.next_poll < now {
+            let elapsed = self.next_poll.since(self.start);
+            self.poll(self.next_poll, self.start + elapsed.saturating_sub(SETTLING));
 
             let interval = if self.is_full_speed {
-                LOOK_INTERVAL.max(elapsed / LONG_RUN_DIVISOR)
+                POLL_INTERVAL.max(elapsed / LONG_RUN_DIVISOR)
             } else {
-                LOOK_INTERVAL
+                POLL_INTERVAL
             };
-            self.next_look = self.next_look + interval;
+            self.next_poll = self.next_poll + interval;
         }
     }
 
     /// Emits all remaining lines at the end of the run, after which nothing can change.
     pub(super) fn finish(&mut self, end: Time) {
         self.advance(end);
-        let last = self.look(end, Time(u64::MAX));
+        let last = self.poll(end, Time(u64::MAX));
 
         if self.repeats.has_left_out_events() {
             let text = self.status(&last);
@@ -149,23 +149,23 @@ impl Brief {
 
     /// Prints the lines from before `until`, using the dashboard's events as of `now`. Returns the
     /// snapshot that it has taken for that.
-    fn look(&mut self, now: Time, until: Time) -> Arc<Snapshot> {
+    fn poll(&mut self, now: Time, until: Time) -> Arc<Snapshot> {
         let snapshot = self.state.run_snapshot(now);
         let oldest_first = snapshot.pasts.iter().flat_map(|past| past.events.iter().rev());
         for event in oldest_first.map(|group| &group.event) {
             // An event that keeps repeating never settles, so its beginning is reported too.
-            let is_due = event.time < until || (self.told_until..until).contains(&event.since);
-            if is_due && self.is_news(event) {
+            let is_due = event.time < until || (self.reported_until..until).contains(&event.since);
+            if is_due && self.is_unreported(event) {
                 self.pending.push(Line {
                     time: event.time,
                     kind: Kind::Event,
                     text: event.text.clone(),
                 });
-                self.told.push(Arc::clone(event));
+                self.reported.push(Arc::clone(event));
             }
         }
-        self.told_until = until;
-        self.told.retain(|event| until.since(event.time) <= HINDSIGHT + SETTLING);
+        self.reported_until = until;
+        self.reported.retain(|event| until.since(event.time) <= HINDSIGHT + SETTLING);
 
         self.pending.shared_sort_by_key(|line| (line.time, line.kind));
         let count = self.pending.partition_point(|line| line.time < until);
@@ -217,15 +217,15 @@ impl Brief {
         self.status_due = self.status_due.max(time + silence_after(age, self.is_full_speed));
     }
 
-    fn is_news(&self, event: &RecentEvent) -> bool {
-        if event.time >= self.told_until {
-            return !self.told.iter().any(|told| **told == *event);
+    fn is_unreported(&self, event: &RecentEvent) -> bool {
+        if event.time >= self.reported_until {
+            return !self.reported.iter().any(|reported| **reported == *event);
         }
 
         // Only a problem is worth a line out of order.
         let is_recent_problem =
-            event.severity.is_some() && self.told_until.since(event.time) <= HINDSIGHT;
-        is_recent_problem && !self.told.iter().any(|told| covers(told, event))
+            event.severity.is_some() && self.reported_until.since(event.time) <= HINDSIGHT;
+        is_recent_problem && !self.reported.iter().any(|reported| covers(reported, event))
     }
 }
 
@@ -237,9 +237,11 @@ fn silence_after(age: Duration, is_full_speed: bool) -> Duration {
 
 /// Returns whether `event` is one that was already reported, or what is left of it after some of
 /// its nodes have moved to a later row.
-fn covers(told: &RecentEvent, event: &RecentEvent) -> bool {
-    let is_same_moment = (told.time..told.time + SETTLING).contains(&event.time);
-    is_same_moment && told.severity == event.severity && told.nodes.is_superset(&event.nodes)
+fn covers(reported: &RecentEvent, event: &RecentEvent) -> bool {
+    let is_same_moment = (reported.time..reported.time + SETTLING).contains(&event.time);
+    is_same_moment
+        && reported.severity == event.severity
+        && reported.nodes.is_superset(&event.nodes)
 }
 
 #[cfg(test)]

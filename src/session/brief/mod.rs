@@ -9,7 +9,7 @@ mod repeats;
 
 use super::{RunClock, SNAPSHOT_INTERVAL};
 use crate::output::check_stdout;
-use crate::output::standard::{Printer, count_dropped_lines, is_stdout_congested};
+use crate::output::stdio::{Printer, count_dropped_lines, is_stdout_congested};
 use lines::Brief;
 use rumormill_node::util::{escape_unprintable, sanitize};
 use rumormill_scenario::state::{EventQueue, Record, RunEvent, RunInfo};

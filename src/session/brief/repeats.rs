@@ -7,7 +7,7 @@ use std::time::Duration;
 
 /// How many events with the same pattern are printed before the rest are suppressed. The second
 /// shows that it's no isolated case.
-const TOLD_EVENTS: u64 = 2;
+const MAX_REPEATS: u64 = 2;
 /// How long a pattern of event must be absent before it is printed again.
 const FORGOTTEN_AFTER: Duration = Duration::from_secs(5 * 60);
 
@@ -41,7 +41,7 @@ impl Repeats {
         occurrences.count += 1;
         occurrences.latest = occurrences.latest.max(time);
 
-        let is_admitted = occurrences.count <= TOLD_EVENTS;
+        let is_admitted = occurrences.count <= MAX_REPEATS;
         self.left_out += u64::from(!is_admitted);
         is_admitted
     }

@@ -1,7 +1,7 @@
 //! Turns a cluster's settings and preset into a plan, without any I/O.
 
 use super::ClusterSettings;
-use crate::output::standard::Backpressure;
+use crate::output::stdio::Backpressure;
 use crate::session::SessionPlan;
 use crate::session::cluster_directory::for_later_runs;
 use rumormill_node::proto::Time;

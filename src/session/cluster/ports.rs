@@ -12,7 +12,7 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 
 /// How long to wait for a port of `--port` to become free.
-const PATIENCE: Duration = Duration::from_secs(1);
+const BIND_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Checks that this many ports from `first` on exist and are free.
 pub(super) fn check(first: u16, count: usize, transport: TransportKind) -> Result<(), CliError> {
@@ -24,7 +24,7 @@ pub(super) fn check(first: u16, count: usize, transport: TransportKind) -> Resul
     };
 
     // The processes of a killed cluster hold their ports for a moment.
-    let deadline = Instant::now() + PATIENCE;
+    let deadline = Instant::now() + BIND_TIMEOUT;
     for port in first..=last {
         while let Err(error) = try_bind(port, transport) {
             if Instant::now() >= deadline {
@@ -34,7 +34,7 @@ pub(super) fn check(first: u16, count: usize, transport: TransportKind) -> Resul
                 );
                 return Err(CliError::Runtime(error));
             }
-            std::thread::sleep(PATIENCE / 20);
+            std::thread::sleep(BIND_TIMEOUT / 20);
         }
     }
     Ok(())

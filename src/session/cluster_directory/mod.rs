@@ -27,7 +27,7 @@ use toml::Value;
 
 /// The name of the copy of the preset's network file in a cluster's directory.
 const NETWORK_FILE: &str = "cluster-network";
-const LOCK_PATIENCE: Duration = Duration::from_secs(1);
+const LOCK_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The data directory of a cluster, locked by this process.
 pub(crate) struct ClusterDirectory {
@@ -41,12 +41,12 @@ pub(crate) struct ClusterDirectory {
     /// Detects the deletion of the directory, after which its path may lead to that of another
     /// cluster.
     deletion: Option<DeletionWatch>,
-    before: Before,
+    before: PriorState,
     _lock: DataDirectory,
 }
 
 /// The state of a cluster's directory before this run, which is restored if the start fails.
-enum Before {
+enum PriorState {
     /// The directory was empty or didn't exist. `missing` has the directories that had to be
     /// created, starting with itself.
     Unused {
@@ -76,11 +76,11 @@ impl ClusterDirectory {
         let locked = lock_directory(path)?;
 
         let (description, before) = match Description::read(path)? {
-            Some(description) => (description.clone(), Before::Cluster(Box::new(description))),
+            Some(description) => (description.clone(), PriorState::Cluster(Box::new(description))),
             None => {
                 let created =
                     create(path, preset, arguments).inspect_err(|_| remove(path, &missing));
-                (created.map_err(CliError::Runtime)?, Before::Unused { missing })
+                (created.map_err(CliError::Runtime)?, PriorState::Unused { missing })
             }
         };
 
@@ -101,18 +101,18 @@ impl ClusterDirectory {
     /// that the user hears of the original failure.
     pub(crate) fn abandon(&self) {
         match &self.before {
-            Before::Unused { missing } => remove(&self.path, missing),
-            Before::Cluster(earlier) if **earlier != self.description() => {
+            PriorState::Unused { missing } => remove(&self.path, missing),
+            PriorState::Cluster(earlier) if **earlier != self.description() => {
                 _ = earlier.write(&self.path)
             }
-            Before::Cluster(_) => {}
+            PriorState::Cluster(_) => {}
         }
     }
 
     /// Returns a warning if this run has created a new cluster from the default preset, which is
     /// what happens when the user mistypes a directory to resume.
     pub(crate) fn unintended_start(&self) -> Option<String> {
-        let is_new = matches!(self.before, Before::Unused { .. });
+        let is_new = matches!(self.before, PriorState::Unused { .. });
         let text = format!(
             "there was no cluster to resume in {}, so this is a new {DEFAULT} cluster",
             self.path.display()
@@ -184,11 +184,11 @@ pub(crate) fn check_room_for_node(path: &Path) -> Result<(), CliError> {
 /// Locks the directory of a cluster or of one of its nodes. The lock can be taken for a moment by a
 /// command that tests it, or by the processes of a cluster that was just killed.
 pub(crate) fn lock_directory(path: &Path) -> Result<DataDirectory, StoreError> {
-    let deadline = Instant::now() + LOCK_PATIENCE;
+    let deadline = Instant::now() + LOCK_TIMEOUT;
     loop {
         match DataDirectory::open(path) {
             Err(StoreError::Locked { .. }) if Instant::now() < deadline => {
-                std::thread::sleep(LOCK_PATIENCE / 50)
+                std::thread::sleep(LOCK_TIMEOUT / 50)
             }
             result => return result,
         }

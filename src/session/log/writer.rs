@@ -13,7 +13,7 @@ use tracing_subscriber::fmt::MakeWriter;
 
 /// The capacity of the queue of log records that wait for the disk. Further ones are dropped and
 /// counted, routine ones first.
-const WAITING_RECORDS: usize = 16_384;
+const QUEUE_CAPACITY: usize = 16_384;
 /// How long the end of the program waits for queued log records if the disk hangs.
 const CLOSE_TIMEOUT: Duration = Duration::from_secs(1);
 /// How often the end of the program checks whether all log records have been written.
@@ -26,9 +26,9 @@ impl Priority {
     /// Returns the queue length up to which records of this priority are accepted.
     fn room(self) -> usize {
         match self {
-            Self::Routine => WAITING_RECORDS / 2,
-            Self::Warning => WAITING_RECORDS / 4 * 3,
-            Self::Payment => WAITING_RECORDS,
+            Self::Routine => QUEUE_CAPACITY / 2,
+            Self::Warning => QUEUE_CAPACITY / 4 * 3,
+            Self::Payment => QUEUE_CAPACITY,
         }
     }
 }
@@ -42,13 +42,13 @@ struct Counts {
 
 /// A log writer that queues records without waiting for the disk.
 #[derive(Clone)]
-pub(super) struct Records {
+pub(super) struct QueueWriter {
     queue: NonBlocking,
     counts: Arc<Counts>,
     priority: Priority,
 }
 
-impl Write for Records {
+impl Write for QueueWriter {
     fn write(&mut self, record: &[u8]) -> io::Result<usize> {
         let admit = |waiting| (waiting < self.priority.room()).then_some(waiting + 1);
         if self.counts.waiting.fetch_update(Ordering::Relaxed, Ordering::Relaxed, admit).is_ok() {
@@ -65,7 +65,7 @@ impl Write for Records {
     }
 }
 
-impl MakeWriter<'_> for Records {
+impl MakeWriter<'_> for QueueWriter {
     type Writer = Self;
 
     fn make_writer(&self) -> Self {
@@ -105,7 +105,7 @@ impl<F: FnMut(Priority, &[u8])> Write for Output<F> {
 
 /// The thread that writes the records. Dropping this writes the remaining ones.
 pub(super) struct WriterThread {
-    pub records: Records,
+    pub records: QueueWriter,
     guard: Option<WorkerGuard>,
 }
 
@@ -114,12 +114,12 @@ impl WriterThread {
         let counts = Arc::new(Counts::default());
         let output = Output { write, counts: Arc::clone(&counts) };
         let builder =
-            NonBlockingBuilder::default().buffered_lines_limit(WAITING_RECORDS).thread_name("log");
+            NonBlockingBuilder::default().buffered_lines_limit(QUEUE_CAPACITY).thread_name("log");
         // The builder panics if the system refuses a thread.
         let (queue, guard) =
             catch_panic(|| builder.finish(output)).ok_or(io::ErrorKind::QuotaExceeded)?;
         Ok(Self {
-            records: Records { queue, counts, priority: Priority::Routine },
+            records: QueueWriter { queue, counts, priority: Priority::Routine },
             guard: Some(guard),
         })
     }
@@ -153,7 +153,7 @@ mod tests {
         })
         .unwrap();
         let lines = tracing_subscriber::fmt::layer().with_writer(thread.records.clone());
-        let count = 3 * WAITING_RECORDS;
+        let count = 3 * QUEUE_CAPACITY;
         tracing::subscriber::with_default(tracing_subscriber::registry().with(lines), || {
             (0..count).for_each(|_| tracing::info!("routine"));
             tracing::warn!("a warning");
@@ -167,7 +167,7 @@ mod tests {
             .iter()
             .map(|note| note.split(' ').next().unwrap().parse::<usize>().unwrap())
             .sum();
-        assert!(missing >= WAITING_RECORDS, "{missing}");
+        assert!(missing >= QUEUE_CAPACITY, "{missing}");
         assert_eq!(whole.len() + missing, count + 1);
         assert!(whole.last().unwrap().contains("a warning"));
     }

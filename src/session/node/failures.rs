@@ -11,24 +11,24 @@ use tokio::sync::oneshot;
 pub(super) const LOG: &str = "log";
 
 #[derive(Clone, Debug)]
-pub(super) struct PartFailure {
+pub(super) struct ComponentFailure {
     pub part: &'static str,
     pub error: String,
 }
 
 /// Collects component failures during startup, until there is a node to report them to.
 #[derive(Default)]
-pub(super) struct PartFailures {
-    so_far: Vec<PartFailure>,
+pub(super) struct ComponentFailures {
+    so_far: Vec<ComponentFailure>,
     recording: Option<oneshot::Receiver<String>>,
 }
 
-impl PartFailures {
+impl ComponentFailures {
     /// Records a component's failure, and prints it at once, because startup may not get far enough
     /// to report it.
     pub(super) fn add(&mut self, part: &'static str, error: String) {
         write_stderr(format_args!("warning: {error}"));
-        self.so_far.push(PartFailure { part, error });
+        self.so_far.push(ComponentFailure { part, error });
     }
 
     /// Returns the function to call if the recording ends early.
@@ -42,7 +42,7 @@ impl PartFailures {
     /// Reports the collected failures to the node, and spawns tasks that forward later failures of
     /// the recording and the log.
     pub(super) fn report_to(&mut self, node: &NodeClient, log: Option<&LogGuard>) {
-        for PartFailure { part, error } in self.so_far.drain(..) {
+        for ComponentFailure { part, error } in self.so_far.drain(..) {
             node.command(Command::Report { part: part.into(), error: Some(error) });
         }
 

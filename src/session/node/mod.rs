@@ -1,9 +1,9 @@
 //! Runs a single node. [`run_steps`] lists the steps, and each has a file.
 
 pub(crate) mod commands;
-mod directions;
 mod failures;
 mod guest_directory;
+mod join_hints;
 mod open;
 mod plan;
 pub(crate) mod practice;
@@ -95,7 +95,7 @@ async fn run_steps(
 
     let outputs = &session.shared.outputs;
     let cluster = arguments.cluster.as_deref();
-    let directions = directions::keep_current(
+    let join_hints = join_hints::keep_current(
         &plan,
         &configuration.settings,
         cluster,
@@ -103,7 +103,7 @@ async fn run_steps(
         outputs,
     );
     let reason = tokio::select! {
-        never = directions, if plan.session.has_dashboard() => match never {},
+        never = join_hints, if plan.session.has_dashboard() => match never {},
         reason = serve::serve(&plan, arguments.traffic, &mut running, outputs, shutdown) => reason,
     };
 

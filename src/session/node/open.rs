@@ -1,7 +1,7 @@
 //! Opens what a node needs before it starts: its data directory and key, and all that takes its
 //! events.
 
-use super::failures::{LOG, PartFailures};
+use super::failures::{ComponentFailures, LOG};
 use super::guest_directory::{self, Claim};
 use super::plan::{Location, StartPlan};
 use crate::config::{NetworkName, data_directories};
@@ -35,7 +35,7 @@ pub(super) struct Home {
 pub(super) struct NodeSession {
     pub shared: Session,
     pub log: Option<LogGuard>,
-    pub failures: PartFailures,
+    pub failures: ComponentFailures,
     /// The writer of the node's journal, or `None` if the run keeps no state that it could be read
     /// from.
     journal: Option<JournalWriter>,
@@ -45,7 +45,7 @@ pub(super) fn open(
     plan: &StartPlan<'_>,
     shutdown: &Shutdown,
 ) -> Result<(Home, NodeSession), CliError> {
-    let mut failures = PartFailures::default();
+    let mut failures = ComponentFailures::default();
     for failure in &plan.failures {
         failures.add(failure.part, failure.error.clone());
     }
@@ -84,7 +84,7 @@ pub(super) fn open(
     Ok((home, NodeSession { shared, log, failures, journal }))
 }
 
-fn open_home(plan: &StartPlan<'_>, failures: &mut PartFailures) -> Result<Home, CliError> {
+fn open_home(plan: &StartPlan<'_>, failures: &mut ComponentFailures) -> Result<Home, CliError> {
     let Location::Guest(path) = &plan.location else { return Home::open(&plan.location) };
     match guest_directory::claim(path, &plan.network)? {
         Claim::Granted(directory) => Home::in_directory(directory),

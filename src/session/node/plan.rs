@@ -1,6 +1,6 @@
 //! Turns a node's settings into a plan, without any I/O. The later steps read only the plan.
 
-use super::failures::PartFailure;
+use super::failures::ComponentFailure;
 use super::practice::PracticePlan;
 use crate::config::values::{ChainName, PeerAddress};
 use crate::config::{Configuration, NetworkName, Settings, chain_spec};
@@ -51,7 +51,7 @@ pub(super) struct StartPlan<'a> {
     pub class: Option<PeerAddress>,
     pub session: SessionPlan<'a>,
     /// The settings that can't take effect, which are reported as component failures.
-    pub failures: Vec<PartFailure>,
+    pub failures: Vec<ComponentFailure>,
     /// A notice about a limitation of this system that the user should know, but can do nothing
     /// about.
     pub notice: Option<&'static str>,
@@ -275,14 +275,15 @@ fn protocol_config(configuration: &Configuration, network: &Network) -> Config {
     config
 }
 
-fn failures(configuration: &Configuration) -> Vec<PartFailure> {
+fn failures(configuration: &Configuration) -> Vec<ComponentFailure> {
     let settings = &configuration.settings;
     let mut failures = Vec::new();
     if let Some(error) = configuration.warning() {
-        failures.push(PartFailure { part: diagnosis::CONFIGURATION, error });
+        failures.push(ComponentFailure { part: diagnosis::CONFIGURATION, error });
     }
     if settings.upnp && !cfg!(feature = "upnp") {
-        failures.push(PartFailure { part: Failure::PORT_MAPPING, error: WITHOUT_UPNP.to_owned() });
+        failures
+            .push(ComponentFailure { part: Failure::PORT_MAPPING, error: WITHOUT_UPNP.to_owned() });
     }
     failures
 }

@@ -6,17 +6,18 @@ mod sentence;
 mod tests;
 
 use super::design::Study;
-use super::effect::{Effect, LEVEL};
+use super::effect::{Effect, SIGNIFICANCE};
 use super::figure_style::leads;
 use super::summary::Group;
 use rumormill_node::shared_sort::SharedSort;
 
-/// The part of [`LEVEL`] that is divided among the [`leads`]. All other figures share the rest.
-/// Without this correction, one of a hundred figures would nearly always seem to have changed.
-const LEVEL_OF_LEADS: f64 = 0.8 * LEVEL;
+/// The part of [`SIGNIFICANCE`] that is divided among the [`leads`]. All other figures share the
+/// rest. Without this correction, one of a hundred figures would nearly always seem to have
+/// changed.
+const SIGNIFICANCE_OF_LEADS: f64 = 0.8 * SIGNIFICANCE;
 
 /// The relative size from which an effect is preferred to a smaller one on a more important figure.
-const LARGE: f64 = 0.2;
+const LARGE_EFFECT_SIZE: f64 = 0.2;
 
 /// The conclusion of a study: which keys changed which figures, in sentences and as a chart to lead
 /// with.
@@ -67,7 +68,7 @@ impl Outcome {
     /// Whether another effect of the same key counts as a change.
     fn admits(&self, effect: &Effect) -> bool {
         match self {
-            Self::Clear(_) => effect.has_chance_below(LEVEL),
+            Self::Clear(_) => effect.is_significant_at(SIGNIFICANCE),
             Self::Untested(_) => true,
             Self::Unclear(_) | Self::Same => false,
         }
@@ -132,19 +133,20 @@ fn outcome(effects: &[Effect], leads: &[usize], groups: &[Group]) -> Outcome {
     let varying: Vec<_> =
         (0..groups[0].figures.len()).filter(|figure| Group::differ(groups, *figure)).collect();
     let varying_leads = varying.iter().filter(|figure| leads.contains(figure)).count();
-    let main_level = LEVEL_OF_LEADS / varying_leads.max(1) as f64;
-    let other_level = (LEVEL - LEVEL_OF_LEADS) / (varying.len() - varying_leads).max(1) as f64;
+    let main_level = SIGNIFICANCE_OF_LEADS / varying_leads.max(1) as f64;
+    let other_level =
+        (SIGNIFICANCE - SIGNIFICANCE_OF_LEADS) / (varying.len() - varying_leads).max(1) as f64;
     let mut clear = Vec::new();
-    clear.extend(main.iter().filter(|effect| effect.has_chance_below(main_level)));
-    clear.extend(others.iter().filter(|effect| effect.has_chance_below(other_level)));
-    if let Some(effect) = most_telling(&clear) {
+    clear.extend(main.iter().filter(|effect| effect.is_significant_at(main_level)));
+    clear.extend(others.iter().filter(|effect| effect.is_significant_at(other_level)));
+    if let Some(effect) = most_notable(&clear) {
         return Outcome::Clear(effect.clone());
     }
 
     let candidates = if main.is_empty() { others } else { main };
-    match most_telling(&candidates).cloned() {
+    match most_notable(&candidates).cloned() {
         None => Outcome::Same,
-        Some(effect) if effects.iter().all(|effect| effect.chance.is_none()) => {
+        Some(effect) if effects.iter().all(|effect| effect.p_value.is_none()) => {
             Outcome::Untested(effect)
         }
         Some(effect) => Outcome::Unclear(effect),
@@ -153,6 +155,6 @@ fn outcome(effects: &[Effect], leads: &[usize], groups: &[Group]) -> Outcome {
 
 /// Returns the first large effect in a list that is ordered by importance, or else the first of any
 /// size.
-fn most_telling<'a>(effects: &[&'a Effect]) -> Option<&'a Effect> {
-    effects.iter().find(|effect| effect.size >= LARGE).or(effects.first()).copied()
+fn most_notable<'a>(effects: &[&'a Effect]) -> Option<&'a Effect> {
+    effects.iter().find(|effect| effect.size >= LARGE_EFFECT_SIZE).or(effects.first()).copied()
 }

@@ -2,7 +2,7 @@
 
 use super::Outcome;
 use crate::study::design::Study;
-use crate::study::effect::{Effect, LEAST_SIZE};
+use crate::study::effect::{Effect, MIN_EFFECT_SIZE};
 use crate::study::figure_style::{mean, number, phrase};
 use crate::study::summary::Group;
 use rumormill_scenario::values::format::plural;
@@ -11,7 +11,10 @@ use rumormill_scenario::values::format::plural;
 pub(super) fn of_key(study: &Study, groups: &[Group], key: usize, outcome: &Outcome) -> String {
     let name = &study.vary[key].key;
     let Some(effect) = outcome.effect() else {
-        return format!("Varying {name} changed no figure by {}% or more.", LEAST_SIZE * 100.0);
+        return format!(
+            "Varying {name} changed no figure by {}% or more.",
+            MIN_EFFECT_SIZE * 100.0
+        );
     };
 
     let words = Words::new(study, groups, key, effect);

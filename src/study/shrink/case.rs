@@ -12,7 +12,7 @@ use std::time::Duration;
 
 /// The time to which the first remaining fault is moved when earlier ones are dropped. The nodes
 /// need that long to connect and begin their work.
-const LEAD: Duration = Duration::from_secs(2);
+const WARM_UP: Duration = Duration::from_secs(2);
 /// How much later than before a smaller preset may fail.
 const SLACK: Duration = Duration::from_secs(2);
 /// Faults are not made shorter than this.
@@ -26,7 +26,7 @@ pub(super) struct Case {
     /// The start times of the faults that shrinking must keep. An expectation is written for the
     /// script of its preset, and without those steps a correct program could miss it too. A
     /// violation or an exception is wrong whatever has led to it.
-    pub premise: BTreeSet<Duration>,
+    pub required_faults: BTreeSet<Duration>,
 }
 
 impl Case {
@@ -42,9 +42,9 @@ impl Case {
             draws: Draws::default(),
             ..preset.clone()
         };
-        let premise =
+        let required_faults =
             if failure.is_of_protocol() { BTreeSet::new() } else { run.scripted_times.clone() };
-        Self { preset, failure, premise }
+        Self { preset, failure, required_faults }
     }
 
     /// Whether all of its faults have a fixed time, so that they can be removed one by one.
@@ -141,7 +141,7 @@ impl Case {
     pub(super) fn optional(&self) -> Vec<usize> {
         let timeline = &self.preset.timeline;
         (0..timeline.len())
-            .filter(|position| !self.premise.contains(&timeline[*position].at))
+            .filter(|position| !self.required_faults.contains(&timeline[*position].at))
             .collect()
     }
 
@@ -177,7 +177,7 @@ impl Case {
             .take_while(|count| *count < timeline.len());
         counts.chain([timeline.len()]).filter_map(|count| {
             let last = &timeline[timeline.len() - count..];
-            let earlier = last.first()?.at.checked_sub(LEAD).filter(|time| !time.is_zero())?;
+            let earlier = last.first()?.at.checked_sub(WARM_UP).filter(|time| !time.is_zero())?;
             Some((
                 last.iter()
                     .map(|entry| TimelineEntry { at: entry.at - earlier, ..entry.clone() })

@@ -30,7 +30,7 @@ use std::time::{Duration, Instant};
 
 /// The maximum number of runs that shrinking may take. It isn't a time limit, so that the result
 /// does not depend on the machine.
-const BUDGET: u64 = 3_000;
+const RUN_BUDGET: u64 = 3_000;
 /// The rounds of seeds that are tried for a smaller preset, as offsets from its own seed.
 const SEEDS: [Range<u64>; 3] = [0..2, 2..8, 8..24];
 /// The text between a shrunk preset's original title and its number of faults.
@@ -216,13 +216,13 @@ fn minimize(
     let mut size = first.size();
     let mut error = None;
     let failing = |case: &Case, distances: Range<u64>| {
-        if search.runs >= BUDGET || search.is_cancelled() {
+        if search.runs >= RUN_BUDGET || search.is_cancelled() {
             return ControlFlow::Break(());
         }
         let Ok(preset) = case.as_saved() else { return ControlFlow::Continue(None) };
         let seeds = distances.map(|distance| preset.seed.wrapping_add(distance));
         let progress =
-            |runs| replace_line(&format!("shrinking: {size}; {runs} of at most {BUDGET} runs"));
+            |runs| replace_line(&format!("shrinking: {size}; {runs} of at most {RUN_BUDGET} runs"));
         match search.first_failing(
             &preset,
             None,
@@ -234,7 +234,10 @@ fn minimize(
             Ok(Some(found)) => {
                 size = found.size();
                 // In this run, all faults were scripted.
-                ControlFlow::Continue(Some(Case { premise: case.premise.clone(), ..found }))
+                ControlFlow::Continue(Some(Case {
+                    required_faults: case.required_faults.clone(),
+                    ..found
+                }))
             }
             Err(failed) => {
                 error = Some(failed);

@@ -27,10 +27,10 @@ const PAYMENT_INTERVAL: Duration = Duration::from_secs(3);
 /// The cap on a practice peer's redial backoff. It doesn't listen, so only it can restore the
 /// connection. It has to be quick, or a spammer's reputation recovers between the drops and never
 /// falls far enough for a ban.
-const LONGEST_REDIAL_PAUSE: Duration = Duration::from_millis(500);
+const MAX_REDIAL_BACKOFF: Duration = Duration::from_millis(500);
 /// The amount that a practice peer takes from the faucet when it runs low, in hundredths of a coin.
 /// Its first block can be minutes away.
-const POCKET_MONEY: u64 = 5_000;
+const FAUCET_AMOUNT: u64 = 5_000;
 
 /// What a practice peer has to know about the user's node, besides its address.
 #[derive(Clone)]
@@ -118,7 +118,7 @@ impl<'a> PracticePeers<'a> {
             min_peers: 1,
             ..Config::default()
         };
-        config.timing.redial.1 = LONGEST_REDIAL_PAUSE;
+        config.timing.redial.1 = MAX_REDIAL_BACKOFF;
         // Nobody reads its counters.
         config.timing.report = (Duration::ZERO, Duration::ZERO);
         if self.plan.is_pruned {
@@ -197,7 +197,7 @@ async fn draw_from_faucet(node: &Node, spec: &ChainSpec) -> Result<(), RequestEr
         chain: spec.chain,
         from,
         to: node.id().account(),
-        amount: POCKET_MONEY,
+        amount: FAUCET_AMOUNT,
         fee: DEFAULT_FEE,
         nonce,
     };

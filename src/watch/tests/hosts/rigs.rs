@@ -5,7 +5,7 @@ use crate::session::Outputs;
 use crate::session::node::commands::{NodeHost, tap_changes};
 use crate::session::node::practice::PracticePlan;
 use crate::watch::commands::WatchHost;
-use crate::watch::dashboard::{RemoteNodes, pass_on};
+use crate::watch::remote_nodes::{RemoteNodes, pass_on};
 use crate::watch::teacher::Teacher;
 use crate::watch::tests::{now, wait_until};
 use crate::watch::{NodeCommands, follow};

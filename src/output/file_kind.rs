@@ -12,10 +12,10 @@ use std::io::Read;
 use std::path::Path;
 
 /// The number of bytes read from the start of a file to detect its type.
-const BEGINNING: u64 = 64 << 10;
+const SNIFFED_BYTES: u64 = 64 << 10;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Content {
+pub(super) enum FileKind {
     Recording,
     Plot,
     Wallet,
@@ -29,12 +29,14 @@ pub(super) enum Content {
     PrintedEvents,
 }
 
-impl Content {
+impl FileKind {
     pub(super) fn of(path: &Path) -> Option<Self> {
         let mut bytes = Vec::new();
         // The beginning of a damaged file counts too.
-        let _ =
-            TextReader::new(File::open(path).ok()?).ok()?.take(BEGINNING).read_to_end(&mut bytes);
+        let _ = TextReader::new(File::open(path).ok()?)
+            .ok()?
+            .take(SNIFFED_BYTES)
+            .read_to_end(&mut bytes);
         let text = String::from_utf8_lossy(&bytes);
         let mut lines =
             text.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with('#'));
@@ -105,18 +107,18 @@ fn is_preset_line(line: &str) -> bool {
 
 /// The kind of input file that a command expects.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Wanted {
+pub(crate) enum ExpectedFile {
     Recording,
     Report,
     Preset,
 }
 
-impl Wanted {
-    const fn content(self) -> Content {
+impl ExpectedFile {
+    const fn content(self) -> FileKind {
         match self {
-            Self::Recording => Content::Recording,
-            Self::Report => Content::JsonReport,
-            Self::Preset => Content::Preset,
+            Self::Recording => FileKind::Recording,
+            Self::Report => FileKind::JsonReport,
+            Self::Preset => FileKind::Preset,
         }
     }
 
@@ -146,22 +148,22 @@ impl Wanted {
 
 /// Explains what `path` is instead of the expected kind of file, and how to get the right one.
 /// Returns `None` if nothing better is known than the reader's error.
-pub(crate) fn explain(path: &Path, wanted: Wanted) -> Option<String> {
+pub(crate) fn explain(path: &Path, wanted: ExpectedFile) -> Option<String> {
     let is_built_in = BUILT_IN.iter().any(|(name, _)| Path::new(name) == path);
     let completed = path.with_added_extension(wanted.extension());
     let found = if path.is_file() {
-        Content::of(path).filter(|found| *found != wanted.content())?
+        FileKind::of(path).filter(|found| *found != wanted.content())?
     } else if !path.exists() && completed.is_file() {
         return Some(format!("there is no such file. Did you mean {}?", completed.display()));
-    } else if is_built_in && wanted != Wanted::Preset {
-        Content::Preset
-    } else if matches!(path.try_exists(), Ok(false)) && wanted != Wanted::Preset {
+    } else if is_built_in && wanted != ExpectedFile::Preset {
+        FileKind::Preset
+    } else if matches!(path.try_exists(), Ok(false)) && wanted != ExpectedFile::Preset {
         return Some(format!("there is no such file. {}", wanted.remedy("PRESET")));
     } else {
         return None;
     };
 
-    let preset = if found == Content::Preset {
+    let preset = if found == FileKind::Preset {
         shell::quote(&path.to_string_lossy()).to_string()
     } else {
         "PRESET".to_owned()

@@ -111,7 +111,7 @@ fn plain(cell: &str, mark: char, separator: char) -> Option<String> {
 }
 
 /// The number format of one CSV file, as inferred from its rows.
-pub(super) struct SavedNumbers<'a> {
+pub(super) struct NumberFormat<'a> {
     columns: &'a [String],
     kinds: Vec<Kind>,
     has_decimal_points: bool,
@@ -120,7 +120,7 @@ pub(super) struct SavedNumbers<'a> {
     pub is_foreign: bool,
 }
 
-impl<'a> SavedNumbers<'a> {
+impl<'a> NumberFormat<'a> {
     pub(super) fn new(columns: &'a [String]) -> Self {
         let varied = columns.iter().take_while(|name| *name != "version").count();
         let kinds = columns
@@ -202,7 +202,7 @@ mod tests {
         let columns =
             ["version", "title", "blocks_p95_us", "stale_rate", "values_x_mean"].map(str::to_owned);
         let row: Vec<_> = format!("0.1.4|{row}").split('|').map(str::to_owned).collect();
-        let mut numbers = SavedNumbers::new(&columns);
+        let mut numbers = NumberFormat::new(&columns);
         numbers.learn(&row);
         let cells: Result<Vec<_>, _> =
             row.iter().enumerate().map(|(column, cell)| numbers.read(column, cell)).collect();

@@ -1,47 +1,15 @@
-//! What the two sessions of `rumormill watch` have in common: their arguments, and the nodes that
-//! they follow over RPC.
+//! The nodes that a session of `rumormill watch` follows and controls over RPC.
 
 use super::commands::WatchHost;
 use super::remote::follow_new;
 use super::{NodeCommands, conversation, follow};
-use crate::error::CliError;
-use crate::output::guard::{Files, Force};
-use crate::output::report::ReportArguments;
 use crate::session::Outputs;
-use crate::session::display::DisplayArguments;
 use rumormill_node::proto::EventSink;
 use rumormill_scenario::class::{Aggregator, SourceName};
-use rumormill_scenario::state::model::{ClassTopology, Host, HostCommand, PlaybackRequest};
+use rumormill_scenario::state::model::{Host, HostCommand, PlaybackRequest};
 use rumormill_scenario::state::{ConversationReader, Record};
-use std::path::Path;
 use std::sync::Arc;
 use tokio::task::AbortHandle;
-
-/// The settings of a `rumormill watch` session. The arguments with the same names describe the
-/// fields.
-pub(crate) struct Watch<'a> {
-    pub nodes: &'a [String],
-    pub token: Option<String>,
-    pub name: &'a str,
-    pub topology: ClassTopology,
-    pub page: Option<&'a Path>,
-    /// Other web origins whose pages may join the class.
-    pub origins: &'a [String],
-    pub record: Option<&'a Path>,
-    pub report: Option<&'a Path>,
-    pub token_file: Option<&'a Path>,
-    pub force: Force,
-    pub display: &'a DisplayArguments,
-}
-
-impl Watch<'_> {
-    /// Checks that no output would overwrite a file that matters.
-    pub(super) fn check_files(&self) -> Result<ReportArguments, CliError> {
-        let reports = ReportArguments::of_class(self.report.map(Path::to_owned), self.force);
-        reports.check(Files::default().reads(self.token_file).writes("--record", self.record))?;
-        Ok(reports)
-    }
-}
 
 /// The nodes in other processes that a session follows and controls over RPC.
 pub(super) struct RemoteNodes {
