@@ -45,7 +45,12 @@ pub(super) struct ClusterArguments {
     data_dir: Option<PathBuf>,
     /// The first node's port; the others count up from it [default: the same as last time, or any
     /// free ports]
-    #[arg(long, value_name = "PORT", value_parser = first_port, conflicts_with_all = ["seeds", "shrink"])]
+    #[arg(
+        long,
+        value_name = "PORT",
+        value_parser = first_port,
+        conflicts_with_all = ["seeds", "shrink"]
+    )]
     port: Option<u16>,
     /// Run the nodes in a simulation (virtual time, reproducible) or on real sockets [default: the
     /// preset's engine]
@@ -79,7 +84,13 @@ pub(super) struct ClusterArguments {
     fail_fast: bool,
     /// Find the first seed that fails, remove as many faults as possible, and save the result as a
     /// preset (simulation only)
-    #[arg(long, conflicts_with_all = ["record", "junit", "report", "arrivals", "keep", "rpc", "rpc_listen", "processes", "json"])]
+    #[arg(
+        long,
+        conflicts_with_all = [
+            "record", "junit", "report", "arrivals", "keep",
+            "rpc", "rpc_listen", "processes", "json",
+        ]
+    )]
     shrink: bool,
     /// Stop after this long, such as 30s or 5m, and exit with 1 if an expectation is missed
     #[arg(long, value_name = "TIME", value_parser = values::duration, allow_hyphen_values = true)]
@@ -96,11 +107,22 @@ pub(super) struct ClusterArguments {
     keep: bool,
     /// Serve JSON-RPC on this port, or on any free one. A cluster on sockets with a dashboard or
     /// --data-dir does so by default, on --port + 1000 or a free port
-    #[arg(long, value_name = "PORT", num_args = 0..=1, default_missing_value = "0", require_equals = true)]
+    #[arg(
+        long,
+        value_name = "PORT",
+        num_args = 0..=1,
+        default_missing_value = "0",
+        require_equals = true
+    )]
     rpc: Option<u16>,
     /// Address of the JSON-RPC server, on port 9080 unless --rpc or --port says otherwise. If other
     /// machines can reach it, every request needs the token [default: 127.0.0.1]
-    #[arg(long, value_name = "ADDR", value_parser = values::listen_address, conflicts_with = "seeds")]
+    #[arg(
+        long,
+        value_name = "ADDR",
+        value_parser = values::listen_address,
+        conflicts_with = "seeds"
+    )]
     rpc_listen: Option<IpAddr>,
     /// Do not serve JSON-RPC
     #[arg(long, conflicts_with_all = ["rpc", "rpc_listen"])]

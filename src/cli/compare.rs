@@ -27,8 +27,10 @@ Examples:
   rumormill cluster mesh-16 --headless --report b.json --set relay.fan_out=0
   rumormill compare a.json b.json --html compare.html
 
-With --seeds, a report contains several runs. The table shows their mean with its 95% confidence interval (Student's t), and the standard deviation in parentheses.
-If the variation between runs could explain a difference, it's marked \"may be chance\". Runs with the same seeds are compared in pairs.";
+With --seeds, a report contains several runs. The table shows their mean with its 95% confidence \
+interval (Student's t), and the standard deviation in parentheses.
+If the variation between runs could explain a difference, it's marked \"may be chance\". Runs with \
+the same seeds are compared in pairs.";
 
 pub fn run(arguments: &CompareArguments) -> Result<ExitCode, CliError> {
     let inputs = Files::default().reads(arguments.reports.iter().map(PathBuf::as_path));

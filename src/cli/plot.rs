@@ -21,7 +21,8 @@ Examples:
     rumormill plot 8080 --size 100MB
     rumormill node 8080 --chain space
 
-The plot belongs to the node's account. To continue after an interruption, run the same command again.")]
+The plot belongs to the node's account. To continue after an interruption, run the same command \
+again.")]
 pub(super) struct PlotArguments {
     /// Port of the node that will mine with the plot
     #[arg(value_name = "PORT", value_parser = values::port, default_value = "8080")]

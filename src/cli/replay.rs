@@ -21,7 +21,12 @@ pub(super) struct ReplayArguments {
     #[arg(long, value_name = "LOG")]
     shiviz: Option<PathBuf>,
     /// Speed, from 0.1x to 100x [default: 1x on the dashboard; lines are printed immediately]
-    #[arg(long, value_name = "SPEED", value_parser = values::replay_speed, allow_hyphen_values = true)]
+    #[arg(
+        long,
+        value_name = "SPEED",
+        value_parser = values::replay_speed,
+        allow_hyphen_values = true
+    )]
     speed: Option<Speed>,
     /// Start at this moment of the run, as in 1:10 or 70s
     #[arg(long, value_name = "TIME", value_parser = values::moment)]

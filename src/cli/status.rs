@@ -40,7 +40,13 @@ pub(super) struct StatusArguments {
     json: bool,
     /// Wait up to this long for the node, or all of a cluster's running nodes, to answer and catch
     /// up [default: 1m]
-    #[arg(long, value_name = "TIME", value_parser = values::duration, num_args = 0..=1, require_equals = true)]
+    #[arg(
+        long,
+        value_name = "TIME",
+        value_parser = values::duration,
+        num_args = 0..=1,
+        require_equals = true
+    )]
     #[expect(clippy::option_option, reason = "clap's type for an option whose value is optional")]
     wait: Option<Option<Duration>>,
     /// Stop listing a node that isn't running, here and in `watch`, until it starts again
@@ -62,7 +68,8 @@ Examples:
   List the connections:
     rumormill status --json | jq .connections
 
-The exit code is 0 if the node and the network around it are healthy, and otherwise 1. With --wait, it is 1 only if the time runs out.";
+The exit code is 0 if the node and the network around it are healthy, and otherwise 1. With \
+--wait, it is 1 only if the time runs out.";
 
 /// The number of recent events that `rumormill status` lists.
 const EVENTS: usize = 10;

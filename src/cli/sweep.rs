@@ -60,11 +60,22 @@ pub(super) struct SweepArguments {
     jobs: Option<NonZeroUsize>,
     /// Print the manifests of a Job that runs the sweep, instead of running it
     #[cfg(feature = "export")]
-    #[arg(long, value_enum, value_name = "TARGET", conflicts_with_all = ["out", "report", "shard", "jobs", "protocol_debug"])]
+    #[arg(
+        long,
+        value_enum,
+        value_name = "TARGET",
+        conflicts_with_all = ["out", "report", "shard", "jobs", "protocol_debug"]
+    )]
     to: Option<Target>,
     /// Number of pods to divide the sweep among
     #[cfg(feature = "export")]
-    #[arg(long, value_name = "N", requires = "to", default_value = "8", value_parser = clap::value_parser!(u32).range(1..=10_000))]
+    #[arg(
+        long,
+        value_name = "N",
+        requires = "to",
+        default_value = "8",
+        value_parser = clap::value_parser!(u32).range(1..=10_000)
+    )]
     pods: u32,
 }
 
@@ -93,7 +104,8 @@ Exit codes:
   0    all runs are complete
   1    a run missed an expectation, or a runtime error
   2    a value is invalid, or the file has other results
-  130  the sweep was interrupted, or a protocol's program was killed: the complete runs are in the file";
+  130  the sweep was interrupted, or a protocol's program was killed: the complete runs are in \
+       the file";
 
 /// Returns the first line of a warning, by which duplicates are recognized. The rest differs from
 /// setting to setting, and one example is enough.

@@ -42,8 +42,9 @@ Examples:
   Pay the peer with this name, after you confirm its account:
     rumormill pay bob 12.50
 
-TO is an account: 64 hexadecimal digits, or the first 8 if the node knows it. The id of a node is also its account. On a terminal, TO \
-can also be what the dashboard calls a peer, such as bob or :8081. Hexadecimal digits always mean an account.")]
+TO is an account: 64 hexadecimal digits, or the first 8 if the node knows it. The id of a node is \
+also its account. On a terminal, TO can also be what the dashboard calls a peer, such as bob or \
+:8081. Hexadecimal digits always mean an account.")]
 pub(super) struct PayArguments {
     /// The recipient's account, or a peer's name or address
     #[arg(value_name = "TO")]
@@ -52,7 +53,13 @@ pub(super) struct PayArguments {
     #[arg(value_name = "AMOUNT", value_parser = paid_amount, allow_negative_numbers = true)]
     amount: u64,
     /// Fee for the miner
-    #[arg(long, value_name = "COINS", value_parser = coins, default_value = "0.01", allow_negative_numbers = true)]
+    #[arg(
+        long,
+        value_name = "COINS",
+        value_parser = coins,
+        default_value = "0.01",
+        allow_negative_numbers = true
+    )]
     fee: u64,
     #[command(flatten)]
     wait: WaitArgument,
@@ -68,7 +75,12 @@ pub(super) struct PayArguments {
 #[derive(Debug, clap::Args)]
 pub(super) struct FaucetArguments {
     /// The amount in coins
-    #[arg(value_name = "AMOUNT", value_parser = faucet_amount, default_value = "100", allow_negative_numbers = true)]
+    #[arg(
+        value_name = "AMOUNT",
+        value_parser = faucet_amount,
+        default_value = "100",
+        allow_negative_numbers = true
+    )]
     amount: u64,
     /// The recipient's account, or a peer's name or address [default: the wallet's account]
     #[arg(long, value_name = "ACCOUNT")]
@@ -90,8 +102,9 @@ Examples:
   Take the payment back:
     rumormill cancel 4ab6c1d0 --wait
 
-Both commands replace the payment with one that has the same nonce and a higher fee. An earlier version can still win if a miner has it already. With \
---wait, bump succeeds if any version that pays the receiver is confirmed, and cancel if a cancellation is.
+Both commands replace the payment with one that has the same nonce and a higher fee. An earlier \
+version can still win if a miner has it already. With --wait, bump succeeds if any version that \
+pays the receiver is confirmed, and cancel if a cancellation is.
 You can replace payments made by your wallet, the faucet or the node.")]
 pub(super) struct ReplaceArguments {
     /// The id of any version of the payment, as `pay` and `history --all` print it; the first 8

@@ -27,14 +27,26 @@ pub(super) struct WatchArguments {
     nodes: Vec<String>,
     /// Run a node that others can join with `rumormill node --join`, and show everyone who does.
     /// The default port is 8080
-    #[arg(long, value_name = "PORT", value_parser = values::port, num_args = 0..=1, default_missing_value = "8080")]
+    #[arg(
+        long,
+        value_name = "PORT",
+        value_parser = values::port,
+        num_args = 0..=1,
+        default_missing_value = "8080"
+    )]
     listen: Option<u16>,
     /// The name of that node
     #[arg(long, value_name = "NAME", default_value = "dashboard", requires = "listen")]
     name: NodeName,
     /// How the members are linked: free (they find their peers themselves), line, ring, star, mesh
     /// or random. `:topology ring` on the dashboard changes it
-    #[arg(long, value_name = "NAME", default_value = "free", value_parser = topology, requires = "listen")]
+    #[arg(
+        long,
+        value_name = "NAME",
+        default_value = "free",
+        value_parser = topology,
+        requires = "listen"
+    )]
     topology: ClassTopology,
     /// Directory containing the browser page, for members who don't have this program [default: as
     /// for `rumormill web`]
@@ -94,9 +106,8 @@ fn origin(text: &str) -> Result<String, &'static str> {
         .or_else(|| text.strip_prefix("http://").map(|host| (host, ":80")))
         .unwrap_or_default();
     if host.is_empty() || !host.chars().all(|c| c.is_ascii_alphanumeric() || ".-:[]".contains(c)) {
-        return Err(
-            "write the scheme and the host of the page without a path, as in https://class.example.org",
-        );
+        return Err("write the scheme and the host of the page without a path, as in \
+                    https://class.example.org");
     }
     Ok(text.strip_suffix(port).unwrap_or(text).to_owned())
 }

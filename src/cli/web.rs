@@ -31,7 +31,8 @@ Examples:
   Serve it to everyone on your network:
     rumormill web --listen 0.0.0.0:8000
 
-In a checkout, run scripts/web first to build the page. It simulates its network in the browser; this command only serves the files.";
+In a checkout, run scripts/web first to build the page. It simulates its network in the browser; \
+this command only serves the files.";
 
 fn address(text: &str) -> Result<SocketAddr, &'static str> {
     text.parse().map_err(|_| {

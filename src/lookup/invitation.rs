@@ -143,7 +143,13 @@ mod tests {
     use serde_json::json;
 
     fn of_earlier_release(argument: &str) -> InvitationFile {
-        let file = json!({ "preset": "", "start_ms": 1, "port": 8080, "ports": [8080], "argument": shell::quote(argument) });
+        let file = json!({
+            "preset": "",
+            "start_ms": 1,
+            "port": 8080,
+            "ports": [8080],
+            "argument": shell::quote(argument),
+        });
         serde_json::from_slice(file.to_string().as_bytes()).unwrap()
     }
 

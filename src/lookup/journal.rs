@@ -286,7 +286,9 @@ mod tests {
     #[test]
     fn damage_costs_only_its_line_and_an_oversized_file_is_kept() {
         let directory = tempfile::tempdir().unwrap();
-        let mut bytes = b"{\"at\":5,\"what\":\"started\"}\r\n\xff\0\n{\"at\":6,\"what\":\"stopped\"}\n{\"at\":7,\"wh".to_vec();
+        let mut bytes = b"{\"at\":5,\"what\":\"started\"}\r\n\xff\0\n\
+                          {\"at\":6,\"what\":\"stopped\"}\n{\"at\":7,\"wh"
+            .to_vec();
         for length in [MAX_FILE, MAX_FILE + 1] {
             bytes.resize(length, 0);
             fs::write(directory.path().join(JOURNAL_FILE), &bytes).unwrap();

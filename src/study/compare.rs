@@ -19,7 +19,8 @@ use std::path::{Path, PathBuf};
 use strum::VariantArray;
 
 const ONE_RUN: &str = "
-One run cannot show whether a difference is more than chance. For several runs in each column, use --seeds 1..5.
+One run cannot show whether a difference is more than chance. For several runs in each column, use \
+--seeds 1..5.
 ";
 
 /// Largest report that is read, in bytes: those of ten thousand runs.
@@ -409,9 +410,8 @@ mod tests {
     }
 
     fn run(p95: u64, bytes: u64) -> FullReport {
-        report(
-            json!({ "verdict": "met", "figures": { "blocks": { "count": 40, "p95_us": p95 }, "bytes_sent": bytes } }),
-        )
+        let figures = json!({ "blocks": { "count": 40, "p95_us": p95 }, "bytes_sent": bytes });
+        report(json!({ "verdict": "met", "figures": figures }))
     }
 
     #[test]

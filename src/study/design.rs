@@ -425,10 +425,13 @@ impl Study {
             Some(report) => csv_cells(report),
             None => {
                 let Preset { name, changes, .. } = &self.settings[self.setting(run)].preset;
-                let failure = "Rumormill itself has crashed";
-                csv_cells(
-                    &json!({ "preset": name, "seed": self.seed(run), "set": changes, "verdict": CRASHED, "failure": failure }),
-                )
+                csv_cells(&json!({
+                    "preset": name,
+                    "seed": self.seed(run),
+                    "set": changes,
+                    "verdict": CRASHED,
+                    "failure": "Rumormill itself has crashed",
+                }))
             }
         };
         let known: HashMap<_, _> = known.into_iter().collect();

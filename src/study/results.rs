@@ -573,10 +573,13 @@ mod tests {
 
     proptest! {
         #[test]
-        fn any_file_is_continued_or_stays_as_it_is(text in "(a,b\n)?(a,b|1,2|\n|\r|,|\"|\\PC){0,9}\n") {
+        fn any_file_is_continued_or_stays_as_it_is(
+            text in "(a,b\n)?(a,b|1,2|\n|\r|,|\"|\\PC){0,9}\n"
+        ) {
             let file = tempfile::NamedTempFile::new().unwrap();
             std::fs::write(file.path(), &text).unwrap();
-            let read = open(file.path()).and_then(|mut results| results.read(|_| Ok(true)).map(|()| results));
+            let read = open(file.path())
+                .and_then(|mut results| results.read(|_| Ok(true)).map(|()| results));
             if let Ok(mut results) = read {
                 results.repair().unwrap();
                 results.append(&["5", "6"]).unwrap();

@@ -68,7 +68,9 @@ pub(crate) async fn run(
             biased;
             reason = &mut shut_down => break reason,
             Some(command) = commands.recv() => remote.send(command, Arc::clone(&session.outputs)),
-            _ = search.tick(), if finds_nodes => report_unreachable(&mut unreachable, &plan, &session),
+            _ = search.tick(), if finds_nodes => {
+                report_unreachable(&mut unreachable, &plan, &session);
+            }
         }
     };
 

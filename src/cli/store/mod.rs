@@ -40,10 +40,13 @@ Examples:
     ClearFinality(StoreArguments),
     /// Move the stored chain aside, to start over or to download it again. The node keeps its key
     #[command(after_help = "\
-The node forgets its final block, its pending payments and what its protocols have stored, such as their votes.
-Peers will bring the old chain back. To start over, stop and reset them all, or give your nodes a new --network.
+The node forgets its final block, its pending payments and what its protocols have stored, such as \
+their votes.
+Peers will bring the old chain back. To start over, stop and reset them all, or give your nodes a \
+new --network.
 Nothing is deleted: to undo the reset, rename the old file back.
-The directory of a cluster resets all of its nodes, so the cluster starts over. To repair one node, name it, as in lab/n2.
+The directory of a cluster resets all of its nodes, so the cluster starts over. To repair one \
+node, name it, as in lab/n2.
 
 Examples:
   rumormill store reset 8081

@@ -170,7 +170,12 @@ impl PendingRequests {
     /// long. The server's refusal would have no id, so it couldn't be matched to the call.
     fn add(&mut self, call: Call) -> Option<String> {
         self.last += 1;
-        let request = json!({ "jsonrpc": "2.0", "id": self.last, "method": call.method, "params": call.parameters });
+        let request = json!({
+            "jsonrpc": "2.0",
+            "id": self.last,
+            "method": call.method,
+            "params": call.parameters,
+        });
         let request = request.to_string();
         if request.len() > REQUEST_BYTES {
             let message = format!(
@@ -214,6 +219,12 @@ impl PendingRequests {
     }
 }
 
+fn unsubscribe_request(subscription: u64) -> Message {
+    let request =
+        json!({ "jsonrpc": "2.0", "method": "events_unsubscribe", "params": [subscription] });
+    Message::text(request.to_string())
+}
+
 /// Exchanges messages with the server until one of the sides ends the connection.
 async fn serve(mut socket: WebSocketStream<TcpStream>, mut calls: mpsc::Receiver<Call>) {
     let (mut waiting, mut heard) = (PendingRequests::default(), Instant::now());
@@ -228,14 +239,11 @@ async fn serve(mut socket: WebSocketStream<TcpStream>, mut calls: mpsc::Receiver
             received = socket.next() => {
                 let Some(Ok(message)) = received else { return };
                 heard = Instant::now();
-                let unread = if message.is_text() { waiting.on_message(&message.into_data()) } else { None };
-                match unread {
-                    Some(number) => {
-                        let end = json!({ "jsonrpc": "2.0", "method": "events_unsubscribe", "params": [number] });
-                        socket.send(Message::text(end.to_string())).await
-                    }
-                    None => Ok(()),
+                if !message.is_text() {
+                    continue;
                 }
+                let Some(unread) = waiting.on_message(&message.into_data()) else { continue };
+                socket.send(unsubscribe_request(unread)).await
             }
             _ = pings.tick() => {
                 if heard.elapsed() > PING_INTERVAL * 2 {

@@ -274,5 +274,12 @@ impl Client {
 fn submission(transaction: &Transaction) -> Value {
     let Transaction { transfer: Transfer { from, to, amount, fee, nonce, .. }, signature } =
         transaction;
-    json!({ "from": from, "to": to, "amount": amount, "fee": fee, "nonce": nonce, "signature": signature })
+    json!({
+        "from": from,
+        "to": to,
+        "amount": amount,
+        "fee": fee,
+        "nonce": nonce,
+        "signature": signature,
+    })
 }

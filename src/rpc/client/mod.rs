@@ -43,7 +43,8 @@ pub enum ClientError {
     )]
     NoNode,
     #[error(
-        "several nodes are running: {all}. Name one, as in `rumormill status {first}` or `--node {first}`",
+        "several nodes are running: {all}. Name one, as in `rumormill status {first}` or \
+         `--node {first}`",
         all = .0.join(", "),
         first = shell::quote(&.0[0])
     )]
@@ -53,7 +54,10 @@ pub enum ClientError {
          running one"
     )]
     NotANode { node: String },
-    #[error("{node} does not answer: {reason}{}", if *.is_refused { ". To see your nodes, run `rumormill watch`" } else { "" })]
+    #[error(
+        "{node} does not answer: {reason}{}",
+        if *.is_refused { ". To see your nodes, run `rumormill watch`" } else { "" }
+    )]
     Unreachable {
         node: String,
         reason: String,
@@ -61,7 +65,11 @@ pub enum ClientError {
         /// another node has answered.
         is_refused: bool,
     },
-    #[error("{node} needs {}: it is in the file rpc-token of the node's data directory. Use --token-file FILE", if *.given { "another token" } else { "a token" })]
+    #[error(
+        "{node} needs {}: it is in the file rpc-token of the node's data directory. Use \
+         --token-file FILE",
+        if *.given { "another token" } else { "a token" }
+    )]
     Token { node: String, given: bool },
     #[error("{0}")]
     Failed(String),

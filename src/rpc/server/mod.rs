@@ -161,7 +161,9 @@ async fn serve(mut listener: TcpListener, service: Arc<Service>) {
             () = service.binding.moves.notified() => {
                 match service.binding.move_from(&listener).await {
                     Ok(moved) => listener = moved,
-                    Err(error) => failure.begin(format!("the RPC server cannot leave its port to another node: {error}")),
+                    Err(error) => failure.begin(format!(
+                        "the RPC server cannot leave its port to another node: {error}"
+                    )),
                 }
                 continue;
             }

@@ -87,16 +87,12 @@ async fn short_ids_name_blocks_accounts_and_payments() {
             id
         );
     }
-    assert_eq!(
-        result_of(&client, "chain_payments", json!({ "account": "alice" })).await[0]["transfer"]["id"],
-        id
-    );
+    let payments = result_of(&client, "chain_payments", json!({ "account": "alice" })).await;
+    assert_eq!(payments[0]["transfer"]["id"], id);
 
     result_of(&client, "mining_mine", json!({})).await;
-    assert_eq!(
-        result_of(&client, "chain_history", json!({ "account": account })).await["entries"][0]["id"],
-        id
-    );
+    let history = result_of(&client, "chain_history", json!({ "account": account })).await;
+    assert_eq!(history["entries"][0]["id"], id);
     result_of(&client, "node_pay", json!({ "to": account, "amount": 1 })).await;
     server.stop().await;
 }

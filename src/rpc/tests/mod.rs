@@ -246,10 +246,8 @@ async fn node_is_controlled_at_run_time() {
     for address in [address, other] {
         assert!(client.call::<bool>("net_forget", json!({ "address": address })).await.unwrap());
         let again = client.call::<bool>("net_forget", json!({ "address": address })).await;
-        assert!(
-            matches!(&again, Err(ClientError::Failed(text)) if text.contains("not in the address book")),
-            "{again:?}"
-        );
+        let Err(ClientError::Failed(text)) = &again else { panic!("{again:?}") };
+        assert!(text.contains("not in the address book"), "{text}");
     }
     for (method, parameters) in [
         ("node_pay", json!({ "to": "ab".repeat(32), "amount": 0 })),

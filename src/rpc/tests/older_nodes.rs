@@ -45,7 +45,13 @@ fn answer(request: &Value, results: &Value) -> Value {
 /// The `sync_status` of version 0.1.0, with some fields changed or added.
 fn sync_with(fields: &Value) -> Value {
     let mut sync = json!({
-        "phase": "synced", "height": 5, "headers": 10, "target": 10, "percent": 50, "blocks_per_second": 1.0, "seconds_left": 5,
+        "phase": "synced",
+        "height": 5,
+        "headers": 10,
+        "target": 10,
+        "percent": 50,
+        "blocks_per_second": 1.0,
+        "seconds_left": 5,
     });
     sync.as_object_mut().unwrap().extend(fields.as_object().unwrap().clone());
     sync
@@ -85,9 +91,25 @@ async fn status_gains_a_summary_but_its_json_stays_as_it_was_sent() {
         [("synced", "complete", None), ("blocks", "blocks: 50% of 10", Some(5))]
     {
         let sent = json!({
-            "name": "n0", "id": "", "agent": "", "address": "", "state": "ok", "healthy": true, "health": "", "height": 5, "tip": "",
-            "tip_age": 0, "sync": sync_with(&json!({ "phase": phase })), "peers": 0, "max_peers": 8, "bans": 0, "mempool": 0,
-            "balance": 0, "mining": null, "problems": [], "unknown_field": 1,
+            "name": "n0",
+            "id": "",
+            "agent": "",
+            "address": "",
+            "state": "ok",
+            "healthy": true,
+            "health": "",
+            "height": 5,
+            "tip": "",
+            "tip_age": 0,
+            "sync": sync_with(&json!({ "phase": phase })),
+            "peers": 0,
+            "max_peers": 8,
+            "bans": 0,
+            "mempool": 0,
+            "balance": 0,
+            "mining": null,
+            "problems": [],
+            "unknown_field": 1,
         });
         let client = client_of(json!({ "node_status": sent })).await;
         let (status, json) = client.node_status_with_json().await.unwrap();
@@ -117,7 +139,11 @@ async fn payment_is_submitted_and_found_without_the_methods_for_payments() {
         Transfer { chain: ChainId(1), from: account, to: account, amount: 1, fee: 1, nonce: 0 }
             .sign(&keys);
     for (height, confirmations) in [(None, 0), (Some(7), 2)] {
-        let found = json!({ "transfer": TransferInfo::from(&transaction), "height": height, "confirmations": confirmations });
+        let found = json!({
+            "transfer": TransferInfo::from(&transaction),
+            "height": height,
+            "confirmations": confirmations,
+        });
         let client =
             client_of(json!({ "mempool_submit": transaction.id(), "chain_transaction": found }))
                 .await;

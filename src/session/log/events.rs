@@ -62,7 +62,10 @@ impl EventLog {
             }
             _ => {
                 self.write_received();
-                let is_users = matches!(event.event, Event::TransactionAccepted { id, from: None } if self.kept.contains(&id));
+                let is_users = matches!(
+                    event.event,
+                    Event::TransactionAccepted { id, from: None } if self.kept.contains(&id)
+                );
                 self.kept.clear();
                 let summary = self.routine.summary(event.node, &event.event).unwrap_or_default();
                 write(&event, &self.names, level, is_users, &summary);
@@ -75,21 +78,34 @@ impl EventLog {
             [] => {}
             [only] => write(only, &self.names, Some(LogLevel::Info), true, ""),
             all @ [first, ..] => {
-                let (mut list, mut payer) = (String::new(), None);
-                for event in all {
-                    let Event::Payment { id, transfer, .. } = &event.event else { continue };
-                    let is_same = payer.replace(transfer.from) == Some(transfer.from);
-                    let before = if is_same {
-                        ",".to_owned()
-                    } else {
-                        format!("; from {}:", self.names.account(&transfer.from))
-                    };
-                    list.push_str(&format!("{before} {} {}", id.short(), coins(transfer.amount)));
-                }
+                let list = self.list_by_payer(all);
                 let node = self.names.node(first.node);
-                tracing::info!(target: EVENT_TARGET, %node, "received {} small payments in block {}{list}", all.len(), self.height);
+                tracing::info!(
+                    target: EVENT_TARGET,
+                    %node,
+                    "received {} small payments in block {}{list}",
+                    all.len(),
+                    self.height
+                );
             }
         }
+    }
+
+    /// Lists the ids and amounts of payments, and names the payer whenever that changes.
+    fn list_by_payer(&self, payments: &[NodeEvent]) -> String {
+        let mut list = String::new();
+        let mut last_payer = None;
+        for event in payments {
+            let Event::Payment { id, transfer, .. } = &event.event else { continue };
+            if last_payer == Some(transfer.from) {
+                list.push(',');
+            } else {
+                list.push_str(&format!("; from {}:", self.names.account(&transfer.from)));
+            }
+            list.push_str(&format!(" {} {}", id.short(), coins(transfer.amount)));
+            last_payer = Some(transfer.from);
+        }
+        list
     }
 }
 

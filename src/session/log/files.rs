@@ -91,15 +91,18 @@ fn remove_old(directory: &Path) {
 
 /// The log files in a directory, oldest first.
 pub(super) fn daily_files(directory: &Path) -> Vec<PathBuf> {
-    let is_log = |name: &String| {
-        let parts: Vec<_> = name.split('.').collect();
-        matches!(parts[..], [PREFIX, date, SUFFIX] if humantime::parse_rfc3339(&format!("{date}T00:00:00Z")).is_ok())
-    };
     let entries = fs::read_dir(directory).into_iter().flatten().flatten();
     let mut names: Vec<_> =
-        entries.filter_map(|entry| entry.file_name().into_string().ok()).filter(is_log).collect();
+        entries.filter_map(|entry| entry.file_name().into_string().ok()).collect();
+    names.retain(|name| is_daily_file(name));
     names.shared_sort();
     names.into_iter().map(|name| directory.join(name)).collect()
+}
+
+fn is_daily_file(name: &str) -> bool {
+    let parts: Vec<_> = name.split('.').collect();
+    let [PREFIX, date, SUFFIX] = parts[..] else { return false };
+    humantime::parse_rfc3339(&format!("{date}T00:00:00Z")).is_ok()
 }
 
 #[cfg(test)]

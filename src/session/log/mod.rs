@@ -43,7 +43,10 @@ pub enum LogError {
          list such as info,rumormill_node=debug"
     )]
     Filter { filter: String, reason: String },
-    #[error("cannot write logs to {}: {reason}. Choose another directory, or make this one writable", directory.display())]
+    #[error(
+        "cannot write logs to {}: {reason}. Choose another directory, or make this one writable",
+        directory.display()
+    )]
     Directory { directory: PathBuf, reason: String },
     #[error("cannot start the thread that writes logs: {0}")]
     Thread(#[source] std::io::Error),

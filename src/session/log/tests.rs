@@ -14,9 +14,8 @@ fn missing_directory_is_created_and_a_file_is_rejected() {
     assert_eq!(std::fs::read_dir(&directory).unwrap().count(), 1);
     let file = parent.path().join("file");
     std::fs::write(&file, "x").unwrap();
-    assert!(
-        matches!(open(&file).unwrap_err(), LogError::Directory { directory, .. } if directory == file)
-    );
+    let error = open(&file).unwrap_err();
+    assert!(matches!(error, LogError::Directory { directory, .. } if directory == file));
 }
 
 #[test]
@@ -47,9 +46,8 @@ fn filters_are_levels_or_lists() {
         let filter = parse_filter(&format!("info,{earlier}=debug")).unwrap();
         assert!(filter.would_enable(current, &tracing::Level::DEBUG), "{earlier}");
     }
-    assert!(
-        matches!(parse_filter("rumormill=loud"), Err(LogError::Filter { filter, .. }) if filter == "rumormill=loud")
-    );
+    let parsed = parse_filter("rumormill=loud");
+    assert!(matches!(parsed, Err(LogError::Filter { filter, .. }) if filter == "rumormill=loud"));
 }
 
 #[test]
@@ -171,9 +169,8 @@ fn lost_records_are_a_failure_until_the_next_one_is_written() {
     assert!(!write("1234567").0, "the same again");
     room.set(1_000);
     assert_eq!(write("12345"), (true, String::new()));
-    assert!(
-        matches!(write("a record beyond the limit"), (true, error) if error.contains("nothing more until midnight"))
-    );
+    let outcome = write("a record beyond the limit");
+    assert!(matches!(outcome, (true, error) if error.contains("nothing more until midnight")));
     day.set(6);
     assert_eq!(write("next day"), (true, String::new()));
 }

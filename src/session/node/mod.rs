@@ -34,7 +34,12 @@ pub(crate) struct RunArguments {
     record: Option<PathBuf>,
     /// Send peers this many automatic payments a second, as long as the node has more than 10
     /// coins. Press T on the dashboard to start or stop them
-    #[arg(long, value_name = "RATE", value_parser = sample_payments::parse_rate, allow_negative_numbers = true)]
+    #[arg(
+        long,
+        value_name = "RATE",
+        value_parser = sample_payments::parse_rate,
+        allow_negative_numbers = true
+    )]
     traffic: Option<f64>,
     /// Join a cluster that runs on sockets. Give its data directory or process id, as shown on its
     /// dashboard. Without --data-dir, the node keeps everything in memory

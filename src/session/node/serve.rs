@@ -53,13 +53,16 @@ pub(super) async fn serve(
             // Before the commands, so that an undo knows whether its change still stands.
             Some(event) = changes.recv() => host.observe(&event),
             Some(command) = commands.recv() => {
-                if let Some(answer) = unless_shut_down(shutdown, host.perform(command)).await.flatten() {
+                let performed = unless_shut_down(shutdown, host.perform(command)).await;
+                if let Some(answer) = performed.flatten() {
                     outputs.answer(answer);
                 }
             }
             Some(instruction) = instructions.recv() => match instruction {
                 Instruction::Show(control) => outputs.control(control),
-                Instruction::Follow { dashboard, orders } => follower.follow(node, dashboard, *orders),
+                Instruction::Follow { dashboard, orders } => {
+                    follower.follow(node, dashboard, *orders);
+                }
             },
             _ = conversation_timer.tick(), if host.is_listening() => host.read_conversation(),
             _ = fault_timer.tick(), if host.awaits_expiry() => host.advance_faults(),

@@ -43,8 +43,15 @@ fn shown(snapshot: &Snapshot) -> Value {
     let events: Vec<_> = snapshot.events.iter().map(|event| (event.time, &event.text)).collect();
     let messages = format!("{:?}", snapshot.messages);
     json!({
-        "nodes": nodes, "relays": relays, "chain": chain, "payments": payments, "reorgs": reorgs, "totals": totals, "logs": logs,
-        "events": events, "messages": messages,
+        "nodes": nodes,
+        "relays": relays,
+        "chain": chain,
+        "payments": payments,
+        "reorgs": reorgs,
+        "totals": totals,
+        "logs": logs,
+        "events": events,
+        "messages": messages,
     })
 }
 
