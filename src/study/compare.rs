@@ -14,7 +14,6 @@ use rumormill_scenario::measure::{Sample, may_be_chance, may_be_chance_in_pairs}
 use rumormill_scenario::preset::Figure;
 use rumormill_scenario::report::{FullReport, RunReport, from_full_json, full_html};
 use rumormill_scenario::state::model::Verdict;
-use std::fmt::Write;
 use std::path::{Path, PathBuf};
 use strum::VariantArray;
 
@@ -229,77 +228,129 @@ pub(crate) fn figures_side_by_side(columns: &[Column], shown: &[Figure]) -> Stri
     format_rows(columns, figures(columns, shown))
 }
 
-/// A row of the comparison table: a title, and for each column a value, its change from the first
-/// column, and a remark.
-type Row = (String, Vec<[String; 3]>);
+/// The text of a cell without a value.
+const MISSING: &str = "--";
 
-fn row(title: &str, texts: impl IntoIterator<Item = String>) -> Row {
-    (title.to_owned(), texts.into_iter().map(plain_cell).collect())
+/// A row of the comparison table, with a cell for each [`Column`].
+#[derive(Clone)]
+struct Row {
+    title: String,
+    cells: Vec<Cell>,
 }
 
-fn plain_cell(text: String) -> [String; 3] {
-    [text, String::new(), String::new()]
+impl Row {
+    /// Creates a row whose cells have only a text.
+    fn plain(title: &str, texts: impl IntoIterator<Item = String>) -> Self {
+        Self { title: title.to_owned(), cells: texts.into_iter().map(Cell::plain).collect() }
+    }
+}
+
+/// A cell of the comparison table. Each of its parts is aligned separately.
+#[derive(Clone, Default)]
+struct Cell {
+    value: String,
+    /// The relative change from the first column, such as `+12%`.
+    change: String,
+    /// A caveat about the change from the first column, if that isn't significant.
+    remark: &'static str,
+}
+
+impl Cell {
+    const PARTS: usize = 3;
+
+    fn plain(value: String) -> Self {
+        Self { value, ..Self::default() }
+    }
+
+    fn parts(&self) -> [&str; Self::PARTS] {
+        [&self.value, &self.change, self.remark]
+    }
 }
 
 /// Returns the rows that describe the runs: their presets, overrides and seeds where those differ,
 /// and their verdicts.
 fn properties(columns: &[Column]) -> Vec<Row> {
-    let preset = |run: &FullReport| run.preset.clone();
-    let first = |text: &dyn Fn(&FullReport) -> String| -> Vec<String> {
-        let texts =
-            columns.iter().map(|column| column.reports.first().map(text).unwrap_or_default());
-        texts.map(|text| if text.is_empty() { "--".to_owned() } else { sanitize(&text) }).collect()
-    };
-    let seeds = |column: &Column| match &column.reports[..] {
-        [run] => run.seed.map_or_else(|| "--".to_owned(), |seed| seed.to_string()),
+    let mut rows = Vec::new();
+
+    let presets = texts_of_first_runs(columns, |run| run.preset.clone());
+    if differ(&presets) {
+        rows.push(Row::plain("preset", presets));
+    }
+
+    let mut first_runs = columns.iter().filter_map(|column| column.reports.first());
+    if first_runs.any(|run| !changes(run).is_empty()) {
+        rows.push(Row::plain("changed", texts_of_first_runs(columns, changes)));
+    }
+
+    let seeds: Vec<_> = columns.iter().map(describe_seeds).collect();
+    if differ(&seeds) {
+        rows.push(Row::plain("seed", seeds));
+    }
+
+    rows.push(Row::plain("verdict", columns.iter().map(describe_verdicts)));
+
+    if columns.iter().any(|column| count_unchecked(column) > 0) {
+        let counts = columns.iter().map(|column| format!("in {}", count_unchecked(column)));
+        rows.push(Row::plain("  nothing checked", counts));
+    }
+    rows
+}
+
+/// Returns a text about the first run of each column, or [`MISSING`] where that is empty.
+fn texts_of_first_runs(columns: &[Column], text_of: fn(&RunReport) -> String) -> Vec<String> {
+    let mut texts = Vec::new();
+    for column in columns {
+        let text = column.reports.first().map(|run| text_of(run)).unwrap_or_default();
+        texts.push(if text.is_empty() { MISSING.to_owned() } else { sanitize(&text) });
+    }
+    texts
+}
+
+fn differ(texts: &[String]) -> bool {
+    texts.windows(2).any(|pair| pair[0] != pair[1])
+}
+
+fn describe_seeds(column: &Column) -> String {
+    match &column.reports[..] {
+        [run] => run.seed.map_or_else(|| MISSING.to_owned(), |seed| seed.to_string()),
         runs => format!("{} seeds", runs.len()),
-    };
-    let met = |column: &Column| match &column.reports[..] {
+    }
+}
+
+fn describe_verdicts(column: &Column) -> String {
+    match &column.reports[..] {
         [run] => run.verdict.into_str().to_owned(),
-        runs => format!(
-            "met in {} of {}",
-            runs.iter().filter(|run| run.verdict == Verdict::Met).count(),
-            runs.len()
-        ),
-    };
-    let unchecked =
-        |column: &Column| column.reports.iter().filter(|run| run.nothing_checked).count();
-    let has_unchecked = columns.iter().any(|column| unchecked(column) > 0);
-    let has_changes = columns
-        .iter()
-        .filter_map(|column| column.reports.first())
-        .any(|run| !changes(run).is_empty());
-    let differ = |texts: &[String]| texts.windows(2).any(|pair| pair[0] != pair[1]);
-    let (presets, seeds): (_, Vec<_>) = (first(&preset), columns.iter().map(seeds).collect());
-    let rows = [
-        differ(&presets).then(|| row("preset", presets)),
-        has_changes.then(|| row("changed", first(&|run| changes(run)))),
-        differ(&seeds).then(|| row("seed", seeds)),
-        Some(row("verdict", columns.iter().map(met))),
-        has_unchecked.then(|| {
-            row(
-                "  nothing checked",
-                columns.iter().map(|column| format!("in {}", unchecked(column))),
-            )
-        }),
-    ];
-    rows.into_iter().flatten().collect()
+        runs => {
+            let met = runs.iter().filter(|run| run.verdict == Verdict::Met).count();
+            format!("met in {met} of {}", runs.len())
+        }
+    }
+}
+
+fn count_unchecked(column: &Column) -> usize {
+    column.reports.iter().filter(|run| run.nothing_checked).count()
 }
 
 /// Returns the rows of the figures in `shown` that some run has. An indented row gets the title of
 /// its group as a heading if that has no row of its own.
 fn figures(columns: &[Column], shown: &[Figure]) -> Vec<Row> {
-    let (mut rows, mut heading) = (Vec::new(), None);
+    let mut rows = Vec::new();
+    let mut heading = None;
     for &figure in Figure::VARIANTS {
         let (title, format) = style(figure);
-        let own = figure_row(columns, (title, format), &|run| run.measured(figure))
-            .filter(|_| shown.contains(&figure));
+        let row = if shown.contains(&figure) {
+            figure_row(columns, title, format, &|run| run.measured(figure))
+        } else {
+            None
+        };
+
         if !is_detail(figure) {
-            heading = own.is_none().then(|| row(title, columns.iter().map(|_| String::new())));
+            let blanks = columns.iter().map(|_| String::new());
+            heading = row.is_none().then(|| Row::plain(title, blanks));
         }
-        if let Some(own) = own {
+        if let Some(row) = row {
             rows.extend(heading.take());
-            rows.push(own);
+            rows.push(row);
         }
     }
     rows
@@ -325,7 +376,7 @@ fn protocol_figures(columns: &[Column]) -> Vec<Row> {
     ];
     figures
         .into_iter()
-        .filter_map(|(title, format, read)| figure_row(columns, (title, format), read))
+        .filter_map(|(title, format, read)| figure_row(columns, title, format, read))
         .collect()
 }
 
@@ -338,66 +389,74 @@ fn protocol_values(columns: &[Column]) -> Vec<Row> {
         .collect();
     let format: Format = |number| ProtocolValue::from(number).to_string();
     let row = |name: &String| {
-        figure_row(columns, (&sanitize(name), format), &|run| run.figures.values.get(name)?.mean)
+        figure_row(columns, &sanitize(name), format, &|run| run.figures.values.get(name)?.mean)
     };
     names.into_iter().filter_map(row).collect()
 }
 
-/// The row of a figure, if a run has it.
-fn figure_row(
-    columns: &[Column],
-    (title, format): (&str, Format),
-    figure: Read<'_>,
-) -> Option<Row> {
-    let values: Vec<_> = columns.iter().map(|column| column.values(figure)).collect();
-    let first = values.first().filter(|_| values.iter().any(|values| !values.is_empty()))?;
-    let cell = |(position, values): (usize, &Vec<f64>)| {
-        let [reference, sample] =
-            [first, values].map(|values| values.iter().copied().collect::<Sample>());
-        if sample.count == 0 {
-            return plain_cell("--".to_owned());
+/// Returns the row of a figure, or `None` if no run has it.
+fn figure_row(columns: &[Column], title: &str, format: Format, figure: Read<'_>) -> Option<Row> {
+    let samples: Vec<Sample> =
+        columns.iter().map(|column| column.values(figure).into_iter().collect()).collect();
+    if samples.iter().all(|sample| sample.count == 0) {
+        return None;
+    }
+
+    let reference = &samples[0];
+    let mut cells = Vec::new();
+    for (index, sample) in samples.iter().enumerate() {
+        let mut cell = Cell::plain(format_sample(sample, format));
+        if index > 0 && sample.count > 0 && reference.count > 0 {
+            if reference.mean > 0.0 {
+                cell.change = format!("{:+.0}%", (sample.mean / reference.mean - 1.0) * 100.0);
+            }
+            if sample.mean != reference.mean
+                && columns[0].may_differ_by_chance(&columns[index], figure) == Some(true)
+            {
+                cell.remark = "may be chance";
+            }
         }
-        let mut cell = format(sample.mean);
-        if let Some((confidence, deviation)) = sample.confidence().zip(sample.standard_deviation())
-        {
-            let _ = write!(cell, " ±{} ({})", format(confidence), format(deviation));
+        cells.push(cell);
+    }
+    Some(Row { title: title.to_owned(), cells })
+}
+
+/// Formats a mean, along with its confidence interval and standard deviation if there are several
+/// values.
+fn format_sample(sample: &Sample, format: Format) -> String {
+    if sample.count == 0 {
+        return MISSING.to_owned();
+    }
+
+    let mean = format(sample.mean);
+    match (sample.confidence(), sample.standard_deviation()) {
+        (Some(confidence), Some(deviation)) => {
+            format!("{mean} ±{} ({})", format(confidence), format(deviation))
         }
-        if position == 0 || reference.count == 0 {
-            return plain_cell(cell);
-        }
-        let (value, reference) = (sample.mean, reference.mean);
-        let change = if reference > 0.0 {
-            format!("{:+.0}%", (value / reference - 1.0) * 100.0)
-        } else {
-            String::new()
-        };
-        let is_chance = value != reference
-            && columns[0].may_differ_by_chance(&columns[position], figure) == Some(true);
-        [cell, change, if is_chance { "may be chance" } else { "" }.to_owned()]
-    };
-    Some((title.to_owned(), values.iter().enumerate().map(cell).collect()))
+        _ => mean,
+    }
 }
 
 /// Aligns the rows below the names of the columns.
-fn format_rows(columns: &[Column], rows: Vec<Row>) -> String {
+fn format_rows(columns: &[Column], mut rows: Vec<Row>) -> String {
     let has_means = columns.iter().any(|column| column.reports.len() > 1);
-    let names = row(
-        if has_means { "mean ±95% CI (SD)" } else { "" },
-        columns.iter().map(|column| column.name.clone()),
-    );
-    let rows = [vec![names], rows].concat();
-    let is_used = |&(column, part): &(usize, usize)| {
-        rows.iter().any(|(_, cells)| !cells[column][part].is_empty())
-    };
-    let parts: Vec<_> = (0..columns.len())
-        .flat_map(|column| (0..3).map(move |part| (column, part)))
-        .filter(is_used)
-        .collect();
-    let line = |(title, cells): &Row| {
-        let texts = parts.iter().map(|&(column, part)| cells[column][part].clone());
-        std::iter::once(title.clone()).chain(texts).collect()
-    };
-    align(&rows.iter().map(line).collect::<Vec<_>>(), |column| column > 0)
+    let legend = if has_means { "mean ±95% CI (SD)" } else { "" };
+    rows.insert(0, Row::plain(legend, columns.iter().map(|column| column.name.clone())));
+
+    let mut lines: Vec<_> = rows.iter().map(|row| vec![row.title.clone()]).collect();
+    for column in 0..columns.len() {
+        for part in 0..Cell::PARTS {
+            let texts: Vec<_> = rows.iter().map(|row| row.cells[column].parts()[part]).collect();
+            // A part that no row uses would only leave a gap.
+            if texts.iter().all(|text| text.is_empty()) {
+                continue;
+            }
+            for (line, text) in lines.iter_mut().zip(texts) {
+                line.push(text.to_owned());
+            }
+        }
+    }
+    align(&lines, |column| column > 0)
 }
 
 #[cfg(test)]
