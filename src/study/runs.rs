@@ -143,17 +143,26 @@ pub(crate) fn for_each<I: Send, R: Send>(
     // Bounded, so that results do not fill the memory.
     let (sender, results) = mpsc::sync_channel(threads);
     thread::scope(|scope| {
-        let (mut started, mut failed) = (Vec::new(), None);
+        let mut workers = Vec::new();
+        let mut spawn_error = None;
         for _ in 0..threads {
-            let (sender, items, work) = (sender.clone(), &items, &work);
-            let next =
-                move || if cancelled.load(Ordering::Acquire) { None } else { lock(items).next() };
-            let run = move || while next().is_some_and(|item| sender.send(work(item)).is_ok()) {};
+            let sender = sender.clone();
+            let items = &items;
+            let work = &work;
+            let run = move || {
+                while !cancelled.load(Ordering::Acquire) {
+                    let Some(item) = lock(items).next() else { return };
+                    if sender.send(work(item)).is_err() {
+                        return;
+                    }
+                }
+            };
             match thread::Builder::new().name("run".into()).spawn_scoped(scope, run) {
-                Ok(thread) => started.push(thread),
-                Err(error) => failed = Some(error),
+                Ok(worker) => workers.push(worker),
+                Err(error) => spawn_error = Some(error),
             }
         }
+
         drop(sender);
         loop {
             match results.recv_timeout(TICK) {
@@ -162,12 +171,18 @@ pub(crate) fn for_each<I: Send, R: Send>(
                 Err(RecvTimeoutError::Disconnected) => break,
             }
         }
-        let is_idle = started.is_empty();
-        // The panic hook has reported a panic.
-        started.into_iter().for_each(|thread| drop(thread.join()));
-        // Failing to spawn a thread is only an error if none has started, because fewer threads do
-        // the same work.
-        failed.filter(|_| is_idle).map_or(Ok(()), |error| Err(CliError::thread(error)))
+
+        // If only some threads couldn't be spawned, the others have done all the work.
+        if workers.is_empty()
+            && let Some(error) = spawn_error
+        {
+            return Err(CliError::thread(error));
+        }
+        for worker in workers {
+            // The panic hook has already reported any panic.
+            let _ = worker.join();
+        }
+        Ok(())
     })
 }
 

@@ -63,26 +63,19 @@ impl Sweep<'_> {
         cancelled: &AtomicBool,
     ) -> Result<SweepEnd, CliError> {
         let study = self.study;
-        self.page.map(check_page).transpose()?;
-        if ["json", "html"]
-            .iter()
-            .any(|other| self.out.extension().is_some_and(|extension| extension == *other))
-        {
-            let path = self.out.display();
-            write_stderr(format_args!(
-                "warning: --out {path}: the results are always CSV. For a page with charts, use \
-                 --report"
-            ));
-        }
+        self.check_file_names()?;
+
         let mut results =
             ResultsFile::open(self.out, &study.columns, |found| study.difference(found))?;
         let mut summary = summary::read(study, &mut results)?;
         if summary.others > 0 {
-            let (path, others) = (self.out.display(), summary.others);
             write_stderr(format_args!(
-                "{path} also has {others} runs with other values or seeds, which stay in it"
+                "{} also has {} runs with other values or seeds, which stay in it",
+                self.out.display(),
+                summary.others
             ));
         }
+
         let mut killed = 0;
         if summary.version == THIS_VERSION {
             results.repair()?;
@@ -90,52 +83,64 @@ impl Sweep<'_> {
             summary = summary::read(study, &mut results)?;
         }
 
-        let Summary { groups, version, failures, .. } = &summary;
-        // Scripts get all columns.
-        let width =
-            if io::stdout().is_terminal() { rumormill_ui::terminal_columns() } else { None };
-        let width = width.filter(|width| *width > 0).unwrap_or(usize::MAX);
-        write_stdout(&summary::table(study, groups, width));
-        let finding = Finding::new(study, groups);
-        // Scripts get the table alone.
-        if finding.key.is_some() && io::stdout().is_terminal() {
-            let lines: Vec<_> = finding
-                .sentences
-                .iter()
-                .flat_map(|sentence| output::wrap(sentence, width))
-                .collect();
-            write_stdout(&format!("\n{}\n\n", lines.join("\n")));
-        }
-        if let Some(path) = self.page {
-            let text = page::html(study, groups, &finding, failures, version);
-            output::file::write(path, text)
-                .map_err(|error| write_error("--report", path, &error))?;
-        }
-        if version != THIS_VERSION {
+        self.present(&summary)?;
+        if summary.version != THIS_VERSION {
             self.check_other_version(&summary)?;
         }
-        let report = self
-            .page
-            .map(|path| format!(", and the report is {}", path.display()))
-            .unwrap_or_default();
-        write_stderr(format_args!("the results are in {}{report}", self.out.display()));
-        let sum = |count: fn(&Group) -> u64| groups.iter().map(count).sum::<u64>();
-        let (all, missed, crashed) =
-            (sum(|group| group.runs), sum(|group| group.missed), sum(|group| group.crashed));
-        let missed_what = match protocols.is_empty() {
-            true => "missed an expectation, or ended without agreement",
-            false => "missed an expectation, or failed in a protocol: see the column `failure`",
+        self.print_file_names();
+        print_failure_counts(&summary.groups, protocols);
+
+        Ok(SweepEnd {
+            is_complete: self.missing(&summary).next().is_none(),
+            has_failed: summary.groups.iter().any(|group| group.failed() > 0),
+            has_killed_runs: killed > 0,
+        })
+    }
+
+    /// Checks that the extensions of the output files suit their formats.
+    fn check_file_names(&self) -> Result<(), CliError> {
+        if let Some(path) = self.page {
+            check_page(path)?;
+        }
+        if self.out.extension().is_some_and(|extension| extension == "json" || extension == "html")
+        {
+            let path = self.out.display();
+            write_stderr(format_args!(
+                "warning: --out {path}: the results are always CSV. For a page with charts, use \
+                 --report"
+            ));
+        }
+        Ok(())
+    }
+
+    /// Prints the table of results and the finding, and writes the HTML report if one is wanted.
+    fn present(&self, summary: &Summary) -> Result<(), CliError> {
+        let Summary { groups, version, failures, .. } = summary;
+
+        // Scripts get the table with all its columns, and nothing else.
+        let is_terminal = io::stdout().is_terminal();
+        let width = if is_terminal { rumormill_ui::terminal_columns() } else { None };
+        let width = width.filter(|width| *width > 0).unwrap_or(usize::MAX);
+        write_stdout(&summary::table(self.study, groups, width));
+
+        let finding = Finding::new(self.study, groups);
+        if finding.key.is_some() && is_terminal {
+            let sentences = finding.sentences.iter();
+            let lines: Vec<_> = sentences.flat_map(|text| output::wrap(text, width)).collect();
+            write_stdout(&format!("\n{}\n\n", lines.join("\n")));
+        }
+
+        let Some(path) = self.page else { return Ok(()) };
+        let html = page::html(self.study, groups, &finding, failures, version);
+        output::file::write(path, html).map_err(|error| write_error("--report", path, &error))
+    }
+
+    fn print_file_names(&self) {
+        let report = match self.page {
+            Some(path) => format!(", and the report is {}", path.display()),
+            None => String::new(),
         };
-        for (count, what) in [(missed, missed_what), (crashed, "crashed")] {
-            if count > 0 {
-                write_stderr(format_args!("{count} of {all} runs {what}"));
-            }
-        }
-        if let unchecked @ 1.. = sum(|group| group.unchecked) {
-            write_stderr(format_args!("warning: in {unchecked} of {all} runs, {NOTHING_CHECKED}"));
-        }
-        let is_complete = self.missing(&summary).next().is_none();
-        Ok(SweepEnd { is_complete, has_failed: missed + crashed > 0, has_killed_runs: killed > 0 })
+        write_stderr(format_args!("the results are in {}{report}", self.out.display()));
     }
 
     /// The runs of the shard that have no row.
@@ -169,31 +174,13 @@ impl Sweep<'_> {
         protocols: &Protocols,
         cancelled: &AtomicBool,
     ) -> Result<usize, CliError> {
-        let (study, path) = (self.study, self.out.display());
+        let study = self.study;
         let all = study.runs(self.shard).count();
         let before = all - self.missing(summary).count();
-        let threads = study
-            .settings
-            .iter()
-            .map(|setting| runs::parallel_runs(&setting.preset, self.jobs))
-            .min()
-            .unwrap_or(1);
-        let plural =
-            |count: usize, one: &str| format!("{count} {one}{}", if count == 1 { "" } else { "s" });
-        let (settings, seeds) = (
-            plural(study.settings.len(), "setting"),
-            plural(study.len() / study.settings.len().max(1), "seed"),
-        );
-        let continued =
-            if before > 0 { format!("; {before} are in {path} already") } else { String::new() };
-        let part = if all < study.len() {
-            format!("{all} of {} runs", study.len())
-        } else {
-            plural(all, "run")
-        };
-        write_stderr(format_args!(
-            "{part}: {settings} with {seeds}, {threads} at a time{continued}"
-        ));
+        let presets = study.settings.iter().map(|setting| &setting.preset);
+        let threads =
+            presets.map(|preset| runs::parallel_runs(preset, self.jobs)).min().unwrap_or(1);
+        self.print_plan(all, before, threads);
 
         let mut progress =
             Progress::new(before as u64, all as u64, LINE_INTERVAL, describe_progress);
@@ -204,20 +191,27 @@ impl Sweep<'_> {
             Ok((run, catch_panic(|| runs::simulate(&preset, protocols, cancelled))))
         };
         runs::for_each(threads, self.missing(summary), cancelled, work, |result| {
+            // After an error, the runs that were still in progress are discarded.
             if let Some(result) = result
                 && error.is_none()
                 && protocols.check().is_ok()
-                && let Err(failed) = result.and_then(|(run, finished)| {
-                    self.add(run, finished, results, protocols, &mut counts)
-                })
             {
-                error = Some(failed);
-                cancelled.store(true, Ordering::Release);
+                let added = result.and_then(|(run, finished)| {
+                    self.add(run, finished, results, protocols, &mut counts)
+                });
+                if let Err(failed) = added {
+                    error = Some(failed);
+                    cancelled.store(true, Ordering::Release);
+                }
             }
             progress.show(counts.done as u64);
         })?;
         replace_line("");
-        error.map_or_else(|| results.sync(), Err)?;
+
+        if let Some(error) = error {
+            return Err(error);
+        }
+        results.sync()?;
         protocols.check()?;
         if counts.done < all {
             write_stderr(format_args!(
@@ -226,6 +220,26 @@ impl Sweep<'_> {
             ));
         }
         Ok(counts.killed)
+    }
+
+    /// Announces the size of the sweep. The shard has `all` runs, of which `done` have a row.
+    fn print_plan(&self, all: usize, done: usize, threads: usize) {
+        let study = self.study;
+        let size = if all < study.len() {
+            format!("{all} of {} runs", study.len())
+        } else {
+            counted(all, "run")
+        };
+        let settings = counted(study.settings.len(), "setting");
+        let seeds = counted(study.len() / study.settings.len().max(1), "seed");
+        let continued = if done > 0 {
+            format!("; {done} are in {} already", self.out.display())
+        } else {
+            String::new()
+        };
+        write_stderr(format_args!(
+            "{size}: {settings} with {seeds}, {threads} at a time{continued}"
+        ));
     }
 
     /// Adds the row of a run if it has a result, and tells the user what went wrong with it.
@@ -295,6 +309,32 @@ struct Counts {
     /// The number of failures that have been printed.
     failed: usize,
     killed: usize,
+}
+
+/// Formats a count with its noun, without grouping the digits: `1 run` or `2000 runs`.
+fn counted(count: usize, noun: &str) -> String {
+    format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
+}
+
+/// Prints how many runs have failed or crashed, and in how many nothing was checked.
+fn print_failure_counts(groups: &[Group], protocols: &Protocols) {
+    let sum = |count: fn(&Group) -> u64| groups.iter().map(count).sum::<u64>();
+    let all = sum(|group| group.runs);
+
+    if let missed @ 1.. = sum(|group| group.missed) {
+        let otherwise = if protocols.is_empty() {
+            "ended without agreement"
+        } else {
+            "failed in a protocol: see the column `failure`"
+        };
+        write_stderr(format_args!("{missed} of {all} runs missed an expectation, or {otherwise}"));
+    }
+    if let crashed @ 1.. = sum(|group| group.crashed) {
+        write_stderr(format_args!("{crashed} of {all} runs crashed"));
+    }
+    if let unchecked @ 1.. = sum(|group| group.unchecked) {
+        write_stderr(format_args!("warning: in {unchecked} of {all} runs, {NOTHING_CHECKED}"));
+    }
 }
 
 /// A path beside `old` that names this version and does not exist: `runs-0.1.2.csv`.
