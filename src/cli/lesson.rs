@@ -68,13 +68,7 @@ A lesson takes a few minutes. Lesson 0 explains what a block is.";
 
 pub(super) fn run(arguments: &LessonArguments, shutdown: Shutdown) -> Result<ExitCode, CliError> {
     let Some(number) = arguments.lesson else {
-        let lessons =
-            lessons::numbered().filter_map(|(number, page)| Some((number, Lesson::parse(page)?)));
-        let lines = lessons.map(|(number, lesson)| {
-            format!("{number:>2}  {}\n{}\n", lesson.title, text(lesson.question, "    "))
-        });
-        let list = lines.collect::<Vec<_>>().join("\n");
-        write_stdout(&format!("{list}\n`{} lesson 0` plays the first one.\n", shell::program()));
+        print_list();
         return Ok(ExitCode::SUCCESS);
     };
     let unknown = || {
@@ -103,57 +97,23 @@ pub(super) fn run(arguments: &LessonArguments, shutdown: Shutdown) -> Result<Exi
     };
     write_stdout(&format!("Lesson {number}: {title}\n\n{introduction}\n\n{question}\n\n"));
 
-    let failed = |error: io::Error| CliError::Runtime(format!("cannot play the lesson: {error}"));
     let mut prediction = String::new();
     if !arguments.headless && io::stdin().is_terminal() && io::stdout().is_terminal() {
         write_stdout(&prompt(lesson.hint, columns()));
-        Blocking(io::stdin().lock()).read_line(&mut prediction).map_err(failed)?;
-        let theme =
-            arguments.theme.iter().flat_map(|theme| ["--theme".to_owned(), theme.to_string()]);
-        let mut program = this_program().map_err(failed)?;
-        program.args(["lesson", &number.to_string(), "--dashboard"]).args(&tried).args(theme);
-        program
-            .arg(format!("--prediction={}", prediction.replace(char::is_control, " ").trim()))
-            .status()
-            .map_err(failed)?;
+        Blocking(io::stdin().lock()).read_line(&mut prediction).map_err(cannot_play)?;
+        show_dashboard(number, &tried, arguments.theme, &prediction).map_err(cannot_play)?;
     }
-    let directory = tempfile::tempdir().map_err(failed)?;
-    let changed = lesson.commands.iter().rposition(|command| command.starts_with("cluster "));
-    for (position, command) in lesson.commands.iter().enumerate() {
-        let mut words: Vec<&str> = lessons::words(command).collect();
-        if Some(position) == changed {
-            words.extend(&tried);
-        }
-        write_stdout(&format!("$ rumormill {}\n", shell::join(&words)));
-        match &words[..] {
-            ["compare", reports @ ..] => {
-                let reports =
-                    reports.iter().map(|report| Column::read(&directory.path().join(report)));
-                let table =
-                    figures_side_by_side(&reports.collect::<Result<Vec<_>, _>>()?, lesson.figures);
-                write_stdout(&format!("\n{table}"));
-            }
-            _ => execute(&words, directory.path())?,
-        }
+
+    let directory = tempfile::tempdir().map_err(cannot_play)?;
+    run_commands(&lesson, &tried, directory.path())?;
+
+    match prediction.trim() {
+        "" => write_stdout("\n"),
+        prediction => write_stdout(&format!("\nYou predicted: {prediction}\n\n")),
     }
-    let prediction = prediction.trim();
-    let prediction = if prediction.is_empty() {
-        String::new()
-    } else {
-        format!("You predicted: {prediction}\n\n")
-    };
-    write_stdout(&format!("\n{prediction}"));
-    // The answer is about the setting of the lesson.
+    // The answer is about the lesson's own setting, so it doesn't apply to the user's.
     if tried.is_empty() {
-        let setting = lesson.setting_to_try().map(shell::quote);
-        let command = setting
-            .map(|setting| format!("\n    {} lesson {number} --set {setting}\n", shell::program()));
-        write_stdout(&format!(
-            "{}\n\n{}\n{}",
-            text(lesson.answer, ""),
-            text(lesson.next, ""),
-            command.unwrap_or_default()
-        ));
+        print_answer(&lesson, number);
     }
     if let Some(sequel) = runs.sequel {
         write_stdout(&format!(
@@ -163,6 +123,72 @@ pub(super) fn run(arguments: &LessonArguments, shutdown: Shutdown) -> Result<Exi
         ));
     }
     Ok(ExitCode::SUCCESS)
+}
+
+fn print_list() {
+    let mut entries = Vec::new();
+    for (number, page) in lessons::numbered() {
+        if let Some(lesson) = Lesson::parse(page) {
+            let question = text(lesson.question, "    ");
+            entries.push(format!("{number:>2}  {}\n{question}\n", lesson.title));
+        }
+    }
+    let list = entries.join("\n");
+    write_stdout(&format!("{list}\n`{} lesson 0` plays the first one.\n", shell::program()));
+}
+
+/// Shows a lesson's dashboard in a child process, and waits until the user leaves it. `tried` are
+/// the user's `--set` arguments.
+fn show_dashboard(
+    number: usize,
+    tried: &[&str],
+    theme: Option<ThemeName>,
+    prediction: &str,
+) -> io::Result<()> {
+    let mut program = this_program()?;
+    program.args(["lesson", &number.to_string(), "--dashboard"]).args(tried);
+    if let Some(theme) = theme {
+        program.args(["--theme", &theme.to_string()]);
+    }
+    program.arg(format!("--prediction={}", prediction.replace(char::is_control, " ").trim()));
+    program.status()?;
+    Ok(())
+}
+
+/// Prints and runs a lesson's commands in `directory`. The user's `--set` arguments in `tried` are
+/// added to the last `cluster` command.
+fn run_commands(lesson: &Lesson, tried: &[&str], directory: &Path) -> Result<(), CliError> {
+    let changed = lesson.commands.iter().rposition(|command| command.starts_with("cluster "));
+    for (position, command) in lesson.commands.iter().enumerate() {
+        let mut words: Vec<&str> = lessons::words(command).collect();
+        if Some(position) == changed {
+            words.extend(tried);
+        }
+        write_stdout(&format!("$ rumormill {}\n", shell::join(&words)));
+
+        match &words[..] {
+            ["compare", reports @ ..] => {
+                let columns = reports.iter().map(|report| Column::read(&directory.join(report)));
+                let columns = columns.collect::<Result<Vec<_>, _>>()?;
+                write_stdout(&format!("\n{}", figures_side_by_side(&columns, lesson.figures)));
+            }
+            _ => execute(&words, directory)?,
+        }
+    }
+    Ok(())
+}
+
+/// Prints a lesson's answer, and a setting to try next.
+fn print_answer(lesson: &Lesson, number: usize) {
+    let command = match lesson.setting_to_try().map(shell::quote) {
+        Some(setting) => format!("\n    {} lesson {number} --set {setting}\n", shell::program()),
+        None => String::new(),
+    };
+    write_stdout(&format!("{}\n\n{}\n{command}", text(lesson.answer, ""), text(lesson.next, "")));
+}
+
+fn cannot_play(error: io::Error) -> CliError {
+    CliError::Runtime(format!("cannot play the lesson: {error}"))
 }
 
 fn this_program() -> io::Result<Command> {
