@@ -298,63 +298,70 @@ pub(super) fn replace(
         let id = arguments.id.payment(&client).await?;
         let (named, holder) = versions(&client, &id).await?;
         let chain = ChainId(client.chain_account(&parse_id(&named.transfer.from)?).await?.chain);
-        let has_lost = are_different(&named.transfer, &holder.transfer);
-        let (named, current) =
-            (parse_transfer(chain, &named.transfer)?, parse_transfer(chain, &holder.transfer)?);
+        let payment = parse_transfer(chain, &named.transfer)?;
+        let current = parse_transfer(chain, &holder.transfer)?;
         let goal = match replacement {
-            Replacement::Bump => named,
-            Replacement::Cancel => named.cancellation(),
+            Replacement::Bump => payment,
+            Replacement::Cancel => payment.cancellation(),
         };
+
         let submitted = match holder.replacement_fee {
             None => Err(CliError::Runtime(format!("it is too late: {}", holder.description))),
-            Some(_) if has_lost => Err(CliError::Runtime(format!(
-                "a different payment has taken the place of {}, and would be lost: {}. To replace \
-                 that one, name it",
-                id.short(),
-                holder.description
-            ))),
+            Some(_) if are_different(&named.transfer, &holder.transfer) => {
+                Err(CliError::Runtime(format!(
+                    "a different payment has taken the place of {}, and would be lost: {}. To \
+                     replace that one, name it",
+                    id.short(),
+                    holder.description
+                )))
+            }
             Some(lowest) => {
                 let transfer = Transfer { fee: arguments.fee.unwrap_or(lowest), ..goal };
                 let is_expensive = transfer.fee > lowest
-                    && warn_of_fee(&client, &goal.from, named.amount, transfer.fee).await?;
-                let pays_again = current.is_cancellation() && !goal.is_cancellation();
-                if pays_again {
-                    let (id, amount) = (id.short(), format::coins(goal.amount));
-                    write_stderr(format_args!(
-                        "warning: {id} was cancelled. A bump withdraws the cancellation, and pays \
-                         the {amount} coins"
-                    ));
-                }
+                    && warn_of_fee(&client, &goal.from, payment.amount, transfer.fee).await?;
+                let pays_again = warn_of_paying_again(&id, &current, &goal);
+
                 if (is_behind || is_expensive || pays_again) && !arguments.yes && is_interactive() {
-                    confirm(&format!(
-                        "Replace {}, with a fee of {} coins?",
-                        id.short(),
-                        format::coins(transfer.fee)
-                    ))?;
+                    let fee = format::coins(transfer.fee);
+                    confirm(&format!("Replace {}, with a fee of {fee} coins?", id.short()))?;
                 }
                 submit_replacement(&client, &arguments.file, &holder, transfer).await
             }
         };
-        let waits = arguments.wait.confirmations.is_some();
-        match submitted {
-            Ok(new) => arguments.wait.finish(client, &arguments.remote, new, &goal).await,
-            // A block has used the nonce, perhaps just now, and perhaps for what the user wants.
-            Err(_)
-                if waits
-                    && versions(&client, &id)
-                        .await
-                        .is_ok_and(|(_, holder)| holder.replacement_fee.is_none()) =>
-            {
-                write_stderr(format_args!("it is too late to replace {}", id.short()));
-                write_stdout(&format!(
-                    "{}\n",
-                    arguments.wait.wait(client, &arguments.remote, id, &goal).await?
-                ));
-                Ok(ExitCode::SUCCESS)
-            }
-            Err(error) => Err(error),
+
+        let error = match submitted {
+            Ok(new) => return arguments.wait.finish(client, &arguments.remote, new, &goal).await,
+            Err(error) => error,
+        };
+        if arguments.wait.confirmations.is_none() || !is_nonce_used(&client, &id).await {
+            return Err(error);
         }
+
+        // A block has used the nonce, perhaps just now, and perhaps for what the user wants.
+        write_stderr(format_args!("it is too late to replace {}", id.short()));
+        let winner = arguments.wait.wait(client, &arguments.remote, id, &goal).await?;
+        write_stdout(&format!("{winner}\n"));
+        Ok(ExitCode::SUCCESS)
     })
+}
+
+/// Warns if replacing `current` with `goal` would withdraw a cancellation, and returns whether it
+/// would.
+fn warn_of_paying_again(id: &TxId, current: &Transfer, goal: &Transfer) -> bool {
+    let pays_again = current.is_cancellation() && !goal.is_cancellation();
+    if pays_again {
+        write_stderr(format_args!(
+            "warning: {} was cancelled. A bump withdraws the cancellation, and pays the {} coins",
+            id.short(),
+            format::coins(goal.amount)
+        ));
+    }
+    pays_again
+}
+
+/// Returns whether a block is known to have used the nonce of the payment with this id.
+async fn is_nonce_used(client: &Client, id: &TxId) -> bool {
+    versions(client, id).await.is_ok_and(|(_, holder)| holder.replacement_fee.is_none())
 }
 
 /// Looks up the payment with this id. Returns it, along with the version that currently holds its
@@ -379,8 +386,8 @@ async fn submit_replacement(
     old: &PaymentInfo,
     transfer: Transfer,
 ) -> Result<TxId, CliError> {
-    let (old_id, old) =
-        (parse_id::<TxId>(&old.transfer.id)?, parse_transfer(transfer.chain, &old.transfer)?);
+    let old_id = parse_id::<TxId>(&old.transfer.id)?;
+    let old = parse_transfer(transfer.chain, &old.transfer)?;
     if old == transfer {
         write_stderr(format_args!("the node already has this very payment"));
         return Ok(old_id);
