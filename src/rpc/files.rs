@@ -166,48 +166,68 @@ impl RpcDirectory {
         server: SocketAddr,
         node: Option<SocketAddr>,
     ) -> io::Result<String> {
-        let (token, mut result) = (self.choose_token()?, Ok(()));
-        if self.listed.is_none() {
-            match create_listed(server.port()) {
-                Ok((path, lock)) => (self.listed, self.lock) = (Some(path), Some(lock)),
-                Err(error) if is_disk_full(&error) => result = Err(error),
-                // A server also works if the list cannot be written, as in a container with a
-                // read-only file system.
-                Err(_) => {}
-            }
-        }
+        let token = self.choose_token()?;
+        let mut result = self.add_to_list(server.port());
         self.add_fingerprints();
 
-        let mut files = Vec::new();
-        files.extend(
-            self.token_file()
-                .filter(|_| self.saved_token().as_ref() != Some(&token))
-                .map(|path| (path, token.clone())),
-        );
-        if let (Some(path), Some(data)) = (&self.listed, self.path()) {
-            if let Some(deleted) = &self.deleted {
-                files.push((path.join(DELETED_FILE), deleted.display().to_string()));
-            }
-            let node = node.map(|address| reachable(address).to_string()).unwrap_or_default();
-            files.push((path.join(NODE_FILE), format!("{node}\n{}", data.display())));
-            if let Some(identity) = &self.identity {
-                files.push((path.join(IDENTITY_FILE), serde_json::to_string(identity)?));
-            }
-            if self.is_unrequested {
-                files.push((path.join(UNREQUESTED_FILE), String::new()));
-            }
-        }
-        // The address comes last, because clients that find it read the other files.
-        files.extend(
-            self.data
-                .iter()
-                .chain(&self.listed)
-                .map(|path| (path.join(ADDRESS_FILE), reachable(server).to_string())),
-        );
-        for (path, text) in files {
+        for (path, text) in self.files(&token, server, node)? {
             result = result.and(replace_file(&path, format!("{text}\n").as_bytes()));
         }
         result.map(|()| token)
+    }
+
+    /// Creates the server's directory in the list of running servers, unless it has one. Fails only
+    /// on a full disk.
+    fn add_to_list(&mut self, port: u16) -> io::Result<()> {
+        if self.listed.is_some() {
+            return Ok(());
+        }
+        match create_listed(port) {
+            Ok((path, lock)) => {
+                self.listed = Some(path);
+                self.lock = Some(lock);
+            }
+            Err(error) if is_disk_full(&error) => return Err(error),
+            // A server also works if the list cannot be written, as in a container with a read-only
+            // file system.
+            Err(_) => {}
+        }
+        Ok(())
+    }
+
+    /// Returns the path and the text of each file to publish, in the order in which to write them.
+    fn files(
+        &self,
+        token: &str,
+        server: SocketAddr,
+        node: Option<SocketAddr>,
+    ) -> io::Result<Vec<(PathBuf, String)>> {
+        let mut files = Vec::new();
+        if let Some(path) = self.token_file()
+            && self.saved_token().as_deref() != Some(token)
+        {
+            files.push((path, token.to_owned()));
+        }
+
+        if let (Some(listed), Some(data)) = (&self.listed, self.path()) {
+            if let Some(deleted) = &self.deleted {
+                files.push((listed.join(DELETED_FILE), deleted.display().to_string()));
+            }
+            let node = node.map(|address| reachable(address).to_string()).unwrap_or_default();
+            files.push((listed.join(NODE_FILE), format!("{node}\n{}", data.display())));
+            if let Some(identity) = &self.identity {
+                files.push((listed.join(IDENTITY_FILE), serde_json::to_string(identity)?));
+            }
+            if self.is_unrequested {
+                files.push((listed.join(UNREQUESTED_FILE), String::new()));
+            }
+        }
+
+        // The address comes last, because clients that find it read the other files.
+        for directory in self.data.iter().chain(&self.listed) {
+            files.push((directory.join(ADDRESS_FILE), reachable(server).to_string()));
+        }
+        Ok(files)
     }
 
     /// Records the fingerprints of the server's current directories. Earlier ones stay, because a

@@ -64,32 +64,17 @@ impl AccessControl {
     /// The status and the text of the response that refuses the request.
     pub(crate) fn check<B>(&self, request: &Request<B>) -> Result<Access, (StatusCode, String)> {
         let denied = |status, reason: &str| Err((status, format!("{reason}\n")));
-        let header =
-            |name: HeaderName| request.headers().get(name).and_then(|value| value.to_str().ok());
-        // A browser cannot add headers to a WebSocket.
-        let parameter =
-            || request.uri().query()?.split('&').find_map(|pair| pair.strip_prefix("token="));
-        let credentials = header(AUTHORIZATION).and_then(|value| value.split_once(' '));
-        let bearer = credentials
-            .filter(|(scheme, _)| scheme.eq_ignore_ascii_case("Bearer"))
-            .map(|(_, token)| token);
-        let token = bearer.or_else(parameter);
-        match token {
-            Some(token)
-                if [token.trim(), &percent_decode_str(token).decode_utf8_lossy()]
-                    .iter()
-                    .any(|token| hash(token) == self.token) =>
-            {
+
+        if let Some(token) = presented_token(request) {
+            if self.is_valid(token) {
                 return Ok(Access::Write);
             }
-            Some(_) => {
-                return denied(
-                    StatusCode::UNAUTHORIZED,
-                    "wrong token: the right one is in the file rpc-token in the data directory",
-                );
-            }
-            None => {}
+            return denied(
+                StatusCode::UNAUTHORIZED,
+                "wrong token: the right one is in the file rpc-token in the data directory",
+            );
         }
+
         if !self.address.ip().is_loopback() {
             return denied(
                 StatusCode::UNAUTHORIZED,
@@ -97,20 +82,27 @@ impl AccessControl {
                  \"Authorization: Bearer TOKEN\"",
             );
         }
-        let host = header(HOST).unwrap_or_default();
+
+        let host = header(request, HOST).unwrap_or_default();
         if !is_loopback(host) {
             return denied(
                 StatusCode::FORBIDDEN,
                 "only requests to localhost or a loopback address are allowed without a token",
             );
         }
-        match header(ORIGIN) {
+        match header(request, ORIGIN) {
             Some(origin) if origin.strip_prefix("http://") != Some(host) => denied(
                 StatusCode::FORBIDDEN,
                 "web pages of other origins need the token: connect to ws://HOST:PORT/?token=TOKEN",
             ),
             _ => Ok(Access::Read),
         }
+    }
+
+    /// Returns whether `token` is the server's, either as it stands or after percent-decoding.
+    fn is_valid(&self, token: &str) -> bool {
+        let decoded = percent_decode_str(token).decode_utf8_lossy();
+        hash(token.trim()) == self.token || hash(&decoded) == self.token
     }
 
     pub(crate) async fn monitoring(&self, path: &str) -> Response {
@@ -138,6 +130,23 @@ impl AccessControl {
         }
         response(StatusCode::OK, "ok\n".to_owned())
     }
+}
+
+fn header<B>(request: &Request<B>, name: HeaderName) -> Option<&str> {
+    request.headers().get(name)?.to_str().ok()
+}
+
+/// Returns the token in a request's `Authorization` header, or else the one in its URL.
+fn presented_token<B>(request: &Request<B>) -> Option<&str> {
+    let credentials = header(request, AUTHORIZATION).and_then(|value| value.split_once(' '));
+    if let Some((scheme, token)) = credentials
+        && scheme.eq_ignore_ascii_case("Bearer")
+    {
+        return Some(token);
+    }
+
+    // A browser cannot add headers to a WebSocket.
+    request.uri().query()?.split('&').find_map(|pair| pair.strip_prefix("token="))
 }
 
 fn hash(token: &str) -> [u8; 32] {
