@@ -66,7 +66,9 @@ impl RunClock {
 
     /// Sets the virtual time, and records that the run is `lag` behind its clock.
     pub fn set(&self, now: Time, lag: Duration) {
-        self.virtual_time.iter().for_each(|time| time.store(now.0, Ordering::Release));
+        if let Some(time) = &self.virtual_time {
+            time.store(now.0, Ordering::Release);
+        }
         self.lag.fetch_max(u64::try_from(lag.as_micros()).unwrap_or(u64::MAX), Ordering::AcqRel);
     }
 
@@ -264,50 +266,66 @@ impl LiveRun {
     }
 
     fn follow(&self) {
-        let (mut load, mut speed) = (LoadMeter::default(), SpeedMeter::default());
-        let (mut drawn, mut drawn_time, mut lag) =
-            (Instant::now(), self.clock.now(), Duration::ZERO);
-        let is_virtual = self.clock.virtual_time.is_some();
+        let mut load = LoadMeter::default();
+        let mut speed = SpeedMeter::default();
+        let mut published_at = Instant::now();
+        let mut published_run_time = self.clock.now();
+        let mut lag = Duration::ZERO;
+
         loop {
             // Read before the queue is drained, so that nothing from before the end is missed.
-            let last = self.queue.is_closed();
+            let is_last = self.queue.is_closed();
             let slot = self.drawn.get();
-            let has_events =
-                self.queue.wait(if slot.is_some() { SNAPSHOT_INTERVAL } else { Duration::MAX });
-            if has_events && self.subscribers.receiver_count() == 0 && !last {
-                let batch = if is_virtual { VIRTUAL_BATCH } else { SNAPSHOT_INTERVAL };
-                let started = Instant::now();
-                self.queue.wait_for_batch(batch);
-                // A run in real time has no clock to measure against. A late wake-up of this thread
-                // shows the same load.
-                lag = lag.max(if is_virtual {
-                    self.clock.take_lag()
-                } else {
-                    started.elapsed().saturating_sub(batch)
-                });
+            let timeout = if slot.is_some() { SNAPSHOT_INTERVAL } else { Duration::MAX };
+            let has_events = self.queue.wait(timeout);
+            // Subscribers get each event at once.
+            if has_events && self.subscribers.receiver_count() == 0 && !is_last {
+                lag = lag.max(self.wait_for_batch());
             }
-            let mut state = self.process();
-            let interval = drawn.elapsed();
-            if let Some(slot) =
-                slot.filter(|_| last || interval + VIRTUAL_BATCH >= SNAPSHOT_INTERVAL)
-            {
+
+            let mut folded = self.process();
+            let interval = published_at.elapsed();
+            let is_due = is_last || interval + VIRTUAL_BATCH >= SNAPSHOT_INTERVAL;
+            if is_due && let Some(slot) = slot {
                 let now = self.clock.now();
-                let state = &mut state.fold.state;
+                let state = &mut folded.fold.state;
+                let run_time = now.since(published_run_time);
                 state.base.clock.measured_percent =
-                    speed.add_at(state.base.clock.live_speed(), interval, now.since(drawn_time));
+                    speed.add_at(state.base.clock.live_speed(), interval, run_time);
                 state.base.load = load.read(std::mem::take(&mut lag));
-                let latest = state.run_snapshot(now);
-                if let Some(slot) = self.drawn_elsewhere.get() {
-                    *lock(slot) = Arc::clone(&latest.snapshot);
-                }
-                *lock(slot) = latest;
-                (drawn, drawn_time) = (Instant::now(), now);
+
+                self.publish(slot, state.run_snapshot(now));
+                published_at = Instant::now();
+                published_run_time = now;
             }
-            drop(state);
-            if last {
+            drop(folded);
+
+            if is_last {
                 return;
             }
         }
+    }
+
+    /// Waits for more events to accumulate, and returns how far the run lags behind its clock.
+    fn wait_for_batch(&self) -> Duration {
+        if self.clock.virtual_time.is_some() {
+            self.queue.wait_for_batch(VIRTUAL_BATCH);
+            return self.clock.take_lag();
+        }
+
+        // A run in real time has no clock to measure against, but a late wake-up of this thread
+        // shows the same load.
+        let started = Instant::now();
+        self.queue.wait_for_batch(SNAPSHOT_INTERVAL);
+        started.elapsed().saturating_sub(SNAPSHOT_INTERVAL)
+    }
+
+    /// Hands a snapshot to the dashboard's `slot`, and to any other program that draws the run.
+    fn publish(&self, slot: &RunSlot, latest: RunSnapshot) {
+        if let Some(other) = self.drawn_elsewhere.get() {
+            *lock(other) = Arc::clone(&latest.snapshot);
+        }
+        *lock(slot) = latest;
     }
 
     /// Folds all queued events into the state, broadcasts them to subscribers, and returns the
