@@ -229,7 +229,8 @@ impl LiveRun {
 
     /// Adds a warning to the log lines.
     pub fn warn(&self, target: &str, text: String) {
-        let (level, target) = (LogLevel::Warn, target.to_owned());
+        let level = LogLevel::Warn;
+        let target = target.to_owned();
         self.control(self.clock.now(), RunEvent::Log { level, node: None, target, text });
     }
 

@@ -17,7 +17,8 @@ mod tests {
 
     #[tokio::test]
     async fn missed_periods_fire_once() {
-        let (period, now) = (Duration::from_millis(20), Instant::now());
+        let period = Duration::from_millis(20);
+        let now = Instant::now();
         let mut timer = every(period, now - 50 * period);
         timer.tick().await;
         assert!(timer.tick().await >= now + period);

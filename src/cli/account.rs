@@ -135,12 +135,14 @@ pub(super) fn history(
         warn_of_lag(&client).await?;
         let id = typed.find(&client).await?;
         let unconfirmed = client.chain_payments(&id).await?;
-        for payment in unconfirmed.iter().filter(|_| *all) {
-            write_stdout(&if arguments.json {
-                format!("{}\n", json!(payment))
-            } else {
-                unconfirmed_line(payment, &id)
-            });
+        if *all {
+            for payment in &unconfirmed {
+                write_stdout(&if arguments.json {
+                    format!("{}\n", json!(payment))
+                } else {
+                    unconfirmed_line(payment, &id)
+                });
+            }
         }
         let shows_ids = *all || io::stdout().is_terminal();
 

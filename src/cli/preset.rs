@@ -115,9 +115,15 @@ fn export(
             };
             write_stderr(format_args!("wrote {count} to {}", directory.display()));
         }
-        None if is_network => files.values().for_each(|text| write_document(text)),
+        None if is_network => {
+            for text in files.values() {
+                write_document(text);
+            }
+        }
         None => {
-            files.iter().for_each(|(name, text)| write_document(&format!("# {name}\n{text}---\n")))
+            for (name, text) in &files {
+                write_document(&format!("# {name}\n{text}---\n"));
+            }
         }
     }
     if let Some(notice) = export::growth_notice(preset, target) {
@@ -189,11 +195,13 @@ fn list() -> Result<String, PresetError> {
 pub(super) fn print_remarks(preset: &Preset) {
     if let Some(file) = preset.topology.file() {
         let name = file.without_directory();
-        file.columns()
-            .iter()
-            .for_each(|column| write_stderr(format_args!("{}: {column}", name.path().display())));
+        for column in file.columns() {
+            write_stderr(format_args!("{}: {column}", name.path().display()));
+        }
     }
-    preset.warnings.iter().for_each(|warning| write_stderr(format_args!("{warning}\n")));
+    for warning in &preset.warnings {
+        write_stderr(format_args!("{warning}\n"));
+    }
 }
 
 /// Rejects a preset whose timeline opens a view that the dashboard doesn't have.

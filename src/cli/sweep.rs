@@ -145,7 +145,10 @@ pub(super) fn run(
         Study::new(&arguments.preset, &arguments.set, &arguments.vary, arguments.seeds.clone());
     let mut study = study.map_err(|error| explain(arguments, error))?;
     let presets = study.presets_by_network();
-    presets.iter().for_each(|preset| print_remarks(preset));
+    for preset in &presets {
+        print_remarks(preset);
+    }
+
     let mut printed: BTreeSet<_> =
         presets.iter().flat_map(|preset| &preset.warnings).map(|warning| gist(warning)).collect();
     for warning in study.settings.iter().flat_map(|setting| &setting.preset.warnings) {

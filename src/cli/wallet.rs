@@ -226,7 +226,9 @@ pub(super) fn create(arguments: &WalletArguments) -> Result<ExitCode, CliError> 
 pub(super) fn pay(arguments: &PayArguments) -> Result<ExitCode, CliError> {
     let &PayArguments { amount, fee, yes, .. } = arguments;
     let name = if let Receiver::Name(name) = &arguments.to { Some(name) } else { None };
-    if let Some(name) = name.filter(|_| !is_interactive()) {
+    if let Some(name) = name
+        && !is_interactive()
+    {
         return Err(CliError::Usage(format!(
             "{name:?} is not an account: write its hexadecimal digits. A peer's name works only \
              on a terminal, where you can confirm its account"
@@ -235,7 +237,8 @@ pub(super) fn pay(arguments: &PayArguments) -> Result<ExitCode, CliError> {
     let keys = arguments.file.keys()?;
     with_client(arguments.remote.node.as_deref(), &arguments.remote.token, async |client| {
         let is_behind = warn_of_lag(&client).await?;
-        let (from, to) = (keys.account_id(), arguments.to.account(&client).await?);
+        let from = keys.account_id();
+        let to = arguments.to.account(&client).await?;
         let is_expensive = warn_of_fee(&client, &from, amount, fee).await?;
         note_twin(&client, &from, &to, amount).await?;
         if name.is_some() || !yes && is_interactive() {

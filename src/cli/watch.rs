@@ -102,14 +102,16 @@ fn topology(text: &str) -> Result<ClassTopology, String> {
 /// port of its scheme.
 fn origin(text: &str) -> Result<String, &'static str> {
     let text = text.strip_suffix('/').unwrap_or(text);
-    let (host, port) = (text.strip_prefix("https://").map(|host| (host, ":443")))
-        .or_else(|| text.strip_prefix("http://").map(|host| (host, ":80")))
-        .unwrap_or_default();
+    let (host, default_port) = match text.split_once("://") {
+        Some(("https", host)) => (host, ":443"),
+        Some(("http", host)) => (host, ":80"),
+        _ => ("", ""),
+    };
     if host.is_empty() || !host.chars().all(|c| c.is_ascii_alphanumeric() || ".-:[]".contains(c)) {
         return Err("write the scheme and the host of the page without a path, as in \
                     https://class.example.org");
     }
-    Ok(text.strip_suffix(port).unwrap_or(text).to_owned())
+    Ok(text.strip_suffix(default_port).unwrap_or(text).to_owned())
 }
 
 /// Validates a node argument of `watch`, and returns the name to connect by. A stopped node has no

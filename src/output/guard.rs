@@ -76,7 +76,7 @@ impl<'a> Files<'a> {
                 path.metadata().map_err(|error| write_error(option, path, &error))?;
                 continue;
             }
-            let identity = FileIdentity::of(path).filter(|_| !force);
+            let identity = if force { None } else { FileIdentity::of(path) };
             let is_same = |other: &Path| identity.is_some() && FileIdentity::of(other) == identity;
             if let Some(other) = self.outputs[..position].iter().find(|other| is_same(other.path)) {
                 return refusal(format!(

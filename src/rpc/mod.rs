@@ -86,9 +86,12 @@ impl Context {
     /// lines.
     #[cfg_attr(not(feature = "rpc"), allow(dead_code, reason = "for the server"))]
     fn report(&self, part: &'static str, error: Option<String>) {
-        match self.nodes.get(0).filter(|_| self.commands.is_none()) {
-            Some(node) => node.command(Command::Report { part: part.into(), error }),
-            None => error.into_iter().for_each(|error| self.run.warn("rpc", error)),
+        if self.commands.is_none()
+            && let Some(node) = self.nodes.get(0)
+        {
+            node.command(Command::Report { part: part.into(), error });
+        } else if let Some(error) = error {
+            self.run.warn("rpc", error);
         }
     }
 }
@@ -124,8 +127,12 @@ impl ListenAddress {
     /// Binds the RPC listener for the node whose peer port is `node`. If the requested port is in
     /// use, it takes another one of [`ports_of`], or else any free one.
     pub fn bind_for(&self, node: u16) -> io::Result<TcpListener> {
-        let others = ports_of(node).filter(|_| node != 0 && self.address.port() != 0);
-        for port in std::iter::once(self.address.port()).chain(others) {
+        let mut ports = vec![self.address.port()];
+        if node != 0 && self.address.port() != 0 {
+            ports.extend(ports_of(node));
+        }
+
+        for port in ports {
             let listen =
                 Self { address: SocketAddr::new(self.address.ip(), port), any_port: false };
             match listen.bind() {

@@ -128,7 +128,9 @@ impl Outputs {
         if let Some(brief) = &self.brief {
             brief.control(at, control.clone());
         }
-        self.state.iter().for_each(|state| state.control(at, control.clone()));
+        if let Some(state) = &self.state {
+            state.control(at, control);
+        }
     }
 
     /// Passes the answer to a command to the dashboard. The other outputs get only its text, as a
@@ -153,7 +155,9 @@ impl Outputs {
         if let Some(queue) = self.lines.as_ref().or(self.brief.as_ref()) {
             queue.wait_for_room(LINES_QUEUE_DIVISOR, cancelled);
         }
-        self.state.iter().for_each(|state| state.wait_for_room(cancelled));
+        if let Some(state) = &self.state {
+            state.wait_for_room(cancelled);
+        }
     }
 
     /// Closes the queue of `--brief`, which then leaves out all later events.

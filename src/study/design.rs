@@ -300,7 +300,8 @@ impl Study {
 
     /// The preset without varied values, and one setting for each other network file.
     pub(crate) fn presets_by_network(&self) -> Vec<&Preset> {
-        let (mut seen, all) = (HashSet::new(), self.settings.iter().map(|setting| &setting.preset));
+        let mut seen = HashSet::new();
+        let all = self.settings.iter().map(|setting| &setting.preset);
         [&self.base]
             .into_iter()
             .chain(all)
@@ -394,7 +395,8 @@ impl Study {
     /// The numbers of the runs of a shard. All settings run with the first seed, then with the next
     /// one, so that the first results show the whole study.
     pub(crate) fn runs(&self, shard: Shard) -> impl Iterator<Item = usize> {
-        let (settings, seeds) = (self.settings.len(), self.seed_count());
+        let settings = self.settings.len();
+        let seeds = self.seed_count();
         let numbers = (0..seeds)
             .flat_map(move |seed| (0..settings).map(move |setting| setting * seeds + seed));
         numbers.filter(move |run| shard.contains(*run))
@@ -457,7 +459,8 @@ impl Study {
     /// Returns whether another version of the program wrote a row with the same command. Its
     /// built-in preset may have differed, and so may the hash.
     fn has_earlier_built_in(&self, row: &[String]) -> bool {
-        let (set, changes) = (self.cell(row, "set"), &self.base.changes);
+        let set = self.cell(row, "set");
+        let changes = &self.base.changes;
         let has_same_changes = changes.iter().all(|change| set.contains(change))
             && set.matches(" = ").count()
                 == changes.concat().matches(" = ").count() + self.vary.len();
@@ -470,7 +473,8 @@ impl Study {
     /// Returns the number of the run that a CSV row is for, or `None` if its values or its seed
     /// aren't requested this time. Fails if the row is not from this study.
     pub(crate) fn find(&self, row: &[String]) -> Result<Option<usize>, String> {
-        let (preset, name) = (self.cell(row, "preset"), &self.base.name);
+        let preset = self.cell(row, "preset");
+        let name = &self.base.name;
         let hash = match self.version(row) {
             "0.1.0" if !self.has_programs => &self.hash_of_0_1_0,
             "0.1.0" | "0.1.1" | "0.1.2" | "0.1.3" | "0.1.4" | "0.1.5" | "0.1.6" => {
@@ -535,7 +539,8 @@ impl Study {
             return "it is a report of `rumormill cluster`, or its columns were rearranged"
                 .to_owned();
         }
-        let (there, here) = (keys(found), keys(&self.columns));
+        let there = keys(found);
+        let here = keys(&self.columns);
         if there != here {
             return format!(
                 "it has the results of another sweep, which varies {there}; this one varies {here}"

@@ -52,7 +52,8 @@ pub(super) fn html(
         ("{preset}", escape(study.base.to_toml() + &study.base.draws.to_toml()).into_owned()),
     ];
     // A value could contain the name of a later part, so each is searched behind the last one.
-    let (mut page, mut rest) = (String::new(), TEMPLATE);
+    let mut page = String::new();
+    let mut rest = TEMPLATE;
     for (name, text) in parts {
         let (before, after) = rest.split_once(name).unwrap_or((rest, ""));
         page = page + before + &text;

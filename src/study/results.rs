@@ -133,12 +133,15 @@ impl ResultsFile {
         let mut splitter = LineSplitter::new(b',');
         let columns = splitter.split(self.header.trim_end()).len();
         self.file.rewind().map_err(failed)?;
-        let (mut reader, mut line, mut position) = (BufReader::new(&self.file), Vec::new(), 0);
+        let mut reader = BufReader::new(&self.file);
+        let mut line = Vec::new();
+        let mut position = 0;
         let mut unwanted: Vec<Range<u64>> = Vec::new();
         for number in 1.. {
             line.clear();
             let length = reader.read_until(b'\n', &mut line).map_err(failed)? as u64;
-            let (start, text) = (position, String::from_utf8_lossy(&line));
+            let start = position;
+            let text = String::from_utf8_lossy(&line);
             position += length;
             let text = text.trim_end_matches(['\r', '\n']);
             if line.last() != Some(&b'\n') {
@@ -188,7 +191,8 @@ impl ResultsFile {
 
     /// Removes these parts of the file. If that fails, it stays as it is.
     fn remove(&mut self, parts: &[Range<u64>]) -> io::Result<()> {
-        let (mut old, end) = (&self.file, self.end);
+        let mut old = &self.file;
+        let end = self.end;
         self.file = replace(&self.path, |new| {
             let mut position = 0;
             for part in parts.iter().chain([&(end..end)]) {
@@ -489,8 +493,8 @@ mod tests {
 
     #[test]
     fn line_has_the_cells_that_were_written() {
-        let (texts, mut splitter) =
-            (["", "a", "b,c", "say \"d\"", "\"", "e;f", ""], LineSplitter::new(b','));
+        let texts = ["", "a", "b,c", "say \"d\"", "\"", "e;f", ""];
+        let mut splitter = LineSplitter::new(b',');
         assert_eq!(splitter.split("1,\"half of a"), ["1", "half of a"]);
         assert_eq!(
             splitter.split(csv_line(texts).trim_end()),

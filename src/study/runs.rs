@@ -192,7 +192,8 @@ mod tests {
 
     #[test]
     fn all_items_are_processed_on_several_threads() {
-        let (seen, idle) = (Mutex::new(BTreeSet::new()), AtomicBool::new(false));
+        let seen = Mutex::new(BTreeSet::new());
+        let idle = AtomicBool::new(false);
         // Each of the first two items waits for the other, so both threads must run.
         let barrier = std::sync::Barrier::new(2);
         let work = |item: u32| {
@@ -207,7 +208,8 @@ mod tests {
 
     #[test]
     fn cancelled_work_ends() {
-        let (cancelled, mut count) = (AtomicBool::new(false), 0);
+        let cancelled = AtomicBool::new(false);
+        let mut count = 0;
         for_each(
             2,
             0..,

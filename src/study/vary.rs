@@ -75,7 +75,8 @@ impl FromStr for Vary {
         if !is_literal {
             values.retain(|value| distinct.remove(&normalize(value)));
         }
-        let (key, numbers) = (key.trim().to_owned(), numbers(&values));
+        let key = key.trim().to_owned();
+        let numbers = numbers(&values);
         Ok(Self { key, values, numbers, text: text.to_owned(), is_literal })
     }
 }
@@ -204,7 +205,8 @@ impl<'t> Range<'t> {
                 "the range {text} is empty: its first value is larger than the last one"
             ));
         }
-        let (length, decimals) = (last.value - first.value, first.decimals.max(last.decimals));
+        let length = last.value - first.value;
+        let decimals = first.decimals.max(last.decimals);
         let steps = (length * 10_f64.powi(i32::try_from(decimals).unwrap_or(i32::MAX))).round();
         let count = match self.count {
             None if steps < MAX_STEPS => steps as usize + 1,

@@ -227,7 +227,8 @@ fn unsubscribe_request(subscription: u64) -> Message {
 
 /// Exchanges messages with the server until one of the sides ends the connection.
 async fn serve(mut socket: WebSocketStream<TcpStream>, mut calls: mpsc::Receiver<Call>) {
-    let (mut waiting, mut heard) = (PendingRequests::default(), Instant::now());
+    let mut waiting = PendingRequests::default();
+    let mut heard = Instant::now();
     let mut pings = timer::every(PING_INTERVAL, heard + PING_INTERVAL);
     loop {
         let sent = tokio::select! {

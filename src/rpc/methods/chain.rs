@@ -219,7 +219,8 @@ struct HeaderRange {
 }
 
 async fn headers(call: Call<HeaderRange>) -> Result<Vec<HeaderInfo>, RpcError> {
-    let (client, HeaderRange { from, count }) = (call.any_client()?, call.parameters);
+    let client = call.any_client()?;
+    let HeaderRange { from, count } = call.parameters;
     let count = count.unwrap_or(ENTRIES).min(ENTRIES) as u64;
     let find = move |state: &State| {
         let ledger = state.ledger();
@@ -260,8 +261,10 @@ async fn account(call: Call<AccountQuery>) -> Result<AccountInfo, RpcError> {
     let id = call.account(&call.parameters.account).await?;
     let find = move |state: &State| {
         let account = state.ledger().state().get(&id).unwrap_or_default();
-        let (next_nonce, chain) = (state.next_nonce(&id), state.ledger().spec().chain.0);
-        let (mut pending_in, mut pending_out) = (0_u64, 0_u64);
+        let next_nonce = state.next_nonce(&id);
+        let chain = state.ledger().spec().chain.0;
+        let mut pending_in = 0_u64;
+        let mut pending_out = 0_u64;
         for (_, Payment { transaction: Transaction { transfer, .. }, status, .. }) in
             payments::of_account(state, &id)
         {
@@ -486,7 +489,8 @@ async fn history(call: Call<HistoryQuery>) -> Result<History, RpcError> {
 /// Returns the history entries that a block adds to an account: its reward, and payments sent and
 /// received.
 fn changes(block: &Block, account: &AccountId, spec: &ChainSpec) -> Vec<HistoryEntry> {
-    let (height, time) = (block.header.height, block.header.time);
+    let height = block.header.height;
+    let time = block.header.time;
     let entry = |kind: &str, amount, fee, other_account: String, id: String| HistoryEntry {
         height,
         time,
@@ -542,7 +546,8 @@ async fn forks(call: Call<NoParameters>) -> Result<Vec<ForkInfo>, RpcError> {
         let ledger = state.ledger();
         let is_main = |id: &BlockId, height| ledger.at_height(height) == Some(*id);
         let info = |tip: Tip| {
-            let (mut id, mut height) = (tip.id, tip.height);
+            let mut id = tip.id;
+            let mut height = tip.height;
             while !is_main(&id, height)
                 && let Some(header) = ledger.header(&id)
             {

@@ -360,7 +360,8 @@ struct Depth {
 }
 
 async fn reorg(call: Call<Depth>) -> Result<String, RpcError> {
-    let (client, depth) = (call.client()?, call.parameters.depth);
+    let client = call.client()?;
+    let depth = call.parameters.depth;
     let description =
         rumormill_scenario::run::reorg(&client, depth).await.map_err(RpcError::Rejected)?;
     if let Some(run) = &call.server.commands {

@@ -351,10 +351,8 @@ async fn addresses(call: Call<WhichAddresses>) -> Result<Vec<AddressInfo>, RpcEr
             DialState::Dialing => ("dialing", last_success, None),
             DialState::Connected => ("connected", Some(Duration::ZERO), None),
         };
-        let (id, age) = (
-            entry.node.map(|id| id.to_string()).unwrap_or_default(),
-            entry.last_seen.map(|age| age.as_secs()),
-        );
+        let id = entry.node.map(|id| id.to_string()).unwrap_or_default();
+        let age = entry.last_seen.map(|age| age.as_secs());
         let last_success = last_success.map(|age| age.as_secs());
         AddressInfo {
             address,
@@ -380,7 +378,8 @@ struct Address {
 }
 
 async fn connect(call: Call<Address>) -> Result<bool, RpcError> {
-    let (client, text) = (call.client()?, &call.parameters.address);
+    let client = call.client()?;
+    let text = &call.parameters.address;
     let invalid = |reason: &str| RpcError::Parameters(format!("address {text:?}: {reason}"));
     let peer: PeerAddress = text.parse().map_err(|error: String| invalid(&error))?;
     let Some(address) = peer.socket_address() else {
@@ -411,7 +410,8 @@ struct KnownPeer {
 }
 
 async fn forget(call: Call<KnownPeer>) -> Result<bool, RpcError> {
-    let (client, text) = (call.client()?, &call.parameters.address);
+    let client = call.client()?;
+    let text = &call.parameters.address;
     let peer: PeerAddress =
         text.parse().map_err(|error| RpcError::Parameters(format!("address {text:?}: {error}")))?;
     let command = match peer.socket_address().map(canonical) {

@@ -207,7 +207,8 @@ pub struct SyncStatus {
 
 impl SyncStatus {
     fn of(snapshot: &Snapshot, node: &Node) -> Self {
-        let (sync, phase) = (&node.sync, node.sync.phase);
+        let sync = &node.sync;
+        let phase = node.sync.phase;
         let target =
             if phase == SyncPhase::Synced { node.height } else { sync.target.max(node.height) };
         // While the node waits for the first headers, the target is unknown.

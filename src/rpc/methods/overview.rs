@@ -92,8 +92,10 @@ pub(crate) struct PastEvent {
 
 async fn overview(call: Call<NoParameters>) -> Result<Overview, RpcError> {
     let disk_bytes = disk_use::measure(call.server.run.directory()).await;
-    let (snapshot, run) = (call.server.run.snapshot(), call.server.run.info());
-    let (node, now) = (call.find_node(&snapshot)?, snapshot.clock.elapsed);
+    let snapshot = call.server.run.snapshot();
+    let run = call.server.run.info();
+    let node = call.find_node(&snapshot)?;
+    let now = snapshot.clock.elapsed;
     let missing = |peer: &AbsentPeer| {
         let (state, reason) =
             match (node.bans.iter().find(|ban| Some(&ban.id) == peer.id.as_ref()), &peer.absence) {

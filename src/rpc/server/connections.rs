@@ -55,7 +55,8 @@ impl Connections {
             state.open.remove(&number)?.close.notify_one();
         }
         state.last += 1;
-        let (number, close) = (state.last, Arc::<Notify>::default());
+        let number = state.last;
+        let close = Arc::<Notify>::default();
         state.open.insert(
             number,
             OpenConnection { busy: 0, used: Instant::now(), close: Arc::clone(&close) },

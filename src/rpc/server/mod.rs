@@ -84,7 +84,7 @@ impl RpcServer {
         let (stop, stopped) = watch::channel(false);
         let service = Service {
             context: Arc::clone(&context),
-            rules: AccessControl::new(address, &token, Arc::clone(&context)),
+            access_control: AccessControl::new(address, &token, Arc::clone(&context)),
             methods: Arc::new(Methods::new(context)),
             stop: stopped,
             binding: Arc::clone(&binding),
@@ -208,10 +208,12 @@ async fn serve(mut listener: TcpListener, service: Arc<Service>) {
         };
         // Fails if the client has disconnected, which the first read reports too.
         let _ = stream.set_nodelay(true);
-        let (service, respond_slot) = (Arc::clone(&service), Arc::clone(&slot));
+        let service = Arc::clone(&service);
+        let respond_slot = Arc::clone(&slot);
         let mut stop = service.stop.clone();
         let respond = service_fn(move |request| {
-            let (service, slot) = (Arc::clone(&service), Arc::clone(&respond_slot));
+            let service = Arc::clone(&service);
+            let slot = Arc::clone(&respond_slot);
             async move { Ok::<_, Infallible>(service.respond(request, slot).await) }
         });
         let connection = http.serve_connection(TokioIo::new(stream), respond).with_upgrades();
@@ -267,7 +269,7 @@ pub(super) async fn stopped(stop: &mut watch::Receiver<bool>) {
 
 struct Service {
     context: Arc<Context>,
-    rules: AccessControl,
+    access_control: AccessControl,
     methods: Arc<Methods>,
     stop: watch::Receiver<bool>,
     binding: Arc<Binding>,
@@ -284,18 +286,18 @@ impl Service {
 
     async fn respond(&self, request: Request<Incoming>, slot: Arc<ConnectionSlot>) -> Response {
         let _busy = slot.busy();
-        let pages = ["/health", "/ready", "/metrics"];
-        let page = pages.into_iter().find(|page| request.uri().path() == *page);
-        if let Some(page) = page.filter(|_| matches!(*request.method(), Method::GET | Method::HEAD))
-        {
-            return self.rules.monitoring(page).await;
+        let path = request.uri().path();
+        let is_monitoring = matches!(path, "/health" | "/ready" | "/metrics");
+        if is_monitoring && matches!(*request.method(), Method::GET | Method::HEAD) {
+            return self.access_control.monitoring(path).await;
         }
+
         let origin = request.headers().get(ORIGIN).cloned();
         if *request.method() == Method::OPTIONS {
             // A browser asks before it sends the request with the token.
             return allow_origin(response(StatusCode::NO_CONTENT, String::new()), origin);
         }
-        let access = match self.rules.check(&request) {
+        let access = match self.access_control.check(&request) {
             Ok(access) => access,
             // A page has to be able to read why it was refused.
             Err((status, reason)) => {

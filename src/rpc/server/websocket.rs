@@ -103,9 +103,11 @@ impl Session {
 
     /// Cancels a subscription, and returns whether it existed.
     pub fn unsubscribe(&self, number: u64) -> bool {
-        let ended = lock(&self.subscriptions).open.remove(&number);
-        ended.iter().flatten().for_each(AbortHandle::abort);
-        ended.is_some()
+        let Some(task) = lock(&self.subscriptions).open.remove(&number) else { return false };
+        if let Some(task) = task {
+            task.abort();
+        }
+        true
     }
 }
 
@@ -143,7 +145,9 @@ pub(crate) async fn serve(
     )
     .await;
     let open = std::mem::take(&mut lock(&session.subscriptions).open);
-    open.into_values().flatten().for_each(|subscription| subscription.abort());
+    for subscription in open.into_values().flatten() {
+        subscription.abort();
+    }
 }
 
 /// Executes the requests that arrive. Returns why the connection ends.
@@ -181,7 +185,8 @@ async fn read(
             requests.join_next().await;
         }
         while requests.try_join_next().is_some() {}
-        let (caller, session) = (caller.clone(), Arc::clone(session));
+        let caller = caller.clone();
+        let session = Arc::clone(session);
         requests.spawn(async move {
             let _busy = session.slot.busy();
             if let Some(answer) = answer(&caller, &text).await {

@@ -120,10 +120,8 @@ mod tests {
     fn each_day_has_a_file_and_the_oldest_are_removed() {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path();
-        let (of_day, copy) = (
-            |day| path.join(format!("rumormill.2020-01-{day}.log")),
-            path.join("rumormill.old.log"),
-        );
+        let of_day = |day| path.join(format!("rumormill.2020-01-{day}.log"));
+        let copy = path.join("rumormill.old.log");
         let mut log = DailyFiles::open(path).unwrap();
         (10..20).map(of_day).chain([copy.clone()]).for_each(|file| fs::write(file, "x").unwrap());
         log.current = of_day(19);
