@@ -73,49 +73,57 @@ impl ResultsFile {
         columns: &[String],
         compare: impl FnOnce(&[String]) -> String,
     ) -> Result<(), CliError> {
-        let path = self.path.as_path();
-        let header = &self.header;
+        let failed = |error: io::Error| write_error("--out", &self.path, &error);
         let mut file = &self.file;
-        let failed = |error: io::Error| write_error("--out", path, &error);
 
         let mut reader = BufReader::new(file);
         let mut found = Vec::new();
         reader.by_ref().take(MAX_HEADER_BYTES).read_until(b'\n', &mut found).map_err(failed)?;
-        let has_foreign_numbers = infer_number_format(reader, b',', columns).is_foreign;
-        if header.as_bytes().starts_with(&found) && !has_foreign_numbers {
-            // The program may have been killed while it wrote the header.
-            let written = file.rewind().and_then(|()| {
-                if found.len() < header.len() { file.write_all(header.as_bytes()) } else { Ok(()) }
-            });
-            written.map_err(failed)?;
-        } else if found.strip_suffix(b"\r\n") != Some(header.trim_end().as_bytes())
-            || has_foreign_numbers
-        {
-            // Another program has saved it. New rows need the same form.
-            file.rewind().map_err(failed)?;
-            let line =
-                first_lines(file).and_then(|mut lines| lines.next().unwrap_or(Ok(String::new())));
-            let line = line.or_else(|error| match error.kind() {
-                ErrorKind::InvalidData => Ok(String::new()),
-                _ => Err(failed(error)),
-            })?;
-            let fits = |separator: &u8| {
-                LineSplitter::new(*separator).split_saved(&line, columns.len()) == columns
-            };
-            let Some(separator) = SEPARATORS.into_iter().find(fits) else {
-                return Err(foreign_file(
-                    path,
-                    &compare(&LineSplitter::new(b',').split(line.trim_end())),
-                ));
-            };
-            let converted = replace(path, |new| convert(file, separator, columns, new));
-            self.file = converted.map_err(|error| match error.kind() {
-                ErrorKind::InvalidData => {
-                    CliError::Usage(format!("--out {}: {error}", path.display()))
-                }
-                _ => failed(error),
-            })?;
+        if infer_number_format(reader, b',', columns).is_foreign {
+            return self.convert_from_spreadsheet(columns, compare);
         }
+
+        let header = self.header.as_bytes();
+        if header.starts_with(&found) {
+            // The file is new, or the program may have been killed while it wrote the header.
+            file.rewind().map_err(failed)?;
+            if found.len() < header.len() {
+                file.write_all(header).map_err(failed)?;
+            }
+            return Ok(());
+        }
+
+        // Windows line endings alone need no conversion.
+        if found.strip_suffix(b"\r\n") == Some(self.header.trim_end().as_bytes()) {
+            return Ok(());
+        }
+        self.convert_from_spreadsheet(columns, compare)
+    }
+
+    /// Rewrites a file that another program has saved, so that new rows have the same form as the
+    /// existing ones. Fails if it has other columns.
+    fn convert_from_spreadsheet(
+        &mut self,
+        columns: &[String],
+        compare: impl FnOnce(&[String]) -> String,
+    ) -> Result<(), CliError> {
+        let path = self.path.as_path();
+        let failed = |error: io::Error| write_error("--out", path, &error);
+
+        let header = saved_header(&self.file).map_err(failed)?;
+        let fits = |separator: &u8| {
+            LineSplitter::new(*separator).split_saved(&header, columns.len()) == columns
+        };
+        let Some(separator) = SEPARATORS.into_iter().find(fits) else {
+            let found = LineSplitter::new(b',').split(header.trim_end());
+            return Err(foreign_file(path, &compare(&found)));
+        };
+
+        let converted = replace(path, |new| convert(&self.file, separator, columns, new));
+        self.file = converted.map_err(|error| match error.kind() {
+            ErrorKind::InvalidData => CliError::Usage(format!("--out {}: {error}", path.display())),
+            _ => failed(error),
+        })?;
         Ok(())
     }
 
@@ -141,20 +149,25 @@ impl ResultsFile {
             line.clear();
             let length = reader.read_until(b'\n', &mut line).map_err(failed)? as u64;
             let start = position;
-            let text = String::from_utf8_lossy(&line);
             position += length;
-            let text = text.trim_end_matches(['\r', '\n']);
             if line.last() != Some(&b'\n') {
+                // This is the end of the file, or a last row that was cut off.
                 self.end = start;
                 break;
-            } else if text.ends_with(self.header.trim_end()) {
-                // Half a row may precede the header.
-                unwanted.extend((number > 1).then_some(start..position));
+            }
+
+            let text = String::from_utf8_lossy(&line);
+            let text = text.trim_end_matches(['\r', '\n']);
+            // Concatenated files repeat the header, and half a row may precede it.
+            let is_header = text.ends_with(self.header.trim_end());
+            if is_header && number == 1 {
                 continue;
-            } else if text.trim_matches([' ', '\t', ',']).is_empty() {
+            }
+            if is_header || text.trim_matches([' ', '\t', ',']).is_empty() {
                 unwanted.push(start..position);
                 continue;
             }
+
             let cells = splitter.split(text);
             let checked = check_length(number, cells.len(), columns);
             checked.map_err(|error| {
@@ -260,6 +273,17 @@ pub(crate) fn peek(path: &Path) -> Option<(Vec<String>, Vec<String>)> {
     let row = lines.find(|line| *line != header && !line.trim().is_empty())?;
     let row = splitter.split_saved(&row, columns.len());
     Some((columns, row))
+}
+
+/// Reads the header line of a file that any program has saved. It is empty if the file is empty, or
+/// isn't text.
+fn saved_header(mut file: &File) -> io::Result<String> {
+    file.rewind()?;
+    match first_lines(file).and_then(|mut lines| lines.next().transpose()) {
+        Ok(line) => Ok(line.unwrap_or_default()),
+        Err(error) if error.kind() == ErrorKind::InvalidData => Ok(String::new()),
+        Err(error) => Err(error),
+    }
 }
 
 /// The first lines of a file, beginning with the names of the columns.
