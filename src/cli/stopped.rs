@@ -51,11 +51,12 @@ pub(super) fn explain(
     let answered =
         if let ClientError::SeveralNodes(names) = &error { names.as_slice() } else { &[] };
     let OtherNodes { mut crashed, running } = OtherNodes::beside_all(answered);
+    let is_absent = matches!(
+        error,
+        ClientError::Unreachable { is_refused: true, .. } | ClientError::NotANode { .. }
+    );
     let stopped = match (&error, node) {
-        (
-            ClientError::Unreachable { is_refused: true, .. } | ClientError::NotANode { .. },
-            Some(node),
-        ) => find(node),
+        (_, Some(node)) if is_absent => find(node),
         (ClientError::NoNode, _) if crashed.len() == 1 => crashed.pop(),
         _ => None,
     };
@@ -71,17 +72,16 @@ pub(super) fn explain(
         }
         return Ok(ExitCode::FAILURE);
     }
-    if let (
-        ClientError::Unreachable { is_refused: true, .. } | ClientError::NotANode { .. },
-        Some(node),
-    ) = (&error, node)
-        && !matches!(Query::node(node), Query::Address(_))
-        && let Some(report) = unlisted(Path::new(node), is_json)?
-    {
-        write_stdout(&report);
-        return Ok(ExitCode::FAILURE);
-    }
-    if node.is_some() {
+
+    if let Some(node) = node {
+        // It may be the directory of a node that isn't on the user's roster.
+        if is_absent
+            && !matches!(Query::node(node), Query::Address(_))
+            && let Some(report) = unlisted(Path::new(node), is_json)?
+        {
+            write_stdout(&report);
+            return Ok(ExitCode::FAILURE);
+        }
         return Err(error.into());
     }
 

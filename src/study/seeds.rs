@@ -207,6 +207,37 @@ impl<'a> Results<'a> {
         self.shutdown.flag.store(true, Ordering::Release);
     }
 
+    /// Prints the table of the completed runs and which of them failed. `planned` is how many were
+    /// to run.
+    fn print_summary(&self, runs: &Column, planned: u64) {
+        if !self.is_json() {
+            write_stdout(&format!("\n{}", compare::side_by_side(std::slice::from_ref(runs))));
+        }
+
+        if report::is_for_people(self.cluster.session.format) {
+            write_stdout(&format!("\n{}\n", seeds_summary::text(&runs.reports, planned)));
+        } else if !self.failed_seeds.is_empty() {
+            // In a long search, the lines of the failed runs have scrolled away.
+            let seeds: Vec<_> = self.failed_seeds.iter().map(u64::to_string).collect();
+            write_stderr(format_args!("failed seeds: {}", seeds.join(",")));
+        }
+    }
+
+    fn print_warnings(&self, runs: &[FullReport]) {
+        let completed = runs.len();
+        if let unchecked @ 1.. = runs.iter().filter(|run| run.nothing_checked).count() {
+            write_stderr(format_args!(
+                "warning: in {unchecked} of {completed} runs, {NOTHING_CHECKED}"
+            ));
+        }
+        if self.departures > 0 {
+            write_stderr(format_args!(
+                "warning: in {} of {completed} runs, the story left its script",
+                self.departures
+            ));
+        }
+    }
+
     /// Prints the table and writes the files. `count` runs were planned.
     fn finish(mut self, count: u64) -> Result<ExitCode, CliError> {
         self.arrivals = None;
@@ -230,27 +261,8 @@ impl<'a> Results<'a> {
                 plural(count, "run", "runs")
             };
             let runs = Column { name, reports: std::mem::take(&mut self.reports) };
-            if !self.is_json() {
-                write_stdout(&format!("\n{}", compare::side_by_side(std::slice::from_ref(&runs))));
-            }
-            if report::is_for_people(self.cluster.session.format) {
-                write_stdout(&format!("\n{}\n", seeds_summary::text(&runs.reports, count)));
-            } else if !self.failed_seeds.is_empty() {
-                // In a long search, their lines have scrolled away.
-                let seeds: Vec<_> = self.failed_seeds.iter().map(u64::to_string).collect();
-                write_stderr(format_args!("failed seeds: {}", seeds.join(",")));
-            }
-            if let unchecked @ 1.. = runs.reports.iter().filter(|run| run.nothing_checked).count() {
-                write_stderr(format_args!(
-                    "warning: in {unchecked} of {completed} runs, {NOTHING_CHECKED}"
-                ));
-            }
-            if self.departures > 0 {
-                write_stderr(format_args!(
-                    "warning: in {} of {completed} runs, the story left its script",
-                    self.departures
-                ));
-            }
+            self.print_summary(&runs, count);
+            self.print_warnings(&runs.reports);
             self.cluster.reports.write_runs(&runs.reports)?;
         }
         junit?;
