@@ -89,8 +89,8 @@ impl Shutdown {
         next
     }
 
-    /// The number of switches so far, by which a thread that outlasts the shutdown can tell that
-    /// its run is gone.
+    /// Returns the number of switches so far, by which a thread that outlasts the shutdown can tell
+    /// that its run is gone.
     pub(crate) fn earlier_runs(&self) -> u64 {
         self.earlier_runs.load(Ordering::Relaxed)
     }
@@ -101,7 +101,7 @@ impl Shutdown {
         self.trigger(reason);
     }
 
-    /// The cause of the first error, if there was one.
+    /// Returns the cause of the first error, if there was one.
     pub(crate) fn failure(&self) -> Option<&str> {
         self.failure.get().map(String::as_str)
     }

@@ -3,8 +3,8 @@
 use std::time::Duration;
 use tokio::time::{Instant, Interval, MissedTickBehavior, interval_at};
 
-/// A timer that fires at `start` and then every `period`. After the process was stopped or the
-/// machine slept, it fires once, and not for each period that it missed.
+/// Returns a timer that fires at `start` and then every `period`. After the process was stopped or
+/// the machine slept, it fires once, and not for each period that it missed.
 pub(crate) fn every(period: Duration, start: Instant) -> Interval {
     let mut timer = interval_at(start, period);
     timer.set_missed_tick_behavior(MissedTickBehavior::Delay);

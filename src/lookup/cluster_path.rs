@@ -68,7 +68,7 @@ impl ClusterPath {
     }
 }
 
-/// The command that starts or resumes the cluster in a directory.
+/// Returns the command that starts or resumes the cluster in a directory.
 pub(crate) fn resume_command(directory: &Path) -> String {
     shell::join(&["rumormill", "cluster", "--data-dir", &directory.to_string_lossy()])
 }

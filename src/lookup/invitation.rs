@@ -81,12 +81,12 @@ impl InvitationFile {
         Ok(())
     }
 
-    /// The command that joins the cluster.
+    /// Returns the command that joins the cluster.
     pub(crate) fn command(&self) -> String {
         format!("{} node --cluster {}", shell::program(), self.argument)
     }
 
-    /// The data directory of the cluster, if it has one.
+    /// Returns the data directory of the cluster, if it has one.
     pub(super) fn directory(&self) -> Option<PathBuf> {
         let path = PathBuf::from(shell_words::split(&self.argument).ok()?.pop()?);
         path.is_absolute().then_some(path)

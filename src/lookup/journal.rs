@@ -159,8 +159,8 @@ impl Ending {
     }
 }
 
-/// Whether the user lacks the permission to read the journal in a directory, or to enter that
-/// directory.
+/// Returns whether the user lacks the permission to read the journal in a directory, or to enter
+/// that directory.
 pub(crate) fn is_forbidden(directory: &Path) -> bool {
     File::open(directory.join(JOURNAL_FILE))
         .is_err_and(|error| error.kind() == ErrorKind::PermissionDenied)

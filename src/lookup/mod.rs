@@ -283,8 +283,8 @@ impl Found {
         self.0.iter().find_map(Local::stopped)
     }
 
-    /// The nodes that have crashed or failed within the last day, and whose ports no other node has
-    /// taken since.
+    /// Returns the nodes that have crashed or failed within the last day, and whose ports no other
+    /// node has taken since.
     pub(crate) fn crashed(&self, now: Time) -> Vec<Stopped> {
         let servers = self.0.iter().filter_map(|local| local.server.as_ref());
         let taken: Vec<String> = servers.map(|server| server.endpoint.name()).collect();

@@ -328,7 +328,7 @@ fn has_ended(process: i32) -> bool {
     false
 }
 
-/// Whether only the owner can read a file.
+/// Returns whether only the owner can read a file.
 fn is_private(path: &Path) -> bool {
     #[cfg(unix)]
     return std::fs::metadata(path)
@@ -400,7 +400,7 @@ impl Endpoint {
         }
     }
 
-    /// All running servers of this user.
+    /// Returns all running servers of this user.
     pub fn all() -> Vec<Self> {
         running().iter().filter_map(|path| Self::in_directory(path)).collect()
     }
@@ -449,13 +449,13 @@ impl AddressFile {
         read_line(&self.folder.join(DELETED_FILE)).ok().map(PathBuf::from)
     }
 
-    /// The port of the server.
+    /// Returns the port of the server.
     pub(crate) fn port(&self) -> Option<u16> {
         self.endpoint.address.rsplit_once(':')?.1.parse().ok()
     }
 }
 
-/// The directories of the running servers.
+/// Returns the directories of the running servers.
 pub(super) fn running() -> Vec<PathBuf> {
     let directories = list().ok().and_then(|path| std::fs::read_dir(path).ok());
     let mut paths: Vec<_> =

@@ -3,8 +3,8 @@
 /// The fewest digits of an id that name a node, as in `bob#1a2b`.
 const MIN_DIGITS: usize = 4;
 
-/// Whether a text is a node's name, the start of its id, or its name with a suffix that tells it
-/// from a namesake: `alice#8081`. `is_at` says whether a suffix is the node's address.
+/// Returns whether a text is a node's name, the start of its id, or its name with a suffix that
+/// tells it from a namesake: `alice#8081`. `is_at` says whether a suffix is the node's address.
 pub(crate) fn is_called(
     name: Option<&str>,
     id: &str,

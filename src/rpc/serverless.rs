@@ -14,7 +14,7 @@ const DESCRIPTION_FILE: &str = "serverless-cluster";
 /// A cluster on sockets that runs without an RPC server.
 #[derive(Serialize, Deserialize)]
 pub(crate) struct ServerlessCluster {
-    /// The name of its preset.
+    /// The name of the cluster's preset.
     pub name: String,
     pub process: u32,
     /// Whether the cluster runs with `--seeds`, which rules out a server.
@@ -38,7 +38,7 @@ impl ServerlessCluster {
         Some(listing)
     }
 
-    /// The user's clusters that are running without a server.
+    /// Returns the user's clusters that are running without a server.
     #[cfg(feature = "rpc")]
     pub(crate) fn all() -> Vec<Self> {
         super::files::running().iter().filter_map(|folder| Self::read(folder)).collect()

@@ -61,7 +61,7 @@ fn log_filter(text: &str) -> Result<String, String> {
 }
 
 impl DisplayArguments {
-    /// The format of the lines, or `None` for the dashboard.
+    /// Returns the format of the lines, or `None` for the dashboard.
     pub(crate) fn format(&self) -> Option<Format> {
         self.format_with(false)
     }
@@ -87,8 +87,8 @@ impl DisplayArguments {
         if self.format().is_none() { self.dashboard_options().map(drop) } else { Ok(()) }
     }
 
-    /// The options of the dashboard: arguments override the user's configuration. Fails if that is
-    /// invalid.
+    /// Returns the options of the dashboard: arguments override the user's configuration. Fails if
+    /// that is invalid.
     pub(crate) fn dashboard_options(&self) -> Result<Options, CliError> {
         let mut options = configured_options(self.theme)?;
         options.mouse &= !self.no_mouse;
@@ -117,13 +117,13 @@ impl DisplayArguments {
         filter.map_or(LogLevel::Info, |filter| log::event_level(&filter))
     }
 
-    /// Whether warnings are printed as lines. The dashboard has them only in its log.
+    /// Returns whether warnings are printed as lines. The dashboard has them only in its log.
     pub(crate) fn prints_warnings(&self) -> bool {
         self.format()
             .is_some_and(|format| format == Format::Json || self.line_level() >= LogLevel::Warn)
     }
 
-    /// The level of the dashboard's log: `--log-level` if it is a single level.
+    /// Returns the level of the dashboard's log: `--log-level` if it is a single level.
     pub(crate) fn log_level(&self) -> LogLevel {
         self.log_level.as_deref().and_then(|level| level.parse().ok()).unwrap_or(LogLevel::Debug)
     }
@@ -140,7 +140,8 @@ impl DisplayArguments {
     }
 }
 
-/// The options of the dashboard in the user's configuration, with another theme if there is one.
+/// Returns the options of the dashboard in the user's configuration, with another theme if there is
+/// one.
 pub(crate) fn configured_options(theme: Option<ThemeName>) -> Result<Options, CliError> {
     let mut options = preferences::load(Options::from_environment())?;
     options.theme = theme.unwrap_or(options.theme);
@@ -148,8 +149,8 @@ pub(crate) fn configured_options(theme: Option<ThemeName>) -> Result<Options, Cl
     Ok(options)
 }
 
-/// Whether a dashboard can be shown. A command that `reads_stdin` for its data takes the keys from
-/// the terminal itself.
+/// Returns whether a dashboard can be shown. A command that `reads_stdin` for its data takes the
+/// keys from the terminal itself.
 pub(crate) fn has_terminal(reads_stdin: bool) -> bool {
     let is_dumb = std::env::var_os("TERM").is_some_and(|term| term == "dumb");
     io::stdout().is_terminal()
@@ -158,8 +159,8 @@ pub(crate) fn has_terminal(reads_stdin: bool) -> bool {
         && !is_dumb
 }
 
-/// Whether this process may read keys. A terminal stops background jobs (`rumormill node 8080 &`)
-/// that try.
+/// Returns whether this process may read keys. A terminal stops background jobs
+/// (`rumormill node 8080 &`) that try.
 fn is_in_foreground() -> bool {
     #[cfg(unix)]
     return rustix::termios::tcgetpgrp(io::stdout())

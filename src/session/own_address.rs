@@ -56,7 +56,7 @@ const GUEST_NAMES: [&str; 15] = [
 /// The MAC address prefix of VirtualBox's host-only adapter.
 const VIRTUALBOX_MAC: [u8; 3] = [0x0a, 0x00, 0x27];
 
-/// The address of this machine in its local network; `None` if it has none.
+/// Returns the address of this machine in its local network; `None` if it has none.
 fn own_address() -> Option<IpAddr> {
     let interfaces = if_addrs::get_if_addrs().unwrap_or_default();
     choose(&interfaces, default_route_source())
@@ -90,7 +90,7 @@ impl AddressWatcher {
     }
 }
 
-/// The address from which this machine reaches the Internet.
+/// Returns the address from which this machine reaches the Internet.
 fn default_route_source() -> Option<IpAddr> {
     // Connecting a UDP socket sends nothing, but determines the interface.
     let socket = UdpSocket::bind((Ipv4Addr::UNSPECIFIED, 0)).ok()?;
@@ -155,7 +155,7 @@ fn is_tunnel(interface: &Interface) -> bool {
     interface.is_p2p || has_tunnel_mac || is_named(interface, &TUNNEL_NAMES)
 }
 
-/// Whether an interface leads to this machine's own containers or virtual machines.
+/// Returns whether an interface leads to this machine's own containers or virtual machines.
 fn is_for_guests(interface: &Interface) -> bool {
     let is_virtualbox = interface.mac_addr.is_some_and(|mac| mac.0.starts_with(&VIRTUALBOX_MAC));
     is_virtualbox || is_named(interface, &GUEST_NAMES)

@@ -50,13 +50,13 @@ impl<'a> SessionPlan<'a> {
         Self { format: Some(Format::Plain), is_brief: true, ..self }
     }
 
-    /// Whether the log is printed only because there is no terminal for a dashboard.
+    /// Returns whether the log is printed only because there is no terminal for a dashboard.
     pub(crate) const fn falls_back_to_log(&self) -> bool {
         !self.has_dashboard() && !self.is_brief && !self.display.asks_for_lines()
     }
 
-    /// Whether the log is followed by a summary for people. A reader that has closed the pipe, like
-    /// `head`, wants no more.
+    /// Returns whether the log is followed by a summary for people. A reader that has closed the
+    /// pipe, like `head`, wants no more.
     pub(crate) fn ends_with_summary(&self, shutdown: &Shutdown) -> bool {
         self.falls_back_to_log() && shutdown.reason() != Some(Reason::OutputClosed)
     }
@@ -69,7 +69,7 @@ impl<'a> SessionPlan<'a> {
         self.format.is_none()
     }
 
-    /// Whether events are folded into a state while the run goes on.
+    /// Returns whether events are folded into a state while the run goes on.
     pub(super) const fn has_state(&self) -> bool {
         self.has_dashboard() || self.has_state_readers
     }
@@ -79,13 +79,13 @@ impl<'a> SessionPlan<'a> {
         self.has_state() || self.is_brief || self.record.is_some()
     }
 
-    /// Whether anybody reads the counters of connections and messages. Plain log lines do not
-    /// contain them.
+    /// Returns whether anybody reads the counters of connections and messages. Plain log lines do
+    /// not contain them.
     pub(super) fn reads_traffic(&self) -> bool {
         self.format != Some(Format::Plain) || self.records_state()
     }
 
-    /// Whether anybody can see the messages of custom protocols.
+    /// Returns whether anybody can see the messages of custom protocols.
     pub(crate) fn shows_messages(&self) -> bool {
         let prints_them =
             self.format == Some(Format::Plain) && self.display.line_level() == LogLevel::Trace;

@@ -24,7 +24,7 @@ fn member(text: &str) -> Result<NodeId, &'static str> {
 }
 
 impl SituationArguments {
-    /// A warning if members are named, and the node with this id is not among them.
+    /// Returns a warning if members are named, and the node with this id is not among them.
     pub(super) fn warning(&self, id: NodeId) -> Option<String> {
         let is_outside = !self.members.is_empty() && !self.members.contains(&id);
         is_outside.then(|| {

@@ -117,7 +117,7 @@ fn peer_row(peer: &Peer, remark: &str) -> NodeRow {
     }
 }
 
-/// The status in the dashboard's header, and its worst problems with their advice.
+/// Returns the status in the dashboard's header, and its worst problems with their advice.
 fn final_state(assessment: &Assessment) -> Vec<String> {
     let mut lines = vec![format!("Final state: {}.", assessment.status().text)];
 

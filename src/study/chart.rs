@@ -9,7 +9,7 @@ use rumormill_scenario::measure::Sample;
 use std::fmt::Write;
 use std::ops::Range;
 
-/// Most lines in a chart.
+/// The maximum number of lines in a chart.
 const MAX_LINES: usize = 12;
 
 /// The number of distinct line colors in a chart. Further lines are dashed.

@@ -125,7 +125,7 @@ pub(crate) fn run(paths: &[PathBuf], page: Option<&Path>) -> Result<(), CliError
     output::file::write(path, full_html(&runs)).map_err(|error| write_error("--html", path, &error))
 }
 
-/// The settings that differ from the preset.
+/// Returns the settings that differ from the preset.
 fn changes(run: &RunReport) -> String {
     run.set.join(", ")
 }
@@ -157,7 +157,7 @@ const fn is_detail(figure: Figure) -> bool {
     )
 }
 
-/// The title of a figure's row, and the format of its values.
+/// Returns the title of a figure's row, and the format of its values.
 pub(crate) const fn style(figure: Figure) -> (&'static str, Format) {
     (title(figure), figure.formatter())
 }

@@ -204,8 +204,8 @@ impl Study {
         Ok(study)
     }
 
-    /// A sentence for each expectation that some settings skip, because it doesn't fit their
-    /// values.
+    /// Returns a sentence for each expectation that some settings skip, because it doesn't fit
+    /// their values.
     pub(crate) fn skipped_expectations(&self) -> Vec<String> {
         let mut skipped_by = SmallMap::<&str, Vec<&Setting>>::new();
         for setting in &self.settings {
@@ -298,7 +298,7 @@ impl Study {
         }
     }
 
-    /// The preset without varied values, and one setting for each other network file.
+    /// Returns the preset without varied values, and one setting for each other network file.
     pub(crate) fn presets_by_network(&self) -> Vec<&Preset> {
         let mut seen = HashSet::new();
         let all = self.settings.iter().map(|setting| &setting.preset);
@@ -387,13 +387,13 @@ impl Study {
         self.seeds.all().len()
     }
 
-    /// The number of all runs.
+    /// Returns the number of all runs.
     pub(crate) fn len(&self) -> usize {
         self.settings.len() * self.seed_count()
     }
 
-    /// The numbers of the runs of a shard. All settings run with the first seed, then with the next
-    /// one, so that the first results show the whole study.
+    /// Returns the numbers of the runs of a shard. All settings run with the first seed, then with
+    /// the next one, so that the first results show the whole study.
     pub(crate) fn runs(&self, shard: Shard) -> impl Iterator<Item = usize> {
         let settings = self.settings.len();
         let seeds = self.seed_count();
@@ -402,12 +402,12 @@ impl Study {
         numbers.filter(move |run| shard.contains(*run))
     }
 
-    /// The index of a run's setting.
+    /// Returns the index of a run's setting.
     pub(crate) fn setting(&self, run: usize) -> usize {
         run / self.seed_count()
     }
 
-    /// The position of a run's seed among all seeds.
+    /// Returns the position of a run's seed among all seeds.
     pub(super) fn seed_position(&self, run: usize) -> usize {
         run % self.seed_count()
     }
@@ -446,12 +446,12 @@ impl Study {
         row
     }
 
-    /// The content of a column in a row.
+    /// Returns the content of a column in a row.
     pub(crate) fn cell<'r>(&self, row: &'r [String], name: &str) -> &'r str {
         self.columns.iter().position(|column| column == name).map_or("", |index| &row[index])
     }
 
-    /// The version of the program that wrote a row.
+    /// Returns the version of the program that wrote a row.
     pub(crate) fn version<'r>(&self, row: &'r [String]) -> &'r str {
         self.cell(row, VERSION)
     }
@@ -562,7 +562,7 @@ impl Study {
     }
 }
 
-/// The hash of a preset, which also covers the lists that its seeds draw from.
+/// Returns the hash of a preset, which also covers the lists that its seeds draw from.
 fn hash_with_draws(preset: &Preset) -> String {
     let hash = preset_hash(preset);
     match &*preset.draws.to_toml() {
@@ -576,7 +576,7 @@ fn keys_of(columns: &[String]) -> &[String] {
     &columns[..columns.iter().take_while(|column| *column != VERSION).count()]
 }
 
-/// The columns of a varied key: its values as they are written and, if they have a unit, as
+/// Returns the columns of a varied key: its values as they are written and, if they have a unit, as
 /// numbers.
 fn key_columns(vary: &Vary) -> impl Iterator<Item = String> {
     let unit = vary.numbers.as_ref().map(|(unit, _)| unit).filter(|unit| !unit.is_empty());
@@ -661,8 +661,8 @@ fn possible_figures(preset: &Preset, vary: &[Vary]) -> Figures {
     }
 }
 
-/// The columns of an empty report or of its figures, and one for each kind of events that a run can
-/// count.
+/// Returns the columns of an empty report or of its figures, and one for each kind of events that a
+/// run can count.
 fn report_columns(report: &impl Serialize) -> impl Iterator<Item = String> {
     let events = Event::NAMES.iter().filter(|name| !Event::READINGS.contains(name));
     let events = json!({ "events": events.map(|name| (*name, 0)).collect::<Value>() });

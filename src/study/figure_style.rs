@@ -59,12 +59,12 @@ pub(super) fn leads(columns: &[String]) -> Vec<usize> {
     names.into_iter().filter_map(|name| columns.iter().position(|column| column == name)).collect()
 }
 
-/// Whether a column has the mean of a value that a protocol sets.
+/// Returns whether a column has the mean of a value that a protocol sets.
 pub(super) fn is_protocol_mean(column: &str) -> bool {
     column.starts_with("values_") && column.ends_with("_mean")
 }
 
-/// Whether a figure is between 0 and 1.
+/// Returns whether a figure is between 0 and 1.
 pub(super) fn is_share(column: &str) -> bool {
     column.ends_with("_rate") || column.ends_with("_share") || column == "protocol_coverage"
 }
@@ -110,7 +110,7 @@ pub(super) fn title(column: &str) -> String {
     }
 }
 
-/// The positions of all figures, the most important first.
+/// Returns the positions of all figures, the most important first.
 pub(super) fn by_importance(columns: &[String]) -> Vec<usize> {
     let mut positions: Vec<_> = (0..columns.len()).collect();
     positions.shared_sort_by_key(|position| {

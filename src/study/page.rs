@@ -71,7 +71,7 @@ fn result(finding: &Finding) -> String {
     html
 }
 
-/// The chart that shows what the first sentence says.
+/// Returns the chart that shows what the first sentence says.
 fn lead(charts: &Charts<'_>, finding: &Finding) -> String {
     let Some(figure) = finding.figure else { return String::new() };
     let chart = charts.section(figure, &finding.settings, Baseline::Zero);
@@ -82,8 +82,8 @@ fn lead(charts: &Charts<'_>, finding: &Finding) -> String {
     )
 }
 
-/// The charts of the other figures that changed. Events, and the figures that didn't change, are
-/// folded.
+/// Returns the charts of the other figures that changed. Events, and the figures that didn't
+/// change, are folded.
 fn other_figures(
     study: &Study,
     groups: &[Group],

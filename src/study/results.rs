@@ -258,7 +258,7 @@ pub(crate) fn foreign_file(path: &Path, difference: &str) -> CliError {
     CliError::Usage(format!("--out {}: {difference}. Choose another file", path.display()))
 }
 
-/// The header and the first row of a file; `None` if it lacks them or cannot be read, which
+/// Returns the header and the first row of a file; `None` if it lacks them or cannot be read, which
 /// [`ResultsFile::open`] reports.
 pub(crate) fn peek(path: &Path) -> Option<(Vec<String>, Vec<String>)> {
     // Opening a pipe would wait for a writer.
@@ -286,7 +286,7 @@ fn saved_header(mut file: &File) -> io::Result<String> {
     }
 }
 
-/// The first lines of a file, beginning with the names of the columns.
+/// Returns the first lines of a file, beginning with the names of the columns.
 fn first_lines(file: &File) -> io::Result<impl Iterator<Item = io::Result<String>>> {
     let lines = BufReader::new(TextReader::new(file)?.take(MAX_HEADER_BYTES)).lines();
     Ok(lines.filter(|line| !matches!(line, Ok(line) if names_separator(line))))
@@ -342,7 +342,7 @@ impl LineSplitter {
         Self(builder.from_reader(Cursor::default()))
     }
 
-    /// The cells of a line without its ending.
+    /// Returns the cells of a line without its ending.
     fn split(&mut self, line: &str) -> Vec<String> {
         let mut cells = csv::StringRecord::new();
         // Building a reader takes much longer than reading a line, so this one starts again.

@@ -226,7 +226,7 @@ fn read_figures(
     Ok(values)
 }
 
-/// Whether the run of a row has a protocol that [hides its
+/// Returns whether the run of a row has a protocol that [hides its
 /// duplicates](ProtocolFigures::hides_duplicates).
 fn hides_duplicates(study: &Study, row: &[String]) -> bool {
     if content(study.cell(row, "protocol_messages")).is_empty() {

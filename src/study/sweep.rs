@@ -143,7 +143,7 @@ impl Sweep<'_> {
         write_stderr(format_args!("the results are in {}{report}", self.out.display()));
     }
 
-    /// The runs of the shard that have no row.
+    /// Returns the runs of the shard that have no row.
     fn missing(&self, summary: &Summary) -> impl Iterator<Item = usize> + Send {
         self.study.runs(self.shard).filter(|run| !summary.is_done[*run])
     }
@@ -287,7 +287,7 @@ impl Sweep<'_> {
         Ok(())
     }
 
-    /// The command that repeats a run.
+    /// Returns the command that repeats a run.
     fn command(&self, run: usize, protocols: &Protocols) -> String {
         let Preset { changes, .. } = &self.study.settings[self.study.setting(run)].preset;
         let changes: String =
@@ -337,7 +337,7 @@ fn print_failure_counts(groups: &[Group], protocols: &Protocols) {
     }
 }
 
-/// A path beside `old` that names this version and does not exist: `runs-0.1.2.csv`.
+/// Returns a path beside `old` that names this version and does not exist: `runs-0.1.2.csv`.
 fn new_file(old: &Path) -> PathBuf {
     let stem = old.file_stem().unwrap_or_default().to_string_lossy();
     let extension =
@@ -349,7 +349,7 @@ fn new_file(old: &Path) -> PathBuf {
     paths.find(|path| !path.exists()).unwrap_or_default()
 }
 
-/// A command with another `--out`, quoted for a shell.
+/// Returns a command with another `--out`, quoted for a shell.
 fn with_out(command_line: &[String], out: &Path) -> String {
     let (options, rest) =
         command_line.split_at(command_line.iter().take_while(|word| *word != "--").count());

@@ -40,8 +40,8 @@ const HEARTBEAT_SLACK: Duration = Duration::from_secs(3);
 /// Interval at which the list of the user's nodes is read.
 pub(super) const SEARCH_INTERVAL: Duration = Duration::from_secs(1);
 
-/// The user's nodes on this machine by port: those that run, and those that have crashed lately. If
-/// none runs, the user's clusters too.
+/// Returns the user's nodes on this machine by port: those that run, and those that have crashed
+/// lately. If none runs, the user's clusters too.
 pub(super) fn own_nodes() -> Vec<String> {
     let found = lookup::find(&Query::Any);
     let crashed = found.crashed(system_time());

@@ -13,7 +13,7 @@ use {
     rumormill_node::chain::{Transaction, Transfer, TxId},
 };
 
-/// Questions about a node.
+/// RPC methods that query a node's state.
 impl Client {
     pub(crate) async fn node_list(&self) -> Result<Vec<NodeSummary>, CallError> {
         self.try_call("node_list", json!({})).await
@@ -91,7 +91,7 @@ impl Client {
     }
 }
 
-/// Commands for a node.
+/// RPC methods that control a node.
 impl Client {
     /// Calls a method for its effect alone.
     async fn execute(&self, method: &str, parameters: Value) -> Result<(), CallError> {
@@ -115,7 +115,7 @@ impl Client {
         self.try_call("node_pay", parameters).await
     }
 
-    /// The node's hashes per second, or `None` if it isn't mining.
+    /// Returns the node's hashes per second, or `None` if it isn't mining.
     pub(crate) async fn hash_rate(&self) -> Result<Option<u64>, CallError> {
         let status: Value = self.try_call("mining_status", json!({})).await?;
         Ok(status["hashes_per_second"].as_u64())
@@ -193,7 +193,7 @@ impl Client {
     }
 }
 
-/// Accounts and payments.
+/// RPC methods for accounts and payments.
 #[cfg(feature = "wallet")]
 impl Client {
     pub(crate) async fn chain_account(
@@ -217,7 +217,7 @@ impl Client {
         if_known(self.try_call("chain_find", json!({ "id": digits })).await)
     }
 
-    /// The payments from and to an account that are in no block.
+    /// Returns the payments from and to an account that are in no block.
     pub(crate) async fn chain_payments(
         &self,
         account: &AccountId,

@@ -132,7 +132,7 @@ fn wrapped(paragraph: &str) -> String {
     lines.join("\n")
 }
 
-/// Whether a schema refers to one of the named types.
+/// Returns whether a schema refers to one of the named types.
 fn is_structured(schema: &Value) -> bool {
     schema["$ref"].is_string()
         || schema.get("items").is_some_and(is_structured)
@@ -143,7 +143,7 @@ fn variants(schema: &Value) -> &[Value] {
     items(schema.get("anyOf").or(schema.get("oneOf")).unwrap_or(&schema["allOf"]))
 }
 
-/// The type of a schema in words.
+/// Returns the type of a schema in words.
 fn type_name(schema: &Value) -> String {
     if let Some(reference) = schema["$ref"].as_str() {
         let name = reference.rsplit('/').next().unwrap_or_default();

@@ -149,7 +149,7 @@ impl<P> Call<P> {
         self.peer(select(&banned(&node), text)?.unwrap_or(text))
     }
 
-    /// The accounts of everyone that the node knows.
+    /// Returns the accounts of everyone that the node knows.
     pub(super) fn known_accounts(&self) -> Result<Vec<AccountId>, RpcError> {
         let snapshot = self.server.run.snapshot();
         let groups = known_nodes(&snapshot, self.find_node(&snapshot)?);

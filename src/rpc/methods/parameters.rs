@@ -151,7 +151,7 @@ fn expected(schema: &Value, value: &Value) -> Option<&'static str> {
     }
 }
 
-/// The names of the parameters in the description of a method.
+/// Returns the names of the parameters in the description of a method.
 pub(crate) fn parameter_names(method: &Value) -> Vec<&str> {
     method["params"].as_array().into_iter().flatten().map(name_of).collect()
 }

@@ -92,7 +92,7 @@ fn unfollowed(transaction: &Transaction, status: PaymentStatus, since: u64) -> P
     Payment { transaction: *transaction, status, since, is_kept: false, dropped_at: None }
 }
 
-/// The payments from and to an account that are in no block.
+/// Returns the payments from and to an account that are in no block.
 pub(super) fn of_account(state: &State, account: &AccountId) -> BTreeMap<TxId, Payment> {
     let concerns = |Transaction { transfer, .. }: &Transaction| {
         transfer.from == *account || transfer.to == *account

@@ -16,7 +16,7 @@ const ID_DIGITS: usize = 2 * size_of::<Id>();
 /// The maximum number of matching ids that an error suggests.
 const LISTED: usize = 10;
 
-/// Whether a text can be an id or the start of one.
+/// Returns whether a text can be an id or the start of one.
 pub(super) fn is_short_id(text: &str) -> bool {
     (SHORT_ID_DIGITS..=ID_DIGITS).contains(&text.len())
         && text.bytes().all(|digit| digit.is_ascii_hexdigit())

@@ -136,7 +136,7 @@ impl RpcServer {
         self.stop.send_replace(true);
     }
 
-    /// Closes all connections.
+    /// Stops the server: closes all connections, and removes the files that publish its address.
     pub fn stop(self) {
         self.close();
         self.withdraw();

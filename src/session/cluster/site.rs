@@ -102,12 +102,12 @@ impl Site {
         self.directory.as_ref().is_some_and(|directory| directory.description().is_realm_open())
     }
 
-    /// The directory's copy of the preset, which doesn't depend on files elsewhere.
+    /// Returns the directory's copy of the preset, which doesn't depend on files elsewhere.
     pub(super) fn stored_preset(&self) -> Option<&Preset> {
         Some(&self.directory.as_ref()?.preset)
     }
 
-    /// The nodes and links of the run that this one resumes.
+    /// Returns the nodes and links of the run that this one resumes.
     pub(super) fn earlier_network(&self) -> Option<SavedNetwork> {
         self.directory.as_ref()?.description().network
     }

@@ -263,7 +263,7 @@ fn portable_text(preset: &Preset) -> String {
     table.to_string()
 }
 
-/// A preset without what applies only to its first run: the timeline, the story and the
+/// Returns a preset without what applies only to its first run: the timeline, the story and the
 /// expectations.
 pub(crate) fn for_later_runs(preset: &Preset) -> Preset {
     Preset {

@@ -73,7 +73,7 @@ impl Write for DailyFiles {
     }
 }
 
-/// The file of the current day in UTC, as the appender names it.
+/// Returns the file of the current day in UTC, as the appender names it.
 fn todays_file(directory: &Path) -> PathBuf {
     let now = humantime::format_rfc3339_seconds(SystemTime::now()).to_string();
     let (date, _time) = now.split_once('T').unwrap_or_default();
@@ -89,7 +89,7 @@ fn remove_old(directory: &Path) {
     }
 }
 
-/// The log files in a directory, oldest first.
+/// Returns the log files in a directory, oldest first.
 pub(super) fn daily_files(directory: &Path) -> Vec<PathBuf> {
     let entries = fs::read_dir(directory).into_iter().flatten().flatten();
     let mut names: Vec<_> =

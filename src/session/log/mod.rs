@@ -127,8 +127,8 @@ pub fn parse_filter(text: &str) -> Result<Targets, LogError> {
     }
 }
 
-/// The filter in `RUST_LOG`. The variable may be meant for other programs: what is not a filter is
-/// ignored, and without a level for this program, it is `info`.
+/// Returns the filter in `RUST_LOG`. The variable may be meant for other programs: what is not a
+/// filter is ignored, and without a level for this program, it is `info`.
 fn environment_filter(text: &str) -> Targets {
     let valid: Vec<_> = text
         .split(',')
@@ -168,7 +168,7 @@ fn today() -> u64 {
     day(SystemTime::now())
 }
 
-/// Days since the Unix epoch.
+/// Returns the number of days from the Unix epoch to `time`.
 fn day(time: SystemTime) -> u64 {
     time.duration_since(UNIX_EPOCH).unwrap_or_default().as_secs() / 86_400
 }

@@ -13,7 +13,8 @@ use std::time::UNIX_EPOCH;
 /// are shown.
 const TAIL: u64 = 32 * 1_024;
 
-/// The last lines of the log in a data directory, oldest first. There are none if it can't be read.
+/// Returns the last lines of the log in a data directory, oldest first. There are none if it can't
+/// be read.
 pub(crate) fn last_lines(data_directory: &Path) -> Vec<(Time, LogLevel, String)> {
     let tail = daily_files(&data_directory.join("logs"))
         .pop()

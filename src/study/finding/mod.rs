@@ -65,7 +65,7 @@ impl Outcome {
         }
     }
 
-    /// Whether another effect of the same key counts as a change.
+    /// Returns whether another effect of the same key counts as a change.
     fn admits(&self, effect: &Effect) -> bool {
         match self {
             Self::Clear(_) => effect.is_significant_at(SIGNIFICANCE),
@@ -113,7 +113,7 @@ impl Finding {
     }
 }
 
-/// Whether two settings with runs differ only in this key.
+/// Returns whether two settings with runs differ only in this key.
 fn is_compared(study: &Study, groups: &[Group], key: usize) -> bool {
     study
         .lines(key)

@@ -47,7 +47,7 @@ impl Case {
         Self { preset, failure, required_faults }
     }
 
-    /// Whether all of its faults have a fixed time, so that they can be removed one by one.
+    /// Returns whether all of its faults have a fixed time, so that they can be removed one by one.
     pub(super) fn has_fixed_faults(&self) -> bool {
         self.preset.random_faults.is_empty()
             && self.preset.triggers.iter().all(|trigger| trigger.fault.is_none())
@@ -137,7 +137,7 @@ impl Case {
         )
     }
 
-    /// The positions of the faults that may be removed or changed.
+    /// Returns the positions of the faults that may be removed or changed.
     pub(super) fn optional(&self) -> Vec<usize> {
         let timeline = &self.preset.timeline;
         (0..timeline.len())
@@ -145,8 +145,8 @@ impl Case {
             .collect()
     }
 
-    /// The cases with fewer, earlier or shorter faults, the largest steps first. None runs for more
-    /// than `longest`.
+    /// Returns the cases with fewer, earlier or shorter faults, the largest steps first. None runs
+    /// for more than `longest`.
     pub(super) fn smaller(&self, longest: Duration) -> Vec<Self> {
         let duration = self.preset.duration.unwrap_or(longest);
         let with = |timeline: Vec<TimelineEntry>, earlier: Duration| {
@@ -187,7 +187,7 @@ impl Case {
         })
     }
 
-    /// The timeline without all optional faults, without each half of them, and so on.
+    /// Returns the timeline without all optional faults, without each half of them, and so on.
     fn fewer_faults(&self) -> Vec<Vec<TimelineEntry>> {
         let optional = self.optional();
         let mut timelines = Vec::new();

@@ -108,7 +108,8 @@ impl Search<'_> {
         Ok(None)
     }
 
-    /// A [trimmed](Case::trimmed) form of a case if one fails too, and otherwise the case itself.
+    /// Returns a [trimmed](Case::trimmed) form of a case if one fails too, and otherwise the case
+    /// itself.
     fn trim(&mut self, case: Case, faults: Vec<TimelineEntry>) -> Result<Case, CliError> {
         for trimmed in case.trimmed(faults) {
             let Ok(preset) = trimmed.as_saved() else { continue };
@@ -126,8 +127,8 @@ impl Search<'_> {
         Ok(case)
     }
 
-    /// Whether a run that meets the expectation of this case misses it once its random faults are
-    /// gone. The expectation then counts on them, as one does that asks for restarts.
+    /// Returns whether a run that meets the expectation of this case misses it once its random
+    /// faults are gone. The expectation then counts on them, as one does that asks for restarts.
     pub(super) fn needs_random_faults(
         &self,
         preset: &Preset,

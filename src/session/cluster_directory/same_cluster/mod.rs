@@ -62,7 +62,7 @@ fn has_same_network(stored: &Preset, given: &Preset) -> bool {
     stored.nodes.count == given.nodes.count && difference(stored, &with_given_network).is_none()
 }
 
-/// Whether the stored preset has the values of `--set` already.
+/// Returns whether the stored preset has the values of `--set` already.
 fn is_in_force(
     path: &Path,
     description: &Description,

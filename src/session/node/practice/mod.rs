@@ -100,8 +100,8 @@ impl<'a> PracticePeers<'a> {
         Ok(())
     }
 
-    /// The configuration of a practice peer. It mines only once [`Self::share_out_work`] has given
-    /// it a rate.
+    /// Returns the configuration of a practice peer. It mines only once [`Self::share_out_work`]
+    /// has given it a rate.
     fn config(&self, name: &str) -> Result<Config, String> {
         let listening = self
             .own
