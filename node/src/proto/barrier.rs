@@ -11,24 +11,26 @@ use std::collections::VecDeque;
 
 #[derive(Default)]
 pub(super) struct Barrier {
-    /// The number of the last change, and of the last one that the store has committed.
+    /// The sequence number of the latest change that a protocol made to stored or finalized state.
     changed: u64,
+    /// The sequence number of the latest change that the store has committed.
     durable: u64,
-    /// In the order in which they were sent, each with the change that it waits for.
+    /// The outputs being held back, oldest first, each with the number of the change that must be
+    /// durable before it is released.
     held: VecDeque<(u64, Output)>,
-    /// How many of them are not traces. Those do not count for the limit, or watching a node would
-    /// change what it does.
+    /// The number of held outputs, excluding trace events. Traces don't count toward the limit, or
+    /// watching a node would change its behavior.
     messages: usize,
 }
 
 impl Barrier {
-    /// Returns the number of the change.
+    /// Records a change that must become durable, and returns its sequence number.
     pub(super) fn on_change(&mut self) -> u64 {
         self.changed += 1;
         self.changed
     }
 
-    /// The number of the last change, unless it is durable.
+    /// Returns the sequence number of the latest change, or `None` if it is already durable.
     pub(super) fn pending(&self) -> Option<u64> {
         (self.changed > self.durable).then_some(self.changed)
     }
@@ -37,8 +39,9 @@ impl Barrier {
         self.durable = self.durable.max(change);
     }
 
-    /// Takes the messages that have to wait out of the outputs from `first` on, and adds those that
-    /// no longer have to. While the store fails, they are dropped instead.
+    /// Holds back the protocol messages in `out[first..]` that must wait for the store, and appends
+    /// the held ones whose change has become durable. While the store is failing, waiting messages
+    /// are dropped instead.
     pub(super) fn filter(&mut self, out: &mut Vec<Output>, first: usize, store_fails: bool) {
         if self.pending().is_none() && self.held.is_empty() {
             return;
@@ -74,7 +77,8 @@ fn comes_from_protocol(output: &Output) -> bool {
     }
 }
 
-/// Whether it tells of a message that leaves, and so has to wait with it.
+/// Returns whether `output` is a trace event about an outgoing protocol message, which must be held
+/// back along with that message.
 fn is_trace(output: &Output) -> bool {
     matches!(output, Output::Event(Event::ProtocolMessage(step)) if !matches!(**step, MessageStep::Received { .. } | MessageStep::Timer { .. }))
 }

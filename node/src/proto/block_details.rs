@@ -8,7 +8,7 @@ use crate::chain::{Block, Hash256, Header, NodeId, Seal, transaction_root};
 pub struct HeaderDetails {
     /// Merkle root of the transaction ids.
     pub tx_root: Hash256,
-    /// `None` without proof of work.
+    /// The proof-of-work nonce, or `None` if the block isn't sealed with proof of work.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub nonce: Option<u64>,
 }
@@ -22,15 +22,15 @@ impl From<&Header> for HeaderDetails {
     }
 }
 
-/// Transactions that came with a header whose Merkle root is not theirs.
+/// A tampered block body: transactions that don't match the Merkle root in their header.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 #[non_exhaustive]
 pub struct ChangedBody {
-    /// The peer that sent them.
+    /// The peer that sent the mismatched transactions.
     pub peer: NodeId,
     /// How many transactions the peer sent.
     pub transactions: usize,
-    /// The Merkle root of those transactions, which differs from the one in the header.
+    /// The Merkle root of the received transactions, which differs from the one in the header.
     pub tx_root: Hash256,
 }
 

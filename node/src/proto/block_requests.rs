@@ -8,17 +8,17 @@ use crate::chain::{BlockId, Ledger};
 
 #[derive(Default)]
 pub(crate) struct BlockRequests {
-    /// Those for which no block has been found.
+    /// The number of mining requests for which no block has been found yet.
     waiting: u32,
     /// The block that has been found for the oldest request, until the tip changes.
     found: Option<BlockId>,
     last_served: Option<ServedRequest>,
 }
 
-/// A request whose block has joined the main chain.
+/// A user's request to mine a block, whose block has joined the main chain.
 #[derive(Clone, Copy)]
 pub(crate) struct ServedRequest {
-    /// Requests are counted from 1.
+    /// The sequence number of the mining request, counted from 1.
     pub(crate) number: u64,
     #[cfg_attr(not(feature = "tcp"), allow(dead_code, reason = "for the driver on sockets"))]
     pub(crate) block: BlockId,
@@ -29,12 +29,12 @@ impl BlockRequests {
         self.waiting = self.waiting.saturating_add(1);
     }
 
-    /// How many blocks are still to be found.
+    /// Returns the number of requested blocks that still have to be mined.
     pub(super) fn waiting(&self) -> u32 {
         self.waiting
     }
 
-    /// The number of the latest request.
+    /// Returns the sequence number of the most recent request to mine a block.
     #[cfg_attr(not(feature = "tcp"), allow(dead_code, reason = "for the driver on sockets"))]
     pub(crate) fn latest(&self) -> u64 {
         self.served() + u64::from(self.found.is_some()) + u64::from(self.waiting)
@@ -49,8 +49,8 @@ impl BlockRequests {
         self.last_served.map_or(0, |request| request.number)
     }
 
-    /// The node has mined a block. Of several with the same parent, only one can join the main
-    /// chain.
+    /// Assigns a newly mined block to the oldest waiting request, unless an earlier block is still
+    /// pending: of several with the same parent, only one can join the main chain.
     pub(super) fn on_found(&mut self, id: BlockId) {
         if self.waiting > 0 && self.found.is_none() {
             self.waiting -= 1;
@@ -58,8 +58,8 @@ impl BlockRequests {
         }
     }
 
-    /// The node has mined a block that it withholds. Such a block may never join the main chain, so
-    /// it serves a request at once.
+    /// Serves the oldest waiting request with a mined block that the node withholds. Such a block
+    /// may never join the main chain, so it counts at once.
     pub(super) fn on_withheld(&mut self, block: BlockId) {
         if self.waiting > 0 {
             self.waiting -= 1;

@@ -15,62 +15,64 @@ use std::time::Duration;
 /// Configuration of a node. Later versions can add fields, so end with `..Config::default()`.
 #[derive(Clone, Debug)]
 pub struct Config {
-    /// Program and version, sent to peers.
+    /// The user agent (program name and version) that the node sends to peers.
     pub agent: String,
     /// The port that the node listens on, sent to peers; 0 if it does not listen.
     pub port: u16,
-    /// The external address, if it is known before the start.
+    /// The node's external address, if it is known before startup.
     pub address: Option<SocketAddr>,
     /// Addresses that are dialed first, and again until they answer.
     pub bootstrap: Vec<SocketAddr>,
-    /// Peers with a host name. Their names are resolved again whenever they are not connected.
+    /// Peers given by host name. Each name is resolved again whenever its peer is disconnected.
     pub hosts: Vec<HostPeer>,
-    /// Addresses at which only a certain node is accepted.
+    /// Pinned addresses, each with the only node id that is accepted there.
     pub pinned: Vec<(SocketAddr, NodeId)>,
-    /// Mining; `None` to not mine.
+    /// The node's mining speed, or `None` if it doesn't mine.
     pub mining: Option<Mining>,
-    /// Limit of outbound connections.
+    /// The maximum number of outbound connections.
     pub max_outbound: usize,
-    /// Limit of inbound connections.
+    /// The maximum number of inbound connections.
     pub max_inbound: usize,
     /// The node dials known addresses until it has this many peers.
     pub min_peers: usize,
-    /// The only nodes that this one is linked with, besides those at bootstrap addresses, and where
-    /// they listen, if they do; `None`: any. [`super::Command::Neighbors`] changes it.
+    /// An allowlist of the nodes that may be peers, besides those at bootstrap addresses, each with
+    /// its listening address if it has one. `None` allows any node. [`super::Command::Neighbors`]
+    /// changes the list.
     pub neighbors: Option<BTreeMap<NodeId, Option<SocketAddr>>>,
-    /// Peers from which no new blocks and transactions are taken. [`super::Command::Ignore`]
-    /// changes it.
+    /// Peers whose new blocks and transactions the node ignores. [`super::Command::Ignore`] changes
+    /// the set.
     pub ignored: BTreeSet<NodeId>,
     /// Limit of inbound connections from one IP address, or one /64 of IPv6; `None` for no limit,
     /// as on loopback, where all nodes share an address.
     pub max_per_ip: Option<usize>,
     /// Which addresses are stored, dialed and sent to peers.
     pub address_scope: AddressScope,
-    /// How addresses are found.
+    /// How the node discovers the addresses of other nodes.
     pub discovery: Discovery,
     /// How blocks and transactions are sent to peers.
     pub relay: Relay,
-    /// Limits of what the node sends.
+    /// Upload bandwidth limits, per peer and in total.
     pub bandwidth: Bandwidth,
     /// How blocks are downloaded and kept.
     pub sync: Sync,
-    /// What a low reputation leads to.
+    /// The reputation thresholds at which a peer is disconnected or banned.
     pub reputation: Reputation,
-    /// Of two branches with equal work, the node continues on one that ends with a block of these
-    /// miners, sorted by account. For experiments: normally it continues on the first one.
+    /// Miners whose blocks win ties between branches of equal work, sorted by account. This is for
+    /// experiments: normally the node stays on the branch that it saw first.
     pub preferred_miners: Arc<[AccountId]>,
-    /// Whether the node emits [`Event::Transfers`](super::Event::Transfers) for received blocks
-    /// too, [`Event::Payment`](super::Event::Payment) for the payments of others,
+    /// Whether the node emits extra events, for use when its peers aren't observed:
+    /// [`Event::Transfers`](super::Event::Transfers) for received blocks too,
+    /// [`Event::Payment`](super::Event::Payment) for the payments of others,
     /// [`Event::Relayed`](super::Event::Relayed) and [`Event::Balances`](super::Event::Balances).
-    /// For a node whose peers are not observed. It also reports its own [lost
-    /// rewards](super::Event::RewardsLost) and [earlier payments](super::Event::EarlierPayment).
+    /// It then also reports its own [lost rewards](super::Event::RewardsLost) and [earlier
+    /// payments](super::Event::EarlierPayment).
     pub reports_transfers: bool,
     /// Whether the node counts the messages of each peer by kind, for
     /// [`Event::PeerMessages`](super::Event::PeerMessages).
     pub reports_peer_messages: bool,
-    /// Intervals and deadlines.
+    /// The node's intervals and timeouts.
     pub timing: Timing,
-    /// What the node does about routers between it and others.
+    /// Which NAT traversal techniques the node uses.
     pub traversal: NatTraversal,
     /// The IP address that the node listens on, which may be unspecified. The driver on sockets
     /// sets it.
@@ -78,53 +80,55 @@ pub struct Config {
     /// The IP address or host name, and the port, at which others reach the node from outside its
     /// network.
     pub announce: Option<(String, u16)>,
-    /// Makes a plot in memory smaller; see [`Mining::plot_entries`]. All nodes of a network need
-    /// the same, so that their shares stay.
+    /// The factor by which an in-memory proof-of-space plot is scaled down; see
+    /// [`Mining::plot_entries`]. All nodes of a network need the same value to keep their shares of
+    /// the mining power.
     pub plot_divisor: u64,
-    /// What custom protocols are told about this node and its cluster.
+    /// The information that custom protocols get about this node and its cluster.
     pub situation: Option<Arc<Situation>>,
-    /// The node dials only its bootstrap addresses and host names, whatever else its address book
-    /// has.
+    /// Whether the node dials only its bootstrap addresses and host names, ignoring the rest of its
+    /// address book.
     pub dials_only_given: bool,
-    /// Keeps networks apart that have the same chain and keys, as a cluster and its copy do. Nodes
-    /// connect only if theirs are equal.
+    /// A network name that separates networks with the same chain and keys, such as a cluster and
+    /// its copy. Nodes connect only if their realms are equal.
     pub realm: Option<String>,
-    /// If set, only these nodes need a realm, and any other may dial in without one. Versions
-    /// before 0.1.4 never have one.
+    /// If set, the only nodes that must present this node's realm (its network name); any other may
+    /// dial in without one. Versions before 0.1.4 never have a realm.
     pub realm_required_of: Option<Arc<[NodeId]>>,
-    /// How much the node accepts from peers, and how much of it it remembers.
+    /// Limits on the message rate of peers, the size of the address book, and how long seen
+    /// transactions are remembered.
     pub limits: Limits,
     /// Whether the user has chosen [`Timing::announce`]. Otherwise, the long batches of
     /// [`Timing::PUBLIC`] apply only if [`Relay::push_transactions`] or
     /// [`Relay::announce_transactions`] is set.
     pub has_explicit_delay: bool,
-    /// Whether the user has chosen [`Relay::fan_out`]. Any number other than the default counts as
-    /// chosen anyway.
+    /// Whether the user has set [`Relay::fan_out`] explicitly, which disables automatic fan-out.
+    /// Any value other than the default counts as explicit anyway.
     pub has_explicit_fan_out: bool,
 }
 
 impl Config {
-    /// The least time between two batches of pushed items. Seconds at every hop would defeat the
-    /// purpose of pushing.
+    /// Returns the minimum time between two batches of pushed items. It ignores the long default of
+    /// public networks, since seconds at every hop would defeat the purpose of pushing.
     pub(super) fn push_delay(&self) -> Duration {
         let is_public_default =
             self.timing.announce == Timing::PUBLIC.announce && !self.has_explicit_delay;
         if is_public_default { Timing::LAB.announce } else { self.timing.announce }
     }
 
-    /// Whether the size of a new block decides how many peers get it at once.
+    /// Returns whether the size of a new block decides how many peers get it at once.
     pub(super) fn is_fan_out_automatic(&self) -> bool {
         !self.has_explicit_fan_out && self.relay.fan_out == Relay::default().fan_out
     }
 
-    /// The bytes that the uplink sends in this time; [`usize::MAX`] without a limit.
+    /// Returns how many bytes the uplink can send in `time`, or [`usize::MAX`] if it is unlimited.
     pub(super) fn uplink_bytes(&self, time: Duration) -> usize {
         let Some(rate) = self.bandwidth.total else { return usize::MAX };
         usize::try_from(u128::from(rate).saturating_mul(time.as_micros()) / 1_000_000)
             .unwrap_or(usize::MAX)
     }
 
-    /// How long the uplink takes for these bytes; zero without a limit.
+    /// Returns how long the uplink takes to send `bytes`, or zero if it is unlimited.
     pub(super) fn upload_time(&self, bytes: usize) -> Duration {
         let Some(rate) = self.bandwidth.total else { return Duration::ZERO };
         Duration::from_micros((bytes as u64).saturating_mul(1_000_000) / rate.max(1))
@@ -139,12 +143,12 @@ pub struct Limits {
     /// Unrequested messages that a peer may send per second. Further ones are ignored, and each
     /// second's worth of those costs the peer reputation.
     pub message_rate: u64,
-    /// Unrequested messages that a peer may send at once.
+    /// The maximum burst of unrequested messages that a peer may send.
     pub message_burst: u64,
-    /// Addresses in the address book, at most
+    /// The capacity of the address book, at most
     /// [`MAX_BOOK_ADDRESSES`](super::limits::MAX_BOOK_ADDRESSES).
     pub addresses: usize,
-    /// Addresses of one public /24 (IPv4) or /48 (IPv6) among them.
+    /// The maximum number of address book entries from one public /24 (IPv4) or /48 (IPv6).
     pub addresses_per_subnet: usize,
     /// How long a transaction is remembered as seen. It may be forgotten after half of this time.
     pub seen_time: Duration,
@@ -159,13 +163,13 @@ impl Limits {
         }
     }
 
-    /// The part of the address book for addresses that have never answered. It is the same share of
-    /// any book.
+    /// Returns the address book's capacity for addresses that have never answered, which is a fixed
+    /// share of its total size.
     pub(super) const fn new_addresses(&self) -> usize {
         self.addresses.saturating_mul(NEW_ADDRESSES) / BOOK_ADDRESSES
     }
 
-    /// The rest, for those that have.
+    /// Returns the address book's capacity for addresses that have answered before.
     pub(super) const fn tried_addresses(&self) -> usize {
         self.addresses - self.new_addresses()
     }
@@ -186,35 +190,36 @@ impl Default for Limits {
 /// What a node does about network address translation, for itself and for its peers.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum NatTraversal {
-    /// Nothing: it assumes that all nodes can dial each other.
+    /// No NAT traversal: the node assumes that all nodes can dial each other.
     #[default]
     Off,
-    /// It has peers check whether it can be dialed, and spreads no address that fails such a check.
-    /// It connects to nodes behind its own router over the local network.
+    /// Reachability checks: the node asks peers to dial it back, and advertises no address that
+    /// fails such a check. It connects to nodes behind its own router over the local network.
     Checks,
-    /// In addition, it connects to other nodes behind routers by hole punching. That takes TCP.
+    /// Reachability checks plus hole punching, to connect to other nodes behind routers. This
+    /// requires TCP.
     Punching,
 }
 
-/// Limits of what a node sends, in bytes per second; `None` for no limit. Below 35,000 they are
+/// Upload rate limits in bytes per second, where `None` means unlimited. Limits below 35,000 are
 /// inexact.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Bandwidth {
-    /// To one peer.
+    /// The upload limit for each peer, in bytes per second.
     pub peer: Option<u64>,
-    /// To all peers together.
+    /// The upload limit for all peers together, in bytes per second.
     pub total: Option<u64>,
 }
 
 impl Bandwidth {
-    /// For the Internet: a fraction of a home connection for each peer.
+    /// Upload limits suited to the Internet: each peer gets a fraction of a home connection.
     pub const PUBLIC: Self = Self { peer: Some(1 << 20), total: Some(10 << 20) };
 }
 
 /// Which addresses a node uses.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum AddressScope {
-    /// All that can be dialed, private and loopback addresses included.
+    /// Every address that can be dialed, including private and loopback addresses.
     #[default]
     Any,
     /// Only addresses that the Internet routes.
@@ -236,11 +241,11 @@ pub struct Discovery {
 }
 
 impl Discovery {
-    /// Only bootstrap addresses: the fixed topology of a preset.
+    /// Discovery that uses only the bootstrap addresses, which keeps a preset's topology fixed.
     pub const FIXED: Self =
         Self { bootstrap: true, dns_seeds: Vec::new(), exchange: false, kademlia: false };
 
-    /// Whether a node learns addresses from others.
+    /// Returns whether the node learns addresses through peer exchange, Kademlia or DNS seeds.
     pub(super) fn learns(&self) -> bool {
         self.exchange || self.kademlia || !self.dns_seeds.is_empty()
     }
@@ -277,11 +282,11 @@ pub struct Relay {
 /// How peers get new transactions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum RelayMode {
-    /// All get them in full.
+    /// Every peer gets new transactions in full.
     Push,
-    /// All get their ids.
+    /// Every peer gets only the ids of new transactions.
     Announce,
-    /// Some get them in full, and the others their ids.
+    /// Some peers get new transactions in full, and the rest get their ids.
     Mixed,
 }
 
@@ -314,13 +319,13 @@ impl Default for Relay {
 pub struct Sync {
     /// How a new node joins a long chain.
     pub mode: SyncMode,
-    /// Limit of blocks requested from one peer at a time. Below it, their number follows the line.
-    /// More than the default has no effect.
+    /// The maximum number of blocks requested from one peer at a time. Below it, the download
+    /// window adapts to the link. Values above the default have no effect.
     pub parallel_downloads: usize,
     /// Time before a block is requested again from a peer that did not send it.
     pub retry: Duration,
-    /// A node that is more blocks behind than this leaves transactions for later, until it has
-    /// caught up.
+    /// The lag in blocks beyond which the node is in initial block download, and postpones
+    /// transactions until it has caught up.
     pub initial_download: u64,
     /// Limit of the bytes of downloaded blocks per second; `None` for no limit.
     pub bandwidth: Option<u64>,
@@ -345,9 +350,9 @@ impl Default for Sync {
 /// The reputations, in hundredths, at or below which a peer is disconnected or banned.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Reputation {
-    /// The connection is closed.
+    /// The reputation, in hundredths, at or below which a peer is disconnected.
     pub disconnect: i32,
-    /// The peer is banned.
+    /// The reputation, in hundredths, at or below which a peer is banned.
     pub ban: i32,
 }
 
@@ -360,15 +365,15 @@ impl Default for Reputation {
 /// How a new node joins a long chain.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum SyncMode {
-    /// It validates all blocks.
+    /// Full sync: the node downloads and validates every block.
     #[default]
     Full,
-    /// It downloads the state after a recent block, and validates the blocks after it. Older ones
-    /// follow in the background.
+    /// Snapshot sync: the node downloads the state after a recent block, and validates the blocks
+    /// that follow it. Older blocks are downloaded in the background.
     Snapshot,
 }
 
-/// Intervals and deadlines.
+/// The intervals and timeouts of a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Timing {
     /// Timeout of a TCP connection attempt. The default is shortened to a second for loopback
@@ -379,22 +384,23 @@ pub struct Timing {
     /// Timeout of a whole frame, in addition to the time for its bytes at the lowest accepted rate.
     /// Only with sockets.
     pub frame: Duration,
-    /// How long a peer may take nothing of what is sent to it, and how long an urgent message may
-    /// wait. Only with sockets.
+    /// The send timeout: how long a peer may read none of the data sent to it, and how long an
+    /// urgent message may wait. Only with sockets.
     pub stalled: Duration,
     /// Interval between pings.
     pub ping: Duration,
     /// Timeout of a pong.
     pub pong: Duration,
-    /// Shortest and longest timeout of a request. In between it is three round trips.
+    /// The minimum and maximum timeout of a request. Between them, the timeout is three round
+    /// trips.
     pub request: (Duration, Duration),
-    /// First and longest pause before an address is dialed again.
+    /// The initial and maximum backoff before an address is dialed again.
     pub redial: (Duration, Duration),
     /// Pause before a node on another chain, version or transport is dialed again.
     pub refused: Duration,
     /// Interval between requests for addresses.
     pub peer_exchange: Duration,
-    /// How long all requests for addresses get the same answer.
+    /// How long the node caches its answer to requests for addresses, so that all get the same one.
     pub answer: Duration,
     /// Interval between announcements of addresses, and time until the same address is announced
     /// again.
@@ -403,24 +409,26 @@ pub struct Timing {
     pub lookup: Duration,
     /// Interval between queries of the DNS seeds.
     pub dns: Duration,
-    /// Interval between feelers; `None` for no feelers.
+    /// The interval between feeler connections, which test whether a known address answers; `None`
+    /// disables them.
     pub feeler: Option<Duration>,
     /// Whether the best peers are saved as anchors and dialed first after a restart.
     pub anchors: bool,
     /// Interval at which a changed address book is saved.
     pub save_addresses: Duration,
-    /// How long a connection may be idle when slots are scarce.
+    /// How long a connection may be idle before it is closed, when connection slots are scarce.
     pub idle: Duration,
     /// Duration of the first, second and any later ban of the same peer.
     pub bans: [Duration; 3],
-    /// How long new transactions are collected; see also [`Config::has_explicit_delay`].
+    /// How long new transactions are batched before they are relayed; see also
+    /// [`Config::has_explicit_delay`].
     pub announce: Duration,
     /// Intervals at which the node reports [`Counters::Traffic`](super::Counters) and
     /// [`Counters::Statistics`](super::Counters) by itself. Zero: only on
     /// [`Command::Read`](super::Command::Read).
     pub report: (Duration, Duration),
-    /// Interval between requests for introductions, and the pause after failed hole punching and
-    /// between checks of the address.
+    /// Two NAT traversal intervals: that between requests for introductions, and the pause after
+    /// failed hole punching and between reachability checks.
     pub traversal: (Duration, Duration),
     /// How many pings in a row the node can skip for a peer that has dialed it, as long as that
     /// peer's own pings keep arriving.
@@ -428,7 +436,7 @@ pub struct Timing {
 }
 
 impl Timing {
-    /// For loopback and presets.
+    /// Short intervals and timeouts, for loopback networks and presets.
     pub const LAB: Self = Self {
         // A round trip by satellite can exceed a second, and a lost first packet is sent again
         // after one (RFC 6298).
@@ -460,7 +468,7 @@ impl Timing {
         skipped_pings: 0,
     };
 
-    /// For the Internet, where traffic costs more.
+    /// Long intervals and timeouts, for the Internet, where traffic costs more.
     pub const PUBLIC: Self = Self {
         connect: Duration::from_secs(3),
         handshake: Duration::from_secs(3),
@@ -474,10 +482,10 @@ impl Timing {
         pong: Duration::from_secs(90),
         request: (Duration::from_secs(2), Duration::from_secs(20)),
         redial: (Duration::from_secs(1), Duration::from_secs(300)),
-        // It rarely changes.
+        // A node's chain, version and transport rarely change.
         refused: Duration::from_secs(600),
         peer_exchange: Duration::from_secs(300),
-        // So it takes days to learn the whole address book, and much of it has changed by then.
+        // Scraping the whole address book then takes days, by which time much of it has changed.
         answer: Duration::from_secs(86_400),
         gossip: (Duration::from_secs(600), Duration::from_secs(3_600)),
         lookup: Duration::from_secs(600),
@@ -506,7 +514,7 @@ impl Timing {
         self.request.1
     }
 
-    /// Pause before an address is dialed again after its first failure.
+    /// Returns the backoff before an address is dialed again after its first failure.
     pub(super) const fn first_redial_pause(&self) -> Duration {
         self.redial.0
     }
@@ -515,45 +523,45 @@ impl Timing {
         self.redial.1
     }
 
-    /// Interval between announcements of addresses.
+    /// Returns the interval between announcements of addresses.
     pub(super) const fn gossip_interval(&self) -> Duration {
         self.gossip.0
     }
 
-    /// Interval between requests for introductions.
+    /// Returns the interval between requests for introductions to nodes behind routers.
     pub(super) const fn introduction_interval(&self) -> Duration {
         self.traversal.0
     }
 
-    /// Interval at which a peer may request checks of its address.
+    /// Returns the interval at which a peer may ask to be dialed back to check its address.
     pub(super) const fn dial_back_interval(&self) -> Duration {
         self.traversal.0
     }
 
-    /// Pause before a check of this node's address is requested again, if it had no result.
+    /// Returns the delay before an inconclusive reachability check is requested again.
     pub(super) fn check_retry(&self) -> Duration {
         self.traversal.0 * CHECK_RETRY_INTERVALS
     }
 
-    /// Interval between checks of this node's address, lookups of the name that it announces, and
-    /// local introductions of a peer.
+    /// Returns the interval between reachability checks, lookups of the host name that the node
+    /// announces, and local introductions of a peer.
     pub(super) const fn check_interval(&self) -> Duration {
         self.traversal.1
     }
 
-    /// Pause after hole punching with a node has failed repeatedly.
+    /// Returns the backoff after hole punching with a node has failed repeatedly.
     pub(super) const fn punch_pause(&self) -> Duration {
         self.traversal.1
     }
 
-    /// Time in which the budgets of dials after introductions fill up again.
+    /// Returns the time in which the rate limits on dialing introduced nodes refill.
     pub(super) const fn budget_period(&self) -> Duration {
         self.traversal.1
     }
 }
 
 impl Config {
-    /// The only node that is accepted at an address, if there is one.
+    /// Returns the node id that is pinned to `address`, if any. No other node is accepted there.
     pub(crate) fn pinned_at(&self, address: SocketAddr) -> Option<NodeId> {
         self.pinned
             .iter()
@@ -561,18 +569,20 @@ impl Config {
             .map(|(_, node)| *node)
     }
 
-    /// Accepts only this node at an address, instead of any that was pinned there before.
+    /// Pins `node` to `address`, so that no other node is accepted there. Replaces any earlier pin.
     pub(crate) fn pin(&mut self, address: SocketAddr, node: NodeId) {
         self.pinned.retain(|(pinned, _)| canonical(*pinned) != canonical(address));
         self.pinned.push((address, node));
     }
 
-    /// Whether a node may be a peer if its address is no bootstrap address.
+    /// Returns whether the allowlist of neighbors permits `node` as a peer. Nodes at bootstrap
+    /// addresses don't need this permission.
     pub(super) fn may_be_peer(&self, node: &NodeId) -> bool {
         self.neighbors.as_ref().is_none_or(|neighbors| neighbors.contains_key(node))
     }
 
-    /// Limits of outbound and inbound connections. There is room for all neighbors.
+    /// Returns the maximum numbers of outbound and inbound connections, raised if necessary to fit
+    /// all configured neighbors.
     pub(super) fn connection_limits(&self) -> (usize, usize) {
         let neighbors = self.neighbors.as_ref().map_or(0, BTreeMap::len);
         (self.max_outbound.max(neighbors), self.max_inbound.max(neighbors))
@@ -620,7 +630,7 @@ impl Default for Config {
     }
 }
 
-/// A miner with limited speed.
+/// The speed at which a node mines.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub struct Mining {
     /// Hashes per second.
@@ -631,8 +641,8 @@ impl Mining {
     /// The default speed: enough for an occasional block, with little CPU usage.
     pub const DEFAULT_TRIES: u64 = 2_000;
 
-    /// Entries of this miner's plot in memory: one for every `divisor` tries per second, and at
-    /// least one.
+    /// Returns the size of this miner's in-memory proof-of-space plot: one entry for every
+    /// `divisor` tries per second, and at least one.
     pub fn plot_entries(self, divisor: u64) -> u64 {
         (self.tries_per_second / divisor.max(1)).max(1)
     }

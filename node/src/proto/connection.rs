@@ -1,4 +1,4 @@
-//! What identifies a connection, a peer by its host name, and what may arrive over a connection.
+//! Connection ids and directions, peers given by host name, and limits on incoming frames.
 
 use crate::chain::NodeId;
 use crate::wire::{Message, MessageKind};
@@ -13,25 +13,25 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 #[serde(transparent)]
 pub struct ConnectionId(pub u64);
 
-/// Which side dialed.
+/// Which side of a connection dialed the other.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Direction {
-    /// The peer.
+    /// The peer dialed this node.
     #[default]
     Inbound,
-    /// This node.
+    /// This node dialed the peer.
     Outbound,
 }
 
 /// A peer with a host name, whose addresses may change.
 #[derive(Clone, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub struct HostPeer {
-    /// The host name.
+    /// The peer's DNS host name.
     pub host: String,
-    /// The port.
+    /// The port that the peer listens on.
     pub port: u16,
-    /// Only this node is accepted there.
+    /// The node id that the host must present, or `None` to accept any node.
     pub node: Option<NodeId>,
 }
 
@@ -56,7 +56,8 @@ pub struct ReceiveLimits {
 }
 
 impl ReceiveLimits {
-    /// Call it before the peer can receive the message.
+    /// Updates the receive limits for an outgoing message. Call it before the peer can receive the
+    /// message.
     pub fn on_sent(&self, kind: MessageKind) {
         match kind {
             MessageKind::HandshakeAck => self.establish(),
@@ -67,7 +68,7 @@ impl ReceiveLimits {
         }
     }
 
-    /// Call it before the next frame is read.
+    /// Updates the receive limits for an incoming message. Call it before reading the next frame.
     pub fn on_received(&self, message: &Message, direction: Direction) {
         match message {
             // Only the node that was dialed acknowledges a handshake.
@@ -88,12 +89,12 @@ impl ReceiveLimits {
         self.established.store(true, Ordering::Release);
     }
 
-    /// Whether the handshake is complete.
+    /// Returns whether the connection's handshake is complete.
     pub fn is_established(&self) -> bool {
         self.established.load(Ordering::Acquire)
     }
 
-    /// Whether a requested block has not arrived yet.
+    /// Returns whether a block has been requested on the connection and hasn't arrived yet.
     pub fn expects_block(&self) -> bool {
         self.requested_blocks.load(Ordering::Acquire) > 0
     }

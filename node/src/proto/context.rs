@@ -20,16 +20,17 @@ pub(super) struct Context {
     pub(super) keys: KeyPair,
     pub(super) id: NodeId,
     pub(super) chain: ChainId,
-    /// As peers are told it: see [`genesis_in_realm`].
+    /// The genesis block id that the node presents to peers; see [`genesis_in_realm`].
     pub(super) genesis: BlockId,
     /// Shift of the node's clock in milliseconds.
     pub(super) clock_skew: i64,
-    /// Bytes that each block takes on links in addition to its own. Nodes relay it like a block of
-    /// the whole size.
+    /// Simulated extra bytes that each block takes up on links. Nodes relay a block as if it had
+    /// the padded size.
     pub(super) block_padding: usize,
-    /// Set by [`Command::Shutdown`](super::Command::Shutdown): no new connections, no new work.
+    /// Whether the node is shutting down after [`Command::Shutdown`](super::Command::Shutdown), and
+    /// so takes no new connections or work.
     pub(super) stopping: bool,
-    /// Set by [`Order::Offline`](super::Order::Offline).
+    /// Whether [`Order::Offline`](super::Order::Offline) has taken the node off the network.
     pub(super) is_offline: bool,
     /// How fast the node mined before its mining was last changed, if it has ever mined.
     pub(super) earlier_mining: Option<Mining>,
@@ -37,20 +38,21 @@ pub(super) struct Context {
     pub(super) timers: Timers,
     pub(super) dials: Dials,
     pub(super) metrics: Metrics,
-    /// What fails at the moment: parts with their errors, as in [`Failure`](super::Failure).
+    /// The components that are currently failing, each with its error message; see
+    /// [`Failure`](super::Failure).
     pub(super) failures: SmallMap<Cow<'static, str>, String>,
     pub(super) out: Vec<Output>,
-    /// Number of the last request to the driver or to a peer.
+    /// The id of the latest request to the driver or to a peer.
     requests: u64,
 }
 
-/// The most that [`Context::set_timer_with_jitter`] adds to an interval.
+/// Returns the most that [`Context::set_timer_with_jitter`] adds to `interval`.
 pub(super) fn longest_jitter(interval: Duration) -> Duration {
     interval / 10
 }
 
-/// The id by which the nodes of a realm name their genesis block. All other nodes take it for
-/// another chain, even those of releases that know no realms.
+/// Returns the genesis id that nodes present in the realm (a named private network). All other
+/// nodes take it for another chain, even releases that don't know about realms.
 pub(super) fn genesis_in_realm(genesis: BlockId, realm: Option<&str>) -> BlockId {
     let Some(realm) = realm else { return genesis };
     let digest = Sha256::new()
@@ -111,8 +113,8 @@ impl Context {
         self.event(Event::Dropped { id, connection, reason });
     }
 
-    /// Reports to whom a block, a transaction or a published message went on, if anybody follows
-    /// them.
+    /// Emits an event that lists the peers to which a block, transaction or published message was
+    /// relayed, if the configuration asks for such events.
     pub(crate) fn report_relayed(&mut self, id: Hash256, to: &[ConnectionId]) {
         if self.config.reports_transfers && !to.is_empty() {
             self.event(Event::Relayed { id, to: to.to_vec() });
@@ -125,7 +127,7 @@ impl Context {
         self.out.push(Output::Dial(address));
     }
 
-    /// Dials an address from the listening port, as the dialer of the handshakes.
+    /// Dials an address from the listening port, taking the initiator's role in the handshakes.
     pub(super) fn dial_from_port(&mut self, address: SocketAddr, purpose: DialPurpose) {
         self.dials.begin(address, purpose);
         self.out.push(Output::DialFromPort { address, direction: Direction::Outbound });
@@ -136,18 +138,18 @@ impl Context {
         self.out.push(Output::Resolve(name.to_owned()));
     }
 
-    /// Warns of something that has happened. See [`Context::fail`] for what lasts.
+    /// Emits a warning about a one-time event. See [`Context::fail`] for lasting failures.
     pub(super) fn warn(&mut self, text: String) {
         self.event(Event::Warning { text });
     }
 
-    /// A part of the node fails until [`Context::recover`].
+    /// Marks a component of the node as failing, until [`Context::recover`], and emits a warning.
     pub(super) fn fail(&mut self, part: impl Into<Cow<'static, str>>, error: String) {
         self.failures.insert(part.into(), error.clone());
         self.warn(error);
     }
 
-    /// A part of the node works again, if it failed.
+    /// Clears a component's failure, if it had one, and emits `text` as a warning.
     pub(super) fn recover(&mut self, part: &str, text: String) {
         if self.failures.remove(part).is_some() {
             // A warning, because the failure was one too.
@@ -155,7 +157,8 @@ impl Context {
         }
     }
 
-    /// Something around the node fails or works. It may report the same again and again.
+    /// Records that a component outside the state machine is failing or, without an `error`,
+    /// working again. Repeating the same report has no effect.
     pub(super) fn report(&mut self, part: Cow<'static, str>, error: Option<String>) {
         match (self.failures.get(&part), error) {
             (known, Some(error)) if known != Some(&error) => self.fail(part, error),
@@ -174,31 +177,31 @@ impl Context {
         self.timers.set(self.now + after, timer);
     }
 
-    /// Sets a timer with a tenth of random delay, so that nodes that started together do not act
-    /// together. Returns when it fires.
+    /// Sets a timer with up to 10% of random extra delay, so that nodes that started together don't
+    /// act in lockstep. Returns when it fires.
     pub(super) fn set_timer_with_jitter(&mut self, after: Duration, timer: Timer) -> Time {
         let at = self.now + after + self.jitter(longest_jitter(after));
         self.timers.set(at, timer);
         at
     }
 
-    /// A random duration up to `most`.
+    /// Returns a random duration of up to `most`.
     pub(super) fn jitter(&mut self, most: Duration) -> Duration {
         Duration::from_micros(self.rng.random_range(0..=most.as_micros() as u64))
     }
 
-    /// The node's own clock, in Unix milliseconds. Intervals are not measured with it, because it
-    /// may be wrong.
+    /// Returns the node's wall-clock time in Unix milliseconds, including any skew. Intervals
+    /// aren't measured with it, because it may be wrong.
     pub(super) fn clock(&self) -> u64 {
         self.now.as_millis().saturating_add_signed(self.clock_skew)
     }
 
-    /// How old a block is by this clock, in whole seconds.
+    /// Returns the age of a block by the node's clock, rounded down to whole seconds.
     pub(super) fn age(&self, header: &Header) -> Duration {
         Duration::from_secs(self.clock().saturating_sub(header.time) / 1_000)
     }
 
-    /// A number for a new request.
+    /// Returns a fresh request id.
     pub(super) fn next_request(&mut self) -> u64 {
         self.requests += 1;
         self.requests

@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 
 macro_rules! metrics {
     ($($name:ident = $text:literal,)*) => {
-        /// What is counted, in the order in which it is reported.
+        /// A counter of discovery or connection activity. Counters are reported in this order.
         #[derive(Clone, Copy, Debug)]
         pub(super) enum Metric {
             $($name,)*
@@ -61,16 +61,16 @@ metrics! {
 /// All counters since the node started.
 pub(super) struct Metrics {
     counts: [u64; NAMES.len()],
-    /// Messages and announcements without new content.
+    /// The number of received messages and announcements that had no new content.
     pub(super) duplicates: u64,
-    /// What the current message caused to be dropped.
+    /// The items dropped while handling the current message, not yet attributed to a message kind.
     drops: Drops,
     pub(super) messages: MessageCounts,
 }
 
 impl MessageKind {
-    /// Which of the two pongs a peer gets depends only on its version, so counters have one row for
-    /// both.
+    /// Returns the kind under which messages of this kind are counted. Both kinds of pong share a
+    /// counter, because which one a peer gets depends only on its version.
     pub fn counted_as(self) -> Self {
         if self == Self::TipPong { Self::Pong } else { self }
     }
@@ -80,7 +80,7 @@ impl MessageKind {
 #[derive(Default)]
 pub(super) struct MessageCounts {
     kinds: SmallMap<MessageKind, KindCount>,
-    /// Messages of custom protocols, sorted by the names of protocol and message.
+    /// The message counts of custom protocols, sorted by protocol name and then message name.
     custom: Vec<(String, String, KindCount)>,
 }
 
@@ -96,15 +96,14 @@ impl MessageCounts {
         *sent = sent.saturating_add(receivers as u64);
     }
 
-    /// Another message was sent to one receiver.
+    /// Corrects the counts when one receiver got `sent` in place of `message`.
     pub(super) fn replace_sent(&mut self, message: &Message, sent: &Message) {
         self.add_sent(sent, 1);
         let counted = &mut self.entry(message).sent;
         *counted = counted.saturating_sub(1);
     }
 
-    /// The counts of a message's kind. If there are too many custom kinds, further ones are counted
-    /// together.
+    /// Returns the counters for a message's kind. Custom kinds beyond the limit share a counter.
     fn entry(&mut self, message: &Message) -> &mut KindCount {
         if let Message::Custom { protocol, kind, .. }
         | Message::Publish { topic: protocol, kind, .. } = message
@@ -134,7 +133,7 @@ impl MessageCounts {
         self.kinds.get_or_insert_with(kind, new)
     }
 
-    /// The kinds that were sent or received.
+    /// Returns the counters of every message kind that has been sent or received.
     pub(super) fn counts(&self) -> Vec<KindCount> {
         self.kinds
             .values()
@@ -144,7 +143,8 @@ impl MessageCounts {
     }
 }
 
-/// Duplicates are so frequent that counting one must not allocate.
+/// Counts of dropped items by reason. Duplicates have their own field, because they are so frequent
+/// that counting one must not allocate.
 #[derive(Default)]
 struct Drops {
     duplicates: u64,
@@ -203,7 +203,8 @@ impl Metrics {
         }
     }
 
-    /// The same for blocks and transactions, which are checked after their message was handled.
+    /// Adds the drops since the last call to the counts of `kind`. This is for blocks and
+    /// transactions, which are checked after their message was handled.
     pub(super) fn assign_drops_to(&mut self, kind: MessageKind) {
         if !self.drops.is_empty() {
             add_drops(self.messages.kind(kind), std::mem::take(&mut self.drops));
@@ -215,7 +216,7 @@ impl Metrics {
         self.counts[metric as usize]
     }
 
-    /// Every counter with its name, always in the same order.
+    /// Returns every counter with its name, always in the same order.
     pub(super) fn named(&self) -> Vec<NamedCount> {
         NAMES
             .iter()

@@ -10,25 +10,26 @@ use std::net::SocketAddr;
 /// Why an address is dialed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum DialPurpose {
-    /// To send one query of a lookup.
+    /// A dial to send one query of a Kademlia lookup.
     Query,
-    /// To test for the peer on this connection whether it can be dialed.
+    /// A dial-back that tests whether the peer on the given connection is reachable.
     Check(ConnectionId),
-    /// For the attempt at hole punching with this number.
+    /// A dial for the hole punching attempt with the given number.
     Punch(u64),
-    /// For a permanent connection with a node behind the same router, which the peer on `via` has
-    /// introduced.
+    /// A dial for a permanent connection to a node behind the same router, which the peer on `via`
+    /// has introduced.
     Local { node: NodeId, via: ConnectionId },
-    /// To test whether an address of the address book answers.
+    /// A dial that only tests whether an address in the address book answers.
     Feeler,
-    /// For a permanent connection with an address of the address book.
+    /// A dial for a permanent connection to an address in the address book.
     Peer,
 }
 
 #[derive(Default)]
 pub(super) struct Dials {
     pending: Vec<(SocketAddr, DialPurpose)>,
-    /// Outbound slots that are held for dials outside of the address book, from before they begin.
+    /// The number of outbound slots reserved in advance for dials that don't come from the address
+    /// book.
     pub(super) reserved_slots: usize,
 }
 
@@ -37,8 +38,8 @@ impl Dials {
         self.pending.push((address, purpose));
     }
 
-    /// Ends a dial of this address. One that a wrapper around the state machine has begun counts as
-    /// that of a peer.
+    /// Removes a pending dial of `address`, and returns its purpose. An unknown dial, which a
+    /// wrapper around the state machine began, counts as a dial for a peer.
     pub(super) fn end(&mut self, address: SocketAddr) -> DialPurpose {
         let same = self.pending.iter().enumerate().filter(|(_, (dialed, _))| *dialed == address);
         let first = same.min_by_key(|(_, (_, purpose))| *purpose).map(|(index, _)| index);
@@ -49,7 +50,7 @@ impl Dials {
         self.pending.iter().copied()
     }
 
-    /// The addresses that are dialed to check them for peers.
+    /// Returns the addresses that are being dialed back to check whether peers are reachable.
     pub(super) fn checks(&self) -> impl Iterator<Item = SocketAddr> + '_ {
         self.iter()
             .filter(|(_, purpose)| matches!(purpose, DialPurpose::Check(_)))

@@ -29,72 +29,72 @@ use std::time::Duration;
 pub enum Event {
     /// The node started.
     Started {
-        /// Its node id, which is also its account.
+        /// The node's id, which is also its account.
         id: NodeId,
-        /// Height of its stored chain.
+        /// The height of the node's stored chain.
         height: u64,
-        /// The tip of its stored chain.
+        /// The tip of the node's stored chain.
         tip: BlockId,
-        /// Balance of its account, in the smallest unit.
+        /// The balance of the node's account, in the smallest unit.
         balance: u64,
         /// Limit of inbound and outbound connections together.
         max_peers: usize,
-        /// Hashes per second, if it mines.
+        /// The node's mining speed in hashes per second, or `None` if it doesn't mine.
         mining: Option<u64>,
     },
     /// The last blocks of the stored chain, the lowest one first. Emitted after [`Event::Started`],
     /// if there are any.
     StoredBlocks {
-        /// The blocks.
+        /// The most recent stored blocks, lowest first.
         blocks: Vec<StoredBlock>,
     },
-    /// The node listens. Emitted by the driver.
+    /// The node is listening for connections. Emitted by the driver.
     Listening {
-        /// The local address.
+        /// The local address that the node listens on.
         address: SocketAddr,
     },
     /// A gateway forwards a port to the node.
     Mapped {
-        /// The external address.
+        /// The external address that the gateway forwards to the node.
         address: SocketAddr,
     },
     /// The gateway no longer forwards the port.
     Unmapped {
-        /// The external address.
+        /// The external address that is no longer forwarded.
         address: SocketAddr,
     },
     /// The node dials an address.
     Connecting {
-        /// The address.
+        /// The address being dialed.
         address: SocketAddr,
     },
     /// A dial failed. It will be tried again.
     DialFailed {
-        /// The address.
+        /// The address that couldn't be reached.
         address: SocketAddr,
-        /// Why it failed.
+        /// Why the dial failed.
         reason: DialError,
-        /// Time until the next attempt.
+        /// The delay before the address is dialed again.
         retry_in: Duration,
     },
     /// A connection is established and encrypted. The protocol's handshake follows.
     Connected {
-        /// The connection.
+        /// The id of the new connection.
         connection: ConnectionId,
-        /// The remote address.
+        /// The address of the remote end of the connection.
         address: SocketAddr,
-        /// Which side dialed.
+        /// Which side dialed the connection.
         direction: Direction,
         /// The remote node id.
         peer: NodeId,
     },
     /// The handshake completed: the node has a new peer.
     NewPeer {
-        /// The connection.
+        /// The connection to the new peer.
         connection: ConnectionId,
         /// The peer's node id.
         peer: NodeId,
-        /// The address that the peer listens on, or the connection's.
+        /// The address that the peer listens on, or else the connection's remote address.
         address: SocketAddr,
         /// The peer's program and version.
         agent: String,
@@ -105,24 +105,24 @@ pub enum Event {
     },
     /// A connection ended.
     Disconnected {
-        /// The connection.
+        /// The connection that ended.
         connection: ConnectionId,
         /// The remote node id.
         peer: NodeId,
-        /// The remote address.
+        /// The remote address of the closed connection.
         address: SocketAddr,
-        /// Why it ended.
+        /// Why the connection ended.
         reason: DisconnectReason,
-        /// Whether it was an inbound query connection and not a peer's.
+        /// Whether the connection was an inbound one for a single query, rather than a peer's.
         #[serde(default)]
         query: bool,
-        /// Its final counters.
+        /// The connection's final traffic counters.
         #[serde(default)]
         traffic: PeerTraffic,
     },
     /// A ping was answered.
     RoundTrip {
-        /// The connection.
+        /// The connection on which the ping was answered.
         connection: ConnectionId,
         /// The measured round-trip time.
         time: Duration,
@@ -130,132 +130,135 @@ pub enum Event {
     /// The height that a peer has proved with headers or blocks has changed. [`Event::PeerTip`] has
     /// the height to show.
     PeerHeight {
-        /// The connection.
+        /// The connection to the peer whose height changed.
         connection: ConnectionId,
-        /// The new height.
+        /// The chain height that the peer has proved.
         height: u64,
     },
     /// A peer's reputation changed.
     Reputation {
-        /// The connection.
+        /// The connection to the peer whose reputation changed.
         connection: ConnectionId,
-        /// The peer.
+        /// The peer whose reputation changed.
         peer: NodeId,
-        /// The change, in hundredths.
+        /// The change in reputation, in hundredths.
         delta: i32,
-        /// The new value, in hundredths: -10,000 to 10,000.
+        /// The new reputation, in hundredths: -10,000 to 10,000.
         value: i32,
-        /// Why it changed.
+        /// Why the reputation changed.
         reason: ReputationReason,
     },
     /// A peer was banned.
     Banned {
-        /// The peer.
+        /// The banned peer.
         peer: NodeId,
-        /// Why.
+        /// Why the peer was banned.
         reason: BanReason,
         /// How long the ban lasts.
         time: Duration,
     },
     /// A peer's ban ended.
     Unbanned {
-        /// The peer.
+        /// The peer whose ban ended.
         peer: NodeId,
     },
     /// An IP address was banned.
     AddressBanned {
-        /// The IP address; for IPv6 the first one of the banned /64.
+        /// The banned IP address; for IPv6, the first address of the banned /64.
         address: IpAddr,
-        /// Why.
+        /// Why the address was banned.
         reason: BanReason,
         /// How long the ban lasts.
         time: Duration,
     },
     /// An IP address's ban ended.
     AddressUnbanned {
-        /// The IP address.
+        /// The IP address whose ban ended.
         address: IpAddr,
     },
     /// Health scores that changed since the last report. One of
     /// [`Counters::Statistics`](super::Counters).
     Health {
-        /// Each connection with its score in percent.
+        /// Each connection with its health score in percent.
         scores: Vec<(ConnectionId, u8)>,
     },
     /// Counters of discovery and connections, if one changed. One of
     /// [`Counters::Statistics`](super::Counters).
     Connectivity {
-        /// Addresses in the address book.
+        /// The number of addresses in the address book.
         known: usize,
-        /// Those of them to which a connection succeeded once.
+        /// The number of addresses in the address book that have been connected to successfully.
         tried: usize,
-        /// Counts since the start, always in the same order.
+        /// The discovery and connection counters since the node started, always in the same order.
         counts: Vec<NamedCount>,
     },
     /// A peer answered a request for addresses.
     AddressesReceived {
-        /// The connection.
+        /// The connection on which the addresses arrived.
         connection: ConnectionId,
-        /// Addresses in the answer.
+        /// The number of addresses in the peer's answer.
         count: usize,
-        /// Addresses now in the address book.
+        /// The number of addresses in the address book after the answer.
         known: usize,
     },
     /// A block mined by this node joined the main chain. One that a custom protocol has requested
     /// is reported on any branch.
     BlockMined {
-        /// The block.
+        /// The id of the mined block.
         id: BlockId,
-        /// The block before it; zero in old recordings.
+        /// The id of the block's parent; zero in old recordings.
         #[serde(default)]
         parent: BlockId,
-        /// Its height.
+        /// The height of the mined block.
         height: u64,
-        /// Transactions in it.
+        /// The number of transactions in the block.
         transactions: usize,
-        /// Its size in bytes.
+        /// The size of the block in bytes.
         size: usize,
-        /// Its difficulty: the work that it adds to the chain. Zero in old recordings.
+        /// The block's difficulty, which is the work that it adds to the chain; zero in old
+        /// recordings.
         #[serde(default)]
         difficulty: u64,
-        /// Its stream.
+        /// The index of the chain's block stream that the block belongs to.
         #[serde(default, skip_serializing_if = "is_zero")]
         stream: u8,
-        /// Reward and fees, in the smallest unit.
+        /// The block reward plus fees, in the smallest unit.
         reward: u64,
-        /// Its Merkle root and nonce; `None` in old recordings.
+        /// The block's Merkle root and nonce; `None` in old recordings.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         header: Option<Box<HeaderDetails>>,
     },
     /// The body of a new block arrived.
     BlockReceived {
-        /// The block.
+        /// The id of the received block.
         id: BlockId,
-        /// The block before it; zero in old recordings.
+        /// The id of the block's parent; zero in old recordings.
         #[serde(default)]
         parent: BlockId,
-        /// Its height.
+        /// The height of the received block.
         height: u64,
-        /// Transactions in it.
+        /// The number of transactions in the block.
         transactions: usize,
-        /// Its size in bytes.
+        /// The size of the block in bytes.
         size: usize,
-        /// Its difficulty: the work that it adds to the chain. Zero in old recordings.
+        /// The block's difficulty, which is the work that it adds to the chain; zero in old
+        /// recordings.
         #[serde(default)]
         difficulty: u64,
-        /// Its stream.
+        /// The index of the chain's block stream that the block belongs to.
         #[serde(default, skip_serializing_if = "is_zero")]
         stream: u8,
-        /// How old it is by its header, in whole seconds.
+        /// The block's age according to its timestamp, in whole seconds.
         #[serde(default, skip_serializing_if = "is_zero")]
         age: Duration,
-        /// Its miner.
+        /// The account that mined the block.
         miner: AccountId,
-        /// The connection that it came from.
+        /// The connection on which the block arrived.
         connection: ConnectionId,
-        /// The peer that sent it.
+        /// The peer that sent the block.
         peer: NodeId,
-        /// Its Merkle root and nonce, only with [`Config::reports_transfers`](super::Config).
+        /// The block's Merkle root and nonce, only with
+        /// [`Config::reports_transfers`](super::Config).
         #[serde(default, skip_serializing_if = "Option::is_none")]
         header: Option<Box<HeaderDetails>>,
     },
@@ -263,37 +266,37 @@ pub enum Event {
     /// the first ones. Emitted by the miner of the block after [`Event::BlockMined`], and by other
     /// nodes with [`Config::reports_transfers`](super::Config).
     Transfers {
-        /// The block.
+        /// The block that contains the transfers.
         id: BlockId,
-        /// Its transfers, in the order of the block.
+        /// The block's transfers, in block order.
         transfers: Vec<Transfer>,
     },
     /// The node passed on a block, a transaction or a published message, in full or as an
     /// announcement. Emitted only with [`Config::reports_transfers`](super::Config).
     Relayed {
-        /// The block, the transaction or the message.
+        /// The id of the relayed block, transaction or published message.
         id: Hash256,
-        /// The connections with the peers that did not have it.
+        /// The connections to which the item was relayed, because their peers lacked it.
         to: Vec<ConnectionId>,
     },
-    /// A peer added a block of this node to its main chain. Emitted once for each of them.
+    /// A peer added a block of this node to its main chain. Emitted once for each such peer.
     BlockAccepted {
-        /// The block.
+        /// The block that the peer accepted.
         id: BlockId,
-        /// Its height.
+        /// The height of the accepted block.
         height: u64,
-        /// The connection with the peer.
+        /// The connection to the peer that accepted the block.
         connection: ConnectionId,
     },
     /// The main chain has a new tip.
     TipChanged {
-        /// The tip.
+        /// The id of the new tip.
         id: BlockId,
-        /// Its height.
+        /// The height of the new tip.
         height: u64,
         /// Balance of this node's account, in the smallest unit.
         balance: u64,
-        /// Transactions on the main chain.
+        /// The total number of transactions on the main chain.
         transactions: u64,
     },
     /// The balances of the peers' accounts at the tip. Emitted after a new tip and after a
@@ -304,37 +307,38 @@ pub enum Event {
     },
     /// The main chain switched to another branch.
     Reorg {
-        /// Blocks that are no longer on the main chain.
+        /// The number of blocks that the reorg removed from the main chain.
         depth: u64,
         /// Height of the last common block.
         fork_height: u64,
-        /// The tip before.
+        /// The tip before the reorg.
         old_tip: BlockId,
-        /// The tip after.
+        /// The tip after the reorg.
         new_tip: BlockId,
     },
     /// A block is invalid.
     BlockInvalid {
-        /// The block.
+        /// The id of the invalid block.
         id: BlockId,
-        /// The broken rule.
+        /// The consensus rule that the block breaks.
         reason: BlockError,
-        /// What a peer has sent, if the transactions are not those of the header.
+        /// Details of the body that a peer sent, if its transactions don't match the header.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         changed: Option<Box<ChangedBody>>,
     },
     /// A transaction entered the mempool.
     TransactionAccepted {
-        /// The transaction.
+        /// The transaction that entered the mempool.
         id: TxId,
-        /// The connection that it came from; `None` if it was submitted to this node.
+        /// The connection on which the transaction arrived; `None` if it was submitted to this
+        /// node.
         from: Option<ConnectionId>,
     },
     /// A transaction submitted to this node was rejected.
     TransactionRejected {
-        /// The transaction.
+        /// The rejected transaction.
         id: TxId,
-        /// Why.
+        /// Why the transaction was rejected.
         reason: SubmitError,
     },
     /// A payment has a new status. Emitted for payments that were submitted to this node, for those
@@ -342,79 +346,81 @@ pub enum Event {
     /// too. After a start, it is repeated for stored payments that are still open or were reversed
     /// recently.
     Payment {
-        /// The transaction.
+        /// The id of the payment's transaction.
         id: TxId,
-        /// Who pays whom how much.
+        /// The payment's sender, recipient and amount.
         transfer: Transfer,
-        /// What became of it.
+        /// The payment's new status.
         status: PaymentStatus,
-        /// Whether a user submitted it to this node, which keeps it until it is deep in the chain.
+        /// Whether a user submitted the payment to this node, which keeps it until it is deep in
+        /// the chain.
         is_kept: bool,
         /// Whether another account pays this node's account.
         is_received: bool,
-        /// How long it has had this status; zero unless the event is repeated.
+        /// How long the payment has had its status; zero unless the event is repeated.
         #[serde(default, skip_serializing_if = "Duration::is_zero")]
         age: Duration,
     },
     /// An attempt of this node to spend coins twice has reached a stage; see
     /// [`Command::DoubleSpend`](super::Command::DoubleSpend).
     DoubleSpend {
-        /// The stage.
+        /// The stage that the double spend has reached.
         stage: DoubleSpendStage,
         /// The payment to the victim.
         payment: TxId,
         /// The victim's account.
         victim: AccountId,
-        /// The amount, in the smallest unit.
+        /// The amount paid to the victim, in the smallest unit.
         amount: u64,
-        /// Blocks of the secret branch.
+        /// The number of blocks on the attacker's secret branch.
         secret: u64,
-        /// Blocks of the public branch since the fork.
+        /// The number of blocks on the public branch since the fork.
         public: u64,
     },
     /// A published message arrived for the first time, or this node published it. The same goes for
     /// a rumor that a protocol has [heard](super::ProtocolContext::heard).
     Published {
-        /// The message.
+        /// The id of the published message.
         id: Hash256,
-        /// The protocol that it is for.
+        /// The name of the protocol that the message belongs to.
         topic: String,
-        /// Its name within the protocol.
+        /// The name of the message type within its protocol.
         kind: String,
-        /// Bytes of its data; 0 for a rumor, whose data only its protocol knows.
+        /// The size of the message's data in bytes; 0 for a rumor, whose data only its protocol
+        /// knows.
         bytes: usize,
-        /// The connection that it came from; `None` if this node published it.
+        /// The connection on which the message arrived; `None` if this node published it.
         from: Option<ConnectionId>,
     },
     /// A peer sent a block, transaction or published message that the node does not relay. An
     /// invalid block is an [`Event::BlockInvalid`].
     Dropped {
-        /// What was dropped.
+        /// The id of the dropped block, transaction or published message.
         id: Hash256,
-        /// The connection that it came from.
+        /// The connection on which the dropped item arrived.
         connection: ConnectionId,
-        /// Why.
+        /// Why the item was dropped.
         reason: DropReason,
     },
     /// A custom protocol reported something.
     Custom {
-        /// The protocol.
+        /// The name of the reporting protocol.
         protocol: String,
-        /// What happened.
+        /// The text of the protocol's report.
         text: String,
     },
     /// The node requested something from a peer.
     RequestSent {
-        /// The connection.
+        /// The connection on which the request was sent.
         connection: ConnectionId,
-        /// What was requested.
+        /// What the node requested from the peer.
         request: Requested,
     },
     /// The miner works on a new template.
     Mining {
         /// Height of the block to be mined.
         height: u64,
-        /// Its difficulty in the first stream: the expected number of hashes.
+        /// The next block's difficulty in the chain's first stream: the expected number of hashes.
         difficulty: u64,
     },
     /// Mining was started or stopped at run time.
@@ -429,48 +435,49 @@ pub enum Event {
         /// Expected number of hashes for the next block, if each block takes hashes.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         hashes: Option<u64>,
-        /// How far the last blocks are ahead of this node's clock, if that is so much that no valid
-        /// block can follow yet. In whole minutes.
+        /// How far the latest blocks are ahead of this node's clock, in whole minutes, if that is
+        /// too far for any valid block to follow yet.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         ahead: Option<Duration>,
     },
     /// Synchronization entered another phase or made progress.
     Sync {
-        /// The phase.
+        /// The current phase of chain synchronization.
         phase: SyncPhase,
         /// Height of the validated tip.
         height: u64,
         /// Height of the best header.
         headers: u64,
-        /// Height to reach.
+        /// The chain height that synchronization is trying to reach.
         target: u64,
-        /// Bodies received from peers since it began.
+        /// The number of block bodies received from peers since synchronization began.
         downloaded: u64,
-        /// The connection that headers come from.
+        /// The connection from which headers are being downloaded.
         from: Option<ConnectionId>,
-        /// Downloaded part of the state in percent, in the phase `State`.
+        /// The percentage of the state snapshot that has been downloaded, in the phase `State`.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         state: Option<u8>,
-        /// Blocks before the snapshot that the node started from, as far as they are missing.
+        /// The number of blocks still missing before the snapshot that the node started from.
         #[serde(default, skip_serializing_if = "is_zero")]
         history: u64,
     },
     /// Blocks that are being downloaded and validated. Emitted after [`Event::Sync`] in the phases
     /// `Blocks` and `Validating`, at most four times a second.
     Downloads {
-        /// Every peer whose handshake completed.
+        /// The block downloads of every peer whose handshake has completed.
         peers: Vec<PeerDownloads>,
-        /// First and last heights of the ranges that are requested, in order.
+        /// The first and last height of each range of requested blocks, in order.
         requested: Vec<(u64, u64)>,
-        /// The same for blocks that wait for validation.
+        /// The first and last height of each range of downloaded blocks that await validation, in
+        /// order.
         downloaded: Vec<(u64, u64)>,
     },
     /// Traffic counters, and the condition of the node. Emitted as
     /// [`Counters::Traffic`](super::Counters), and before the node stops.
     TrafficStats {
-        /// Counters of each connection since it was made.
+        /// The traffic counters of each connection since it was opened.
         peers: Vec<PeerTraffic>,
-        /// Messages and announcements without new content, since the start.
+        /// The number of received messages and announcements without new content, since the start.
         duplicates: u64,
         /// Transactions in the mempool.
         mempool: usize,
@@ -483,7 +490,7 @@ pub enum Event {
         /// Limit of the bytes sent to one peer per second.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         peer_bandwidth: Option<u64>,
-        /// What the node knows of its own condition.
+        /// The node's own view of its condition.
         #[serde(default, skip_serializing_if = "Condition::is_default")]
         condition: Condition,
         /// How many transactions of the mempool the node would put into its next block; `None` in
@@ -498,15 +505,15 @@ pub enum Event {
         connection: ConnectionId,
         /// Packets sent since the connection was made, retransmissions included.
         sent: u64,
-        /// Those of them that were lost.
+        /// The number of packets lost since the connection was opened.
         lost: u64,
     },
     /// Messages that wait to be sent, if the counts changed. Emitted by the driver after
     /// [`Event::TrafficStats`].
     Outbox {
-        /// The connection.
+        /// The connection whose send queue is reported.
         connection: ConnectionId,
-        /// What waits.
+        /// Statistics of the messages waiting to be sent.
         #[serde(flatten)]
         stats: OutboxStats,
     },
@@ -522,85 +529,87 @@ pub enum Event {
         peers: usize,
         /// Transactions in the mempool.
         mempool: usize,
-        /// Blocks that wait because the store has failed.
+        /// The number of blocks waiting to be written because the store has failed.
         #[serde(default, skip_serializing_if = "is_zero")]
         unstored: u64,
     },
     /// Something that the user should know, such as a failed write to the store.
     Warning {
-        /// The message.
+        /// The text of the warning.
         text: String,
     },
     /// The node has stopped. This is its last event.
     Stopped,
     /// Peers have tested whether the node can be dialed, with a new result.
     Reachability {
-        /// The result.
+        /// The result of the reachability checks.
         #[serde(flatten)]
         reachability: Reachability,
     },
     /// Hole punching has made a connection. Emitted after its [`Event::Connected`].
     Punched {
-        /// The connection.
+        /// The connection that hole punching opened.
         connection: ConnectionId,
         /// The remote node id.
         peer: NodeId,
-        /// Outbound at the initiator.
+        /// This node's role in the hole punching: outbound if it was the initiator.
         direction: Direction,
         /// The common peer that introduced the two nodes.
         via: NodeId,
     },
     /// An attempt at hole punching failed.
     PunchFailed {
-        /// The other node.
+        /// The node that hole punching failed to reach.
         peer: NodeId,
         /// The address that was dialed.
         address: SocketAddr,
-        /// Outbound at the initiator.
+        /// This node's role in the hole punching: outbound if it was the initiator.
         direction: Direction,
         /// The common peer that introduced the two nodes.
         via: NodeId,
-        /// Why it failed.
+        /// Why hole punching failed.
         reason: PunchError,
-        /// How long no further attempt with this node is made, if this was the last one.
+        /// The backoff before hole punching with the node is tried again, if this was the last
+        /// attempt.
         pause: Option<Duration>,
     },
     /// A custom protocol has changed a value; see
     /// [`ProtocolContext::set_value`](super::ProtocolContext::set_value).
     Value {
-        /// Its name.
+        /// The name of the protocol value that changed.
         name: String,
-        /// The new value.
+        /// The new value that the custom protocol has set.
         value: ProtocolValue,
     },
     /// The most important entries of the address book, if it has changed. Emitted after
     /// [`Event::TrafficStats`], only with [`Config::reports_transfers`](super::Config).
     AddressBook {
-        /// Those that the user gave, then those that have answered, then the others.
+        /// Address book entries: first those that the user gave, then those that have answered,
+        /// then the rest.
         entries: Vec<BookEntry>,
     },
     /// The user has removed an address from the address book.
     AddressForgotten {
-        /// The address.
+        /// The address that was removed from the address book.
         address: SocketAddr,
     },
-    /// A custom protocol has made a block final, and with it all before it, and that is on disk. A
-    /// node also reports its stored final block when it starts.
+    /// A custom protocol has finalized a block, and with it all its ancestors, and that decision is
+    /// on disk. A node also reports its stored final block when it starts.
     Finalized {
-        /// The block.
+        /// The finalized block.
         id: BlockId,
-        /// Its height.
+        /// The height of the finalized block.
         height: u64,
     },
     /// The block that a custom protocol has requested is mined and validated. It need not be on the
     /// main chain.
     BlockBuilt {
-        /// The block.
+        /// The block that was built for the protocol.
         id: BlockId,
-        /// Its height.
+        /// The height of the built block.
         height: u64,
     },
-    /// The node has not done what a custom protocol has decided.
+    /// The node has refused to carry out a custom protocol's decision about a block.
     DecisionRefused {
         /// The block, the decision that was refused, and the reason.
         refusal: super::Refusal,
@@ -608,28 +617,28 @@ pub enum Event {
     /// The block that a custom protocol has named is downloaded and validated. It need not be on
     /// the main chain.
     BlockFetched {
-        /// The block.
+        /// The block that was fetched for the protocol.
         id: BlockId,
-        /// Its height.
+        /// The height of the fetched block.
         height: u64,
     },
     /// A custom protocol claims that a key has this value on all nodes. The end of a long text is
     /// replaced by a hash.
     Agreed {
-        /// The protocol.
+        /// The name of the protocol that claims agreement.
         protocol: String,
-        /// What the nodes have to agree on.
+        /// The key whose value all nodes must agree on.
         key: String,
-        /// Its value on this node.
+        /// This node's value for the agreed key.
         value: String,
     },
     /// A custom protocol cannot go on.
     ProtocolFailed {
-        /// The protocol.
+        /// The name of the failed protocol.
         protocol: String,
         /// What went wrong, in one line.
         text: String,
-        /// Further lines, such as a traceback.
+        /// Further lines about the failure, such as a traceback.
         details: String,
     },
     /// A message of a custom protocol was sent, received or lost. Emitted only for those that are
@@ -638,44 +647,46 @@ pub enum Event {
     /// A peer has told or shown the node where its tip is, which may be lower than before. This is
     /// a claim, so it is only for display.
     PeerTip {
-        /// The connection.
+        /// The connection to the peer that reported its tip.
         connection: ConnectionId,
-        /// The height of the tip.
+        /// The height that the peer claims for its tip.
         height: u64,
-        /// The peer doesn't report its tip, so it may have got further without telling.
+        /// Whether the height is only a lower bound, because the peer doesn't report its tip and
+        /// may have advanced.
         #[serde(default, skip_serializing_if = "is_zero")]
         is_lower_bound: bool,
     },
-    /// What the node would put into its next block. Emitted as
+    /// The transactions that the node would put into its next block. Emitted as
     /// [`Counters::NextBlock`](super::Counters).
     NextBlock {
-        /// The transactions in the order of the block; of a very large one, the first ones.
+        /// The transaction ids in block order; for a very large block, only the first ones.
         transactions: Vec<TxId>,
     },
-    /// What a connection has carried, if that has changed. Emitted after [`Event::TrafficStats`]
-    /// and before [`Event::Disconnected`], only with
+    /// The message counts of a connection, if they have changed. Emitted after
+    /// [`Event::TrafficStats`] and before [`Event::Disconnected`], only with
     /// [`Config::reports_peer_messages`](super::Config).
     PeerMessages {
-        /// The connection.
+        /// The connection whose messages are counted.
         connection: ConnectionId,
         /// The messages since the connection was made, by kind.
         kinds: Vec<super::KindTraffic>,
-        /// The requests that the peer has answered in time, and all that it has answered or missed.
+        /// The number of requests that the peer answered in time, and the total that it answered or
+        /// missed.
         requests: (u64, u64),
     },
     /// The receipt for a [`Command::Deliver`](super::Command::Deliver) has arrived, or the node has
     /// stopped waiting for it.
     Delivery {
-        /// The number in the command.
+        /// The request id that was given in the delivery command.
         request: u64,
-        /// The receiver.
+        /// The peer that the message was sent to.
         peer: NodeId,
-        /// What became of the message.
+        /// The outcome of the delivery.
         result: super::DeliveryResult,
     },
     /// A node has begun to misbehave at the user's request, or has stopped.
     Misbehaving {
-        /// What it does, as a preset calls that behavior; `None`: it is honest again.
+        /// The name that presets use for the misbehavior, or `None` if the node is honest again.
         behavior: Option<String>,
     },
     /// A cluster has had this node forgive a peer that the user had made misbehave. Its reputation
@@ -684,43 +695,44 @@ pub enum Event {
         /// The peer that was forgiven.
         peer: NodeId,
     },
-    /// The message of the preceding [`Event::Published`] is a line for people to read.
+    /// The message of the preceding [`Event::Published`] is a chat line for people to read.
     Rumor {
-        /// The message.
+        /// The id of the published chat message.
         id: Hash256,
-        /// The node that it claims to come from. Published messages aren't signed.
+        /// The node that the chat line claims to come from. Published messages aren't signed.
         origin: NodeId,
-        /// Up to 80 characters, none of which is a control character.
+        /// The text of the chat line: up to 80 characters, without control characters.
         text: String,
     },
     /// A reorg has dropped blocks that paid this node's account. Emitted after its
     /// [`Event::Reorg`], as soon as their fees are known, and only with
     /// [`Config::reports_transfers`](super::Config).
     RewardsLost {
-        /// As in the reorg.
+        /// The number of blocks that the reorg removed from the main chain.
         depth: u64,
-        /// As in the reorg.
+        /// The height of the last block that both branches of the reorg share.
         fork_height: u64,
         /// How many of the dropped blocks paid the account.
         blocks: u64,
-        /// Their rewards and fees, in the smallest unit.
+        /// The rewards and fees lost in the reorg, in the smallest unit.
         amount: u64,
-        /// The store lacks some of them, so their fees aren't counted.
+        /// Whether the lost amount is only a lower bound, because the store lacks some dropped
+        /// blocks and their fees aren't counted.
         is_lower_bound: bool,
         /// Whether the new chain has more work. Otherwise it has a final block, or has won a tie.
         has_more_work: bool,
     },
-    /// A payment of this node's account or its users that is no news: it comes from the store, or
-    /// from an old block during a download. Emitted in no particular order, and only with
+    /// A past payment of this node's account or its users, found in the store or in an old block
+    /// during a download. Emitted in no particular order, and only with
     /// [`Config::reports_transfers`](super::Config).
     EarlierPayment {
-        /// The transaction.
+        /// The id of the earlier payment's transaction.
         id: TxId,
-        /// Who paid whom how much.
+        /// The payment's sender, recipient and amount.
         transfer: Transfer,
-        /// What became of it.
+        /// The payment's current status.
         status: PaymentStatus,
-        /// Whether the node remembers that a user submitted it.
+        /// Whether the node remembers that a user submitted the payment to it.
         is_kept: bool,
     },
 }
@@ -733,7 +745,7 @@ impl Event {
     /// The names of all kinds of events.
     pub const NAMES: &'static [&'static str] = <Self as strum::VariantNames>::VARIANTS;
 
-    /// The names of those that [`Event::is_reading`].
+    /// The names of the events that only report counters or traffic; see [`Event::is_reading`].
     pub const READINGS: &'static [&'static str] = &[
         "traffic-stats",
         "loss",
@@ -750,7 +762,7 @@ impl Event {
     /// The name of [`Event::ProtocolMessage`].
     pub const TRACE: &'static str = "protocol-message";
 
-    /// [`Event::BlockMined`] for a block of this chain.
+    /// Creates the [`Event::BlockMined`] for `block` on the chain that `spec` describes.
     pub fn block_mined(spec: &crate::chain::ChainSpec, block: &crate::chain::Block) -> Self {
         let header = &block.header;
         let reward = spec.stream(header.stream).map_or(0, |stream| stream.reward);
@@ -770,18 +782,19 @@ impl Event {
         }
     }
 
-    /// The name of this kind of event, as in JSON.
+    /// Returns the name of this kind of event, as it appears in JSON.
     pub fn name(&self) -> &'static str {
         self.into()
     }
 
-    /// Whether it only reports counters or traffic: how many of these events there are depends on
-    /// who reads them.
+    /// Returns whether the event only reports counters or traffic. The number of such events
+    /// depends on who is observing the node.
     pub fn is_reading(&self) -> bool {
         Self::READINGS.contains(&self.name())
     }
 
-    /// The result of a transaction that was submitted to this node, if the event reports one.
+    /// Returns the result of a transaction that was submitted to this node, if the event reports
+    /// one.
     pub(crate) fn submission(&self) -> Option<(TxId, Result<(), SubmitError>)> {
         match self {
             Self::TransactionAccepted { id, from: None } => Some((*id, Ok(()))),
@@ -790,7 +803,7 @@ impl Event {
         }
     }
 
-    /// The reason that the event gives, if it has one.
+    /// Returns the reason that the event gives, if it has one.
     pub fn reason(&self) -> Option<&dyn fmt::Display> {
         match self {
             Self::DialFailed { reason, .. } => Some(reason),
@@ -811,50 +824,50 @@ impl Event {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum DoubleSpendStage {
-    /// The attacker has a secret block with the rival payment, and has paid the victim.
+    /// The attacker has a secret block with the conflicting payment, and has paid the victim.
     Paid,
-    /// It has published its branch, which is longer.
+    /// The attacker has published its secret branch, which is longer than the public one.
     Published,
-    /// Its branch is too far behind, so the payment stays.
+    /// The attacker has given up because its branch is too far behind, so the payment stands.
     GaveUp,
 }
 
 /// A block that the node had when it started.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub struct StoredBlock {
-    /// The block.
+    /// The id of the stored block.
     pub id: BlockId,
-    /// The block before it.
+    /// The id of the block's parent.
     pub parent: BlockId,
-    /// Its height.
+    /// The height of the stored block.
     pub height: u64,
-    /// Its miner.
+    /// The account that mined the block.
     pub miner: AccountId,
-    /// Its difficulty; zero in old recordings.
+    /// The block's difficulty; zero in old recordings.
     #[serde(default)]
     pub difficulty: u64,
-    /// How old it is by its header, in whole seconds; zero in old recordings.
+    /// The block's age according to its timestamp, in whole seconds; zero in old recordings.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub age: Duration,
-    /// The number of its transactions, if its size is known.
+    /// The number of transactions in the block, if its size is known.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub transactions: usize,
-    /// Its size in bytes; zero if only its header is in memory.
+    /// The size of the block in bytes; zero if only its header is in memory.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub size: usize,
-    /// Its Merkle root and nonce; `None` in old recordings.
+    /// The block's Merkle root and nonce; `None` in old recordings.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub header: Option<HeaderDetails>,
 }
 
-/// Blocks requested from a peer.
+/// The state of the block downloads from one peer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub struct PeerDownloads {
-    /// The connection.
+    /// The connection from which blocks are downloaded.
     pub connection: ConnectionId,
-    /// Blocks that are requested.
+    /// The number of blocks currently requested from the peer.
     pub requested: usize,
-    /// How many may be requested at a time.
+    /// The download window: how many blocks may be requested from the peer at a time.
     pub window: usize,
 }
 
@@ -862,7 +875,7 @@ pub struct PeerDownloads {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum SyncPhase {
-    /// There are no peers.
+    /// Synchronization is idle because the node has no peers.
     #[default]
     Idle,
     /// A peer claims a better chain; its headers are not requested yet.
@@ -875,8 +888,8 @@ pub enum SyncPhase {
     Blocks,
     /// All blocks are downloaded; the last ones are being validated.
     Validating,
-    /// At the tip.
+    /// The node has caught up with the best known chain.
     Synced,
-    /// Paused by [`Command::PauseSync`](super::Command::PauseSync).
+    /// Synchronization is paused by [`Command::PauseSync`](super::Command::PauseSync).
     Paused,
 }

@@ -3,19 +3,22 @@
 use crate::chain::{Hash256, TxId};
 use crate::wire::Message;
 
-/// A kind of item. Each has its own pushers, because it starts at other nodes.
+/// A kind of item that spreads by gossip. Each kind chooses its own pushing peers, because its
+/// items originate at different nodes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Feed {
     Transactions,
     Published,
 }
 
-/// The two rounds of late announcements.
+/// One of the two rounds in which gossip announces an item's id to peers that weren't pushed it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Stage {
-    /// After about two round trips, to the peers that probably lack an item.
+    /// The first round of late announcements, after about two round trips, to the peers that
+    /// probably lack the item.
     Prompt,
-    /// After about [`LATE_ANNOUNCEMENT`](super::limits::LATE_ANNOUNCEMENT), to all others.
+    /// The last round of late announcements, after about
+    /// [`LATE_ANNOUNCEMENT`](super::limits::LATE_ANNOUNCEMENT), to all remaining peers.
     Final,
 }
 
@@ -34,12 +37,13 @@ impl Feed {
         }
     }
 
-    /// A request for nothing makes a peer of any version push again.
+    /// Returns the message that asks a peer to resume pushing items in full: an empty request,
+    /// which peers of any version understand.
     pub(super) fn invitation(self) -> Message {
         self.request(&[])
     }
 
-    /// The message that asks a peer to stop pushing.
+    /// Returns the message that asks a peer to stop pushing items in full.
     pub(super) fn refusal(self) -> Message {
         match self {
             Self::Transactions => Message::AnnounceOnly,

@@ -19,9 +19,9 @@ use std::time::Duration;
 /// How a driver closes a connection, and why.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum CloseReason {
-    /// Messages that wait are sent first, within a second.
+    /// Closes the connection after sending the queued messages, within a second.
     Graceful(DisconnectReason),
-    /// Immediately.
+    /// Closes the connection immediately, without sending the queued messages.
     Abrupt(DisconnectReason),
 }
 
@@ -33,16 +33,17 @@ pub enum Command {
     Transfer {
         /// The receiving account.
         to: AccountId,
-        /// The amount, in the smallest unit.
+        /// The amount to transfer, in the smallest unit.
         amount: u64,
         /// The miner's fee.
         fee: u64,
     },
-    /// The same for generated traffic, which the node does not keep.
+    /// Signs and submits a transfer as generated traffic. Unlike with [`Command::Transfer`], the
+    /// node doesn't keep it.
     SampleTransfer {
         /// The receiving account.
         to: AccountId,
-        /// The amount, in the smallest unit.
+        /// The amount to transfer, in the smallest unit.
         amount: u64,
         /// The miner's fee.
         fee: u64,
@@ -51,7 +52,7 @@ pub enum Command {
     ReplaceTransfer {
         /// The receiving account.
         to: AccountId,
-        /// The amount, in the smallest unit.
+        /// The amount to transfer, in the smallest unit.
         amount: u64,
         /// The miner's fee. See
         /// [`Mempool::replacement_fee`](crate::chain::Mempool::replacement_fee).
@@ -67,18 +68,18 @@ pub enum Command {
         topic: String,
         /// The name of the message within the protocol.
         kind: String,
-        /// At most [`MAX_DATA`](crate::wire::limits::MAX_DATA) bytes.
+        /// The message's payload, of at most [`MAX_DATA`](crate::wire::limits::MAX_DATA) bytes.
         data: Vec<u8>,
     },
     /// Sends a message of a protocol to a connected peer.
     Send {
-        /// The peer.
+        /// The peer to send the message to.
         to: NodeId,
         /// The name of the protocol.
         protocol: String,
         /// The name of the message within the protocol.
         kind: String,
-        /// At most [`MAX_DATA`](crate::wire::limits::MAX_DATA) bytes.
+        /// The message's payload, of at most [`MAX_DATA`](crate::wire::limits::MAX_DATA) bytes.
         data: Vec<u8>,
     },
     /// Starts mining at this speed, or stops it.
@@ -95,33 +96,34 @@ pub enum Command {
     LookUp(NodeId),
     /// Dials an address, and dials it again whenever the connection is lost.
     Connect(SocketAddr),
-    /// The same for a host name, whose addresses can change: the node looks it up whenever it is
-    /// not connected, and dials all of them.
+    /// Keeps the node connected to a host name, whose addresses can change: it resolves the name
+    /// whenever it isn't connected, and dials all of its addresses.
     ConnectHost(HostPeer),
-    /// Accepts only this node at an address. It replaces any node that was pinned there before.
+    /// Pins a node id to an address, so that no other node is accepted there. It replaces any
+    /// earlier pin.
     Pin(SocketAddr, NodeId),
-    /// Links this node only with these nodes, which it dials where they listen, and with those at
-    /// bootstrap addresses; `None`: with any.
+    /// Restricts the node's peers to the given nodes, which it dials where they listen, and to
+    /// those at bootstrap addresses. `None` allows any node.
     Neighbors(Option<BTreeMap<NodeId, Option<SocketAddr>>>),
-    /// Takes no new blocks and transactions from these peers, in place of the ones before. It still
-    /// sends its own to them.
+    /// Ignores new blocks and transactions from the given peers, replacing the previous set. The
+    /// node still sends its own to them.
     Ignore(BTreeSet<NodeId>),
     /// Closes every connection with a peer. It may connect again.
     Disconnect(NodeId),
     /// Bans a peer.
     Ban {
-        /// The peer.
+        /// The peer to ban.
         peer: NodeId,
-        /// How long; `None`: as long as the next automatic ban.
+        /// The duration of the ban, or `None` for that of the next automatic ban.
         time: Option<Duration>,
     },
     /// Ends a peer's ban.
     Unban(NodeId),
     /// Bans an IP address, or the /64 of an IPv6 address (see [`host`](super::host)).
     BanAddress {
-        /// The address.
+        /// The IP address to ban.
         address: IpAddr,
-        /// How long; `None`: as long as the next automatic ban.
+        /// The duration of the ban, or `None` for that of the next automatic ban.
         time: Option<Duration>,
     },
     /// Ends an IP address's ban.
@@ -129,15 +131,15 @@ pub enum Command {
     /// Shifts the node's clock. This changes header times, their checks and what is sent to peers,
     /// but no intervals.
     SkewClock {
-        /// The shift in milliseconds, forward or (negative) back.
+        /// The clock offset in milliseconds: positive is forward, and negative is back.
         millis: i64,
     },
-    /// Reports that a part of the program around the node fails, or with `None` that it works
-    /// again. See [`Failure`](super::Failure).
+    /// Reports that a component of the program outside the state machine is failing, or with `None`
+    /// that it works again. See [`Failure`](super::Failure).
     Report {
-        /// The name of the part.
+        /// The name of the component whose state is reported.
         part: Cow<'static, str>,
-        /// What fails, and why.
+        /// The component's error message, or `None` if it works again.
         error: Option<String>,
     },
     /// Reports counters as events. This has no effect on what the node does.
@@ -150,20 +152,24 @@ pub enum Command {
     /// Removes an address from the address book, also one that was given, together with a host name
     /// that has led to it. A connection with it stays open.
     Forget(SocketAddr),
-    /// The same for a host name and all of its addresses. The node id does not matter.
+    /// Removes a host name and all of its addresses from the address book. The node id doesn't
+    /// matter.
     ForgetHost(HostPeer),
-    /// See [`ProtocolContext::finalize`](super::ProtocolContext::finalize).
+    /// Makes a block and its ancestors final; see
+    /// [`ProtocolContext::finalize`](super::ProtocolContext::finalize).
     Finalize(BlockId),
-    /// See [`ProtocolContext::request_block`](super::ProtocolContext::request_block).
+    /// Asks the node to build a block; see
+    /// [`ProtocolContext::request_block`](super::ProtocolContext::request_block).
     RequestBlock(Option<BlockId>),
-    /// See [`ProtocolContext::fetch_block`](super::ProtocolContext::fetch_block).
+    /// Downloads and validates a block; see
+    /// [`ProtocolContext::fetch_block`](super::ProtocolContext::fetch_block).
     FetchBlock(BlockId),
     /// Sends a message to a peer, and again until the peer confirms it. The peer gets it at most
     /// once.
     Deliver {
-        /// Any number, which [`Event::Delivery`] repeats together with the result.
+        /// An id chosen by the caller, which [`Event::Delivery`] repeats together with the result.
         request: u64,
-        /// The message.
+        /// The message to deliver, with its recipient.
         delivery: Box<super::Delivery>,
     },
 }
@@ -173,11 +179,11 @@ pub enum Command {
 pub struct DoubleSpend {
     /// The account that is paid.
     pub victim: AccountId,
-    /// The amount, in the smallest unit.
+    /// The amount to spend twice, in the smallest unit.
     pub amount: u64,
     /// The confirmations that the victim waits for.
     pub confirmations: u64,
-    /// How long the attacker waits after the last of them.
+    /// How long the attacker waits after the victim's last confirmation.
     pub wait: Duration,
     /// The attacker gives up when its branch is this many blocks shorter than the public one.
     pub give_up: u64,
@@ -187,8 +193,8 @@ pub struct DoubleSpend {
 /// [`Output::Admit`] it accepts all.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Admission {
-    /// No inbound slot is free, and no peer can be evicted: the listener sends a refusal and closes
-    /// new connections.
+    /// Whether no inbound slot is free and no peer can be evicted. The listener then sends a
+    /// refusal and closes new connections.
     pub full: bool,
     /// Banned addresses in the form of [`host`](super::host), sorted. The listener closes their
     /// connections without an answer.
@@ -202,94 +208,95 @@ pub struct Admission {
 pub enum Input {
     /// A connection is established and encrypted.
     Connected {
-        /// The connection.
+        /// The id of the new connection.
         connection: ConnectionId,
-        /// The remote address.
+        /// The address of the remote end of the connection.
         address: SocketAddr,
-        /// Which side dialed.
+        /// Which side dialed the connection.
         direction: Direction,
         /// The remote node id, authenticated.
         peer: NodeId,
     },
     /// A message arrived.
     Received {
-        /// The connection.
+        /// The connection on which the message arrived.
         connection: ConnectionId,
-        /// The message.
+        /// The received message.
         message: Arc<Message>,
-        /// Bytes of its frame.
+        /// The size of the message's frame in bytes.
         bytes: usize,
     },
     /// A part of a long message arrived, but not the last.
     ReceivedChunk {
-        /// The connection.
+        /// The connection on which the chunk arrived.
         connection: ConnectionId,
     },
-    /// In place of this message, the driver sent a [shorter](super::shortened) one, because much
-    /// waited for the peer.
+    /// The driver sent a [shorter](super::shortened) message in place of the one that the node
+    /// asked for, because the peer's send queue was long.
     Shortened {
-        /// The connection.
+        /// The connection on which the shorter message was sent.
         connection: ConnectionId,
-        /// The message.
+        /// The original message, which was replaced by a shorter one.
         message: Arc<Message>,
     },
     /// A frame arrived that is not a message. The driver reads no more from this connection.
     Malformed {
-        /// The connection.
+        /// The connection on which the malformed frame arrived.
         connection: ConnectionId,
         /// What is wrong with the frame.
         error: WireError,
     },
     /// A message of unknown type arrived and was skipped.
     Unknown {
-        /// The connection.
+        /// The connection on which the unknown message arrived.
         connection: ConnectionId,
-        /// The message's code.
+        /// The type code of the unknown message.
         code: u8,
-        /// Bytes of its frame.
+        /// The size of the message's frame in bytes.
         bytes: usize,
     },
     /// A connection ended. Comes exactly once for each `Connected`, also after [`Output::Close`].
     Disconnected {
-        /// The connection.
+        /// The connection that ended.
         connection: ConnectionId,
-        /// Why it ended.
+        /// Why the connection ended.
         reason: DisconnectReason,
     },
     /// A dial failed.
     DialFailed {
-        /// The address.
+        /// The address that couldn't be reached.
         address: SocketAddr,
-        /// Why.
+        /// Why the dial failed.
         error: DialError,
     },
-    /// Answers [`Output::Resolve`].
+    /// The result of the DNS lookup that [`Output::Resolve`] requested.
     Resolved {
-        /// The name.
+        /// The host name that was looked up.
         name: String,
-        /// Its addresses, or an error message.
+        /// The IP addresses that the name resolved to, or an error message.
         addresses: Result<Vec<IpAddr>, String>,
     },
     /// A gateway forwards a port to this node.
     Mapped {
-        /// The external address.
+        /// The external address that the gateway forwards to this node.
         address: SocketAddr,
     },
     /// The gateway no longer forwards the port.
     Unmapped,
     /// No gateway forwards a port, with an error message. The driver tries again.
     MappingFailed(String),
-    /// Answers [`Output::SaveAddresses`], with an error message if it failed.
+    /// The result of saving the address book for [`Output::SaveAddresses`], with an error message
+    /// if it failed.
     AddressesSaved(Result<(), String>),
     /// The time of [`super::NodeBehavior::next_deadline`] has come.
     Deadline,
     /// A command of the user or of a program.
     Command(Command),
-    /// Answers [`Output::Validate`].
+    /// The verdict on a block that [`Output::Validate`] submitted for validation.
     Validated(Arc<Verdict>),
-    /// Answers [`Output::CheckTransactions`].
+    /// The results of the signature checks that [`Output::CheckTransactions`] requested.
     TransactionsChecked {
-        /// The request's number.
+        /// The id of the request for signature checks that this answers.
         request: u64,
         /// The transactions in the request's order, each with the result of its check.
         results: Vec<(Transaction, Result<(), TransactionError>)>,
@@ -298,14 +305,14 @@ pub enum Input {
     Mined(Arc<Block>),
     /// A user or a program submits a block, on any branch.
     Submitted(Arc<Block>),
-    /// Answers [`Output::Load`].
+    /// The blocks that [`Output::Load`] requested from the store.
     Loaded {
-        /// The request's number.
+        /// The id of the request to load blocks that this answers.
         request: u64,
         /// The blocks in the request's order; `None` for one that is not in the store.
         blocks: Vec<(BlockId, Option<Arc<Block>>)>,
     },
-    /// These blocks are written to the store.
+    /// The listed blocks have been written to the store.
     Stored(Vec<BlockId>),
     /// The store could not write blocks, with an error message. The node continues in memory and
     /// warns.
@@ -320,12 +327,12 @@ pub enum Input {
     /// The address from which this machine has dialed a connection. It may follow `Connected`. If
     /// the peer sees another one, a router is in between.
     LocalAddress {
-        /// The connection.
+        /// The outbound connection whose local address is reported.
         connection: ConnectionId,
         /// The IP address of this machine.
         ip: IpAddr,
     },
-    /// Answers [`Output::Confirm`] with its number.
+    /// Confirms that all batches before the [`Output::Confirm`] with the same number are durable.
     Confirmed(u64),
 }
 
@@ -335,31 +342,31 @@ pub enum Output {
     Dial(SocketAddr),
     /// Resolve a name. Answered by `Resolved`.
     Resolve(String),
-    /// From now on the listener accepts these connections.
+    /// Replace the rules by which the listener accepts inbound connections.
     Admit(Admission),
     /// Send a message. It is encoded once for all receivers.
     Send {
-        /// The receivers.
+        /// The connections to send the message on.
         to: Vec<ConnectionId>,
-        /// The message.
+        /// The message to send.
         message: Arc<Message>,
-        /// Its priority.
+        /// The message's priority in the send queues.
         priority: Priority,
     },
     /// Close a connection. Answered by `Disconnected`.
     Close {
-        /// The connection.
+        /// The connection to close.
         connection: ConnectionId,
-        /// How and why.
+        /// Why the connection is closed, and whether its queued messages are sent first.
         reason: CloseReason,
     },
     /// Validate a block. Answered by `Validated`.
     Validate(ValidationJob),
     /// Check the signatures of transactions. Answered by `TransactionsChecked`.
     CheckTransactions {
-        /// The request's number.
+        /// The request id, which the driver repeats in its answer.
         request: u64,
-        /// The transactions.
+        /// The transactions whose signatures are to be checked.
         transactions: Vec<Transaction>,
     },
     /// Mine on this template instead of any before; `None`: stop mining. Answered by `Mined` when a
@@ -373,46 +380,47 @@ pub enum Output {
     SaveAddresses(Box<SavedAddresses>),
     /// Read blocks from the store. Answered by `Loaded`.
     Load {
-        /// The request's number.
+        /// The request id, which the driver repeats in its answer.
         request: u64,
-        /// The blocks.
+        /// The blocks to read from the store.
         ids: Vec<BlockId>,
     },
-    /// Something happened.
+    /// Report an event to the node's observers.
     Event(Event),
     /// Dial an address from the listening port, as hole punching needs it. `Connected` follows if a
     /// connection results.
     DialFromPort {
-        /// The address.
+        /// The address to dial.
         address: SocketAddr,
-        /// The role in the handshakes. An outbound dial uses another port if the system does not
-        /// allow this one, and `DialFailed` reports its failure. An inbound one fails silently.
+        /// The node's role in the handshakes. An outbound dial uses another port if the system
+        /// doesn't allow the listening one, and `DialFailed` reports its failure. An inbound one
+        /// fails silently.
         direction: Direction,
     },
     /// Send a message that the conditions of the link may lose, duplicate or reorder, and that a
     /// cut link drops.
     SendDatagram {
-        /// The receiver.
+        /// The connection to send the datagram on.
         to: ConnectionId,
-        /// The message.
+        /// The message to send as a datagram.
         message: Arc<Message>,
-        /// The number under which the driver reports that it is lost or duplicated, if it is
-        /// traced.
+        /// The trace id under which the driver reports that the datagram was lost or duplicated, if
+        /// it is traced.
         traced: Option<u64>,
     },
-    /// Answered by `Confirmed` with this number once all batches before it are durable, and not at
-    /// all if that fails.
+    /// Confirm that all earlier batches are durable. Answered by `Confirmed` with the same number,
+    /// or not at all if storing them fails.
     Confirm(u64),
 }
 
 /// An event with its time and node.
 #[derive(Clone, Debug, PartialEq, serde::Serialize, serde::Deserialize)]
 pub struct NodeEvent {
-    /// When it happened.
+    /// When the event happened.
     pub at: Time,
     /// The node's index in its cluster.
     pub node: u32,
-    /// The event.
+    /// The event that the node emitted.
     pub event: Event,
 }
 
@@ -424,7 +432,8 @@ pub type EventSink = Arc<dyn Fn(NodeEvent) + Send + Sync>;
 pub type EventFilter = Arc<dyn Fn(&NodeEvent) -> bool + Send + Sync>;
 
 impl Output {
-    /// The id of the payment or message that a command has just created, or why there is none.
+    /// Returns the id of the payment or published message that a command's `outputs` report as
+    /// created, or the error if the payment was rejected.
     pub(crate) fn originated(outputs: &[Self]) -> Result<Option<Hash256>, SubmitError> {
         for output in outputs {
             let Self::Event(event) = output else { continue };

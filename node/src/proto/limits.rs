@@ -8,47 +8,48 @@ use std::time::Duration;
 #[allow(deprecated, reason = "its path in earlier releases")]
 pub use crate::compat::{DUPLICATE_KEY_PINGS, PUBLISH_TIMEOUTS, TRANSACTION_REQUEST};
 
-/// Limit of messages that wait for one peer.
+/// The maximum number of messages queued for one peer.
 pub const OUTBOX_MESSAGES: usize = 1_000;
-/// Limit of bytes that wait for one peer. A message above 12 MiB counts as 12 MiB, so that the
-/// largest block fits.
+/// The maximum number of bytes queued for one peer. A message above 12 MiB counts as 12 MiB, so
+/// that the largest block fits.
 pub const OUTBOX_BYTES: usize = 16 << 20;
-/// Messages that are not urgent and have waited this long are dropped when another one is queued.
-/// By then, requests for them have timed out.
+/// The age at which queued messages that aren't urgent are dropped, when another one is queued. By
+/// then, requests for them have timed out.
 pub const OUTBOX_AGE: Duration = LONGEST_ANSWER_TIMEOUT;
 /// Bytes of a chunk over a link with limited bandwidth: 2 s over the slowest accepted connection.
 pub const SMALL_CHUNK: usize = 16 << 10;
-/// With limited bandwidth, a node may send the bytes of this time at once. Long enough for timers
-/// with a resolution of a millisecond.
+/// The burst allowance of a bandwidth limit: a node may send this much time's worth of bytes at
+/// once. It is long enough for timers with a resolution of a millisecond.
 pub const SEND_BURST: Duration = Duration::from_micros(31_250);
 
-/// Gossip queues what a limited uplink sends in this time, and chooses the rest later. Enough to
-/// keep it busy between two reports.
+/// How much data gossip queues for a limited uplink, measured in sending time; it chooses the rest
+/// later. This keeps the uplink busy between two of the driver's reports.
 pub(super) const UPLINK_QUEUE: Duration = Duration::from_millis(15);
-/// A link is congested if items wait for longer than this on their way. One retransmission usually
-/// fits.
+/// The queuing delay above which a link counts as congested. One retransmission usually fits.
 pub(super) const LONGEST_QUEUE: Duration = Duration::from_millis(500);
 
-/// If a timer fires this late, this node itself did not run. Far above scheduling delays on a
-/// loaded machine.
+/// How late a timer must fire for the node to conclude that its own process was paused. This is far
+/// above scheduling delays on a loaded machine.
 pub const OWN_PAUSE: Duration = Duration::from_secs(1);
 
 /// The slowest acceptable connection, in bytes per second. A pong may take the time that such a
 /// connection needs for what is sent before it.
 pub const SLOWEST_CONNECTION: u64 = 8 * 1024;
-/// Longest extra time for a pong. A slower connection counts as dead.
+/// The longest extension of a pong's timeout on a slow connection. Any slower connection counts as
+/// dead.
 pub const LONGEST_PONG: Duration = Duration::from_secs(60);
-/// Longest time for a message: that of the largest one over the slowest acceptable connection.
+/// The longest time that receiving one message may take: that of the largest one over the slowest
+/// acceptable connection.
 pub const LONGEST_MESSAGE: Duration = Duration::from_secs(MAX_PAYLOAD as u64 / SLOWEST_CONNECTION);
 
-/// Lost peers that are remembered until they return or are replaced: more than the default number
-/// of connections.
+/// The maximum number of lost peers that are remembered until they return or are replaced: more
+/// than the default number of connections.
 pub const LOST_PEERS: usize = 64;
 /// This many peers must have sent something before a failed dial counts against an address, as in
 /// Bitcoin Core.
 pub const ONLINE_PEERS: usize = 2;
-/// An address that has not answered for long is dialed at most once in this share of that time:
-/// after 10 minutes every 20 s.
+/// The divisor for the redial backoff of a long-dead address, which is dialed at most once in 1/N
+/// of the time that it has been silent: after 10 minutes, every 20 s.
 pub const DEAD_ADDRESS_SHARE: u32 = 32;
 /// Longest pause between two dials of an address that does not answer, unless it waits for the
 /// budget of redials.
@@ -57,23 +58,23 @@ pub const DEAD_ADDRESS_PAUSE: Duration = Duration::from_secs(300);
 pub(super) const FREE_REDIALS: u32 = 2;
 /// Redials that the budget allows at once: enough for a few peers that are away for minutes.
 pub(super) const REDIAL_BURST: u32 = 128;
-/// Time after which it allows another one. Two dead addresses stay within that at the lab profile's
-/// back-off.
+/// The time in which the rate limit on redials earns one more dial. Two dead addresses stay within
+/// that rate at the lab profile's backoff.
 pub(super) const REDIAL_INTERVAL: Duration = Duration::from_secs(2);
-/// A connection of this length resets the failures of its address.
+/// How long a connection must last to reset the failure count of its address.
 pub const HEALTHY_CONNECTION: Duration = Duration::from_secs(60);
-/// An evicted node redials as after this many failures, so that two nodes do not evict each other
-/// in turn.
+/// The failure count that an evicted node assumes for its redial backoff, so that two nodes don't
+/// evict each other in turn.
 pub const EVICTED_BACK_OFF: u32 = 5;
-/// Time in which an extra peer has to earn a slot, unless its headers are on their way.
+/// How long an extra outbound peer has to earn a slot, unless its headers are on their way.
 pub(super) const EXTRA_PEER_TRIAL: Duration = Duration::from_secs(10);
 /// Connections that the user may request beyond the outbound slots.
 pub const USER_CONNECTIONS: usize = 8;
 /// How long an address is not dialed again after it led to a node with this node's key, or to a
 /// peer of one. Until one of the two nodes gets a new key, every connection ends the same way.
 pub const DUPLICATE_KEY_RETRY: Duration = Duration::from_secs(600);
-/// A peer that refuses this node as a duplicate for more than this many timeouts of a pong is
-/// connected to another node with the same key.
+/// The number of pong timeouts after which a peer that keeps refusing this node as a duplicate is
+/// assumed to be connected to another node with the same key.
 pub const DUPLICATE_KEY_PONGS: u32 = 3;
 /// How long a connection may stay silent after a ping if its peer has connected again. A lost
 /// packet is sent twice more in this time.
@@ -81,22 +82,24 @@ pub(super) const SIGN_OF_LIFE: Duration = Duration::from_secs(5);
 /// A peer is reported as silent once it has sent nothing after a ping for this long, plus
 /// [`SILENT_TRIPS`] round trips.
 pub(super) const SILENCE: Duration = Duration::from_secs(1);
-/// Enough for a lost packet in each direction.
+/// The number of round trips added to [`SILENCE`] before a peer is reported as silent: enough for a
+/// lost packet in each direction.
 pub(super) const SILENT_TRIPS: u32 = 3;
-/// A node that is refused as a duplicate dials again after at most this time, by which a dead
-/// connection has failed that test.
+/// The longest delay before a node that was refused as a duplicate dials again. By then, a dead
+/// earlier connection has been silent for longer than [`SIGN_OF_LIFE`].
 pub(super) const DUPLICATE_REDIAL: Duration = Duration::from_secs(6);
-/// After a connection with slow answers, refusals as a duplicate do not count for this long.
+/// How long after a connection with a peer has timed out its refusals of this node as a duplicate
+/// aren't taken as a sign of a duplicate key.
 pub const SLOW_PEER_REFUSALS: Duration = Duration::from_secs(60);
-/// Remembered peers that refuse this node as a duplicate.
+/// The maximum number of remembered peers that refuse this node as a duplicate.
 pub const REFUSING_PEERS: usize = 64;
 /// Limit of bans, for node ids and for IP addresses. Beyond it the oldest is dropped. One takes
 /// about 150 bytes.
 pub const BANS: usize = 20_000;
 /// An IP address with more banned ids than this is banned itself.
 pub const BANNED_IDS_PER_ADDRESS: usize = 5;
-/// One in this many inbound peers is protected from eviction by each of five properties: 4 of 32.
-/// Half of the others are protected by their age, which leaves a few candidates.
+/// The divisor for eviction protection: each of five properties protects one in this many inbound
+/// peers, or 4 of 32. Half of the rest are protected by their age, which leaves a few candidates.
 pub const PROTECTED_SHARE: usize = 8;
 /// A peer cannot be evicted for this long after connecting. It is the time for a handshake and, in
 /// the lab profile, a few pings. A flood of connections replaces peers no faster than this.
@@ -104,79 +107,84 @@ pub const EVICTION_GRACE: Duration = Duration::from_secs(10);
 /// Inbound slots are scarce when this percentage is taken: with 32 slots, from 29 on. Then idle
 /// peers are disconnected.
 pub const SCARCE_PERCENT: usize = 90;
-/// Round-trip times up to this are equally good: two ends of a continent.
+/// The round-trip time up to which all peers count as equally near: that between two ends of a
+/// continent.
 pub const NEAR: Duration = Duration::from_millis(50);
 /// Limit of addresses in the address book. One takes about 300 bytes, with its indexes.
 pub const BOOK_ADDRESSES: usize = 10_000;
 /// The largest address book that can be configured. Its file must still be read at the next start.
 pub const MAX_BOOK_ADDRESSES: usize = 100_000;
-/// Limit of addresses that never answered; the rest is for tried ones. The ratio is that of Bitcoin
-/// Core's tables.
+/// The address book's capacity for addresses that have never answered; the rest is for tried ones.
+/// The ratio is that of Bitcoin Core's tables.
 pub const NEW_ADDRESSES: usize = 8_000;
-/// Limit of addresses that answered once.
+/// The address book's capacity for addresses that have answered before.
 pub const TRIED_ADDRESSES: usize = BOOK_ADDRESSES - NEW_ADDRESSES;
-/// Limit of new addresses from one source: as many as one answer contains.
+/// The maximum number of untried addresses from one source in the address book: as many as one
+/// answer contains.
 pub const ADDRESSES_PER_SOURCE: usize = 1_000;
-/// Remembered previous sources of an address. The oldest stay, so that an attacker with many
-/// networks cannot replace an honest one.
+/// The number of earlier sources that are remembered for an address. The oldest stay, so that an
+/// attacker with many networks can't replace an honest one.
 pub const PREVIOUS_SOURCES: usize = 3;
-/// Limit of addresses in one subnet, a /24 or /48.
+/// The maximum number of address book entries in one subnet, a /24 or /48.
 pub const ADDRESSES_PER_SUBNET: usize = 10;
 /// Limit of addresses in one network group, a /16 or /32: a fortieth of the address book.
 pub const ADDRESSES_PER_GROUP: usize = 256;
 /// Limit of tried addresses in one network group.
 pub const TRIED_PER_GROUP: usize = 64;
-/// Limit of tried addresses that wait for a test, as Bitcoin Core's
-/// `ADDRMAN_SET_TRIED_COLLISION_SIZE`.
+/// The maximum number of tried addresses that await a test before being replaced, like Bitcoin
+/// Core's `ADDRMAN_SET_TRIED_COLLISION_SIZE`.
 pub const TRIED_CHALLENGES: usize = 10;
 /// Limit of remembered own addresses. A machine has few, but an attacker may claim many.
 pub const OWN_ADDRESSES: usize = 64;
 /// Limit of removed addresses whose back-off is remembered.
 pub const DROPPED_ADDRESSES: usize = 1_000;
-/// A new address that was not seen for this long is removed.
+/// How long an address that has never answered may go unseen before it is removed as stale.
 pub const STALE_NEW: Duration = Duration::from_secs(24 * 3_600);
-/// A tried address that was not seen for this long is removed.
+/// How long an address that has answered before may go unseen before it is removed as stale.
 pub const STALE_TRIED: Duration = Duration::from_secs(30 * 24 * 3_600);
-/// Interval between searches for addresses to remove.
+/// The interval between sweeps that remove stale addresses from the address book.
 pub const STALE_CHECK: Duration = Duration::from_secs(600);
-/// Interval at which the address book is saved if only dates changed: far below the time after
-/// which addresses are removed.
+/// The interval at which the address book is saved if only last-seen times have changed: far below
+/// the time after which addresses are removed.
 pub const DATES_SAVED: Duration = Duration::from_secs(3_600);
-/// The date of an address changes by at least this much. Smaller changes are ignored.
+/// The smallest step by which an address's last-seen time is updated. Smaller changes are ignored.
 pub const SEEN_STEP: Duration = Duration::from_secs(60);
-/// From this many attempts on, an address must have [`LEAST_QUALITY`].
+/// The number of dial attempts after which an address must have [`LEAST_QUALITY`] to be kept.
 pub const LEAST_ATTEMPTS: u16 = 5;
-/// Least quality, in successes per thousand attempts. Bootstrap addresses and those that have
-/// answered are kept anyway.
+/// The minimum success rate for an address to be kept, per thousand dial attempts. Bootstrap
+/// addresses and those that have answered are kept anyway.
 pub const LEAST_QUALITY: u16 = 300;
-/// Quality of an address that was never dialed: better than one that failed, worse than one that
-/// mostly answers.
+/// The success rate, per thousand, assumed for an address that was never dialed: better than one
+/// that failed, worse than one that mostly answers.
 pub const UNTESTED_QUALITY: u16 = 500;
 /// After this many attempts the counts of an address are halved, so that recent ones count more.
 pub const ADDRESS_MEMORY: u16 = 32;
-/// Addresses that one search checks.
+/// The maximum number of addresses examined when choosing one to dial.
 pub const SELECT_DRAWS: usize = 256;
-/// Failures in a row that reduce the chance of an address.
+/// The maximum number of consecutive failures that each lower an address's chance of being chosen
+/// for a dial.
 pub const FAILURES_WEIGHED: u32 = 8;
-/// Number of anchors, as Bitcoin Core's `MAX_BLOCK_RELAY_ONLY_ANCHORS`.
+/// The number of anchors, which are good peers that are saved and dialed first after a restart,
+/// like Bitcoin Core's `MAX_BLOCK_RELAY_ONLY_ANCHORS`.
 pub const ANCHORS: usize = 2;
 /// How often the pause between requests for a peer's addresses can double. Gossip still announces
 /// new nodes meanwhile.
 pub(super) const EXCHANGE_DOUBLINGS: u32 = 5;
-/// Least number of addresses in an answer, so that the nodes of a small network find each other.
+/// The minimum number of addresses in a peer exchange answer, so that the nodes of a small network
+/// find each other.
 pub const PEERS_ANSWER_LEAST: usize = 20;
 /// Percentage of the address book in an answer, as Bitcoin Core's `MAX_PCT_ADDR_TO_SEND`. One
 /// request must not reveal the whole address book.
 pub const PEERS_ANSWER_PERCENT: usize = 23;
-/// Addresses that a node without a free slot names to a peer. They fit into a message before the
-/// handshake is complete.
+/// The number of addresses that a node without a free slot refers a peer to. They fit into a
+/// message before the handshake is complete.
 pub const REFERRED_ADDRESSES: usize = 16;
 /// Limit of addresses announced to a peer, and accepted from it, in one interval.
 pub const GOSSIP_ADDRESSES: usize = 20;
 /// Number of peers to which a new address is announced, as in Bitcoin's `addr` relay. With two it
 /// reaches all nodes.
 pub const GOSSIP_PEERS: usize = 2;
-/// An address is announced if it was seen within this time.
+/// How recently an address must have been seen for the node to announce it.
 pub const GOSSIP_FRESH: Duration = Duration::from_secs(600);
 /// Limit of addresses that a peer is remembered to know.
 pub const GOSSIP_KNOWN: usize = 512;
@@ -185,7 +193,7 @@ pub const GOSSIP_KNOWN: usize = 512;
 pub const SEED_ADDRESSES: usize = 64;
 /// Port of a DNS seed's nodes, if it does not name one: the default port of `rumormill node`.
 pub const SEED_PORT: u16 = 8080;
-/// Seeds are queried if there are too few peers and fewer untried addresses than this.
+/// The number of untried addresses below which a node with too few peers queries the DNS seeds.
 pub const SEED_UNTRIED: usize = 8;
 /// How long a node with known addresses waits for a peer before it queries the seeds, as Bitcoin
 /// Core's 11 s. A seed's operator learns which nodes query it.
@@ -214,7 +222,8 @@ pub const BUCKET: usize = crate::wire::limits::MAX_RECORDS;
 pub const ALPHA: usize = 3;
 /// Limit of nodes of one /24 (IPv4) or /48 (IPv6) in a bucket.
 pub const BUCKET_PER_SUBNET: usize = 2;
-/// The same limit for the whole table, and for the candidates of a lookup.
+/// The maximum number of nodes of one /24 (IPv4) or /48 (IPv6) in the whole Kademlia routing table,
+/// and among the candidates of a lookup.
 pub const TABLE_PER_SUBNET: usize = 10;
 /// After this many unanswered queries in a row a node is removed from the table, even without a
 /// replacement.
@@ -230,33 +239,35 @@ pub const LOOKUPS: usize = 4;
 /// How soon after its first Kademlia peer a new node looks itself up. More peers may connect
 /// meanwhile.
 pub const JOIN_PAUSE: Duration = Duration::from_millis(500);
-/// Longest pause between refreshes that find nothing new, in intervals: an hour in the public
-/// profile, as in Kademlia's paper.
+/// The longest backoff between Kademlia refreshes that find nothing new, as a multiple of the
+/// lookup interval: an hour in the public profile, as in Kademlia's paper.
 pub const LOOKUP_INTERVALS: u32 = 6;
-/// Limit of outbound query connections: enough for two lookups.
+/// The maximum number of outbound connections opened just for a Kademlia query: enough for two
+/// lookups.
 pub const QUERY_CONNECTIONS: usize = 2 * ALPHA;
-/// Limit of inbound query connections. They take no slot.
+/// The maximum number of inbound connections opened just for a Kademlia query. They take no slot.
 pub const INBOUND_QUERIES: usize = 8;
 /// Limit of inbound query connections from one /24 (IPv4) or /48 (IPv6).
 pub const INBOUND_QUERIES_PER_SUBNET: usize = 2;
 /// Longest duration of an inbound query connection.
 pub const INBOUND_QUERY_TIMEOUT: Duration = Duration::from_secs(10);
-/// Queries that a peer may send at once: several lookups of one node query each peer once.
+/// The burst of Kademlia queries that a peer may send: several lookups of one node query each peer
+/// once.
 pub const FIND_NODE_BURST: u64 = 10;
-/// Time after which a peer may send another query.
+/// The time in which a peer earns another Kademlia query under its rate limit.
 pub const FIND_NODE_PAUSE: Duration = Duration::from_secs(1);
-/// This node's own record is signed again at this age.
+/// The age at which this node signs its own Kademlia record again.
 pub const RECORD_RENEWAL: Duration = Duration::from_secs(3_600);
-/// A record of this age is expired.
+/// The age at which a node's Kademlia record expires.
 pub const RECORD_STALE: Duration = Duration::from_secs(24 * 3_600);
-/// How far from the future a record may be. A node with a wrong clock must still find peers, from
-/// whom it learns of that.
+/// How far in the future a Kademlia record's timestamp may be. A node with a wrong clock must still
+/// find peers, from whom it learns that its clock is wrong.
 pub const RECORD_AHEAD: Duration = Duration::from_secs(600);
-/// Limit of remembered verified records. One takes about 200 bytes.
+/// The capacity of the cache of node records with verified signatures. One takes about 200 bytes.
 pub const VERIFIED_RECORDS: usize = 512;
 
-/// A difference of clocks above this is reported, in milliseconds: from there on, the slower node
-/// refuses the other's new blocks.
+/// The clock difference with a peer, in milliseconds, above which the node warns: from there on,
+/// the slower node refuses the other's new blocks.
 pub const CLOCK_WARNING: u64 = crate::chain::limits::MAX_FUTURE_MS;
 
 /// Limit of messages of unknown types on a connection. A newer peer may send a few.
@@ -279,48 +290,52 @@ pub const SERVED_BURST: u64 = 256 << 20;
 /// validate.
 pub const SERVED_RATE: u64 = 64 << 20;
 
-/// The headers of a chain are stored if its work is at most this many blocks below the tip's. Forks
-/// in practice are no deeper, and timestamps cannot be stretched far enough within it to make
-/// headers cheap.
+/// How many blocks' worth of work a chain may be behind the tip and still have its headers stored.
+/// Forks in practice are no deeper, and timestamps can't be stretched far enough within this range
+/// to make headers cheap.
 pub const LOW_WORK_SLACK: u128 = 16;
-/// A chain of low work is followed for twice this node's height and this many headers: five
+/// How many headers of a low-work chain are followed beyond twice this node's height: five
 /// messages. An honest chain ends before that, unless its blocks are much lighter than this node's.
 pub const LOW_WORK_HEADERS: u64 = 10_000;
-/// Headers are cheap if they have less than this share of the chain's initial difficulty, on
-/// average.
+/// The divisor below which headers count as cheap: their average difficulty is less than 1/N of the
+/// chain's initial difficulty.
 pub(super) const CHEAP_HEADER_DIVISOR: u128 = 4;
 
-/// Limit of transactions in the inventory. Published messages have an inventory of the same size.
+/// The capacity of the inventory of recently seen transaction ids. Published messages have an
+/// inventory of the same size.
 pub const SEEN_IDS: usize = 100_000;
-/// How long transactions stay in the inventory; at least half of it.
+/// How long the ids of seen transactions are remembered. One may be forgotten after half of this
+/// time.
 pub const SEEN_TIME: Duration = Duration::from_secs(300);
 
 /// Limit of transactions requested from one peer. Further ones wait, unless another peer sends them
 /// first.
 pub const TRANSACTIONS_IN_FLIGHT: usize = 100;
-/// Announced transactions that wait for each peer: about 700 KB. Polls bring back any beyond that.
+/// The maximum number of announced transactions queued to be fetched from each peer: about 700 KB.
+/// Mempool polls recover any beyond that.
 pub(super) const OFFERED_TRANSACTIONS: usize = 4_096;
-/// Rejected transactions whose reasons are looked at after each block. Older ones can be fetched
-/// again at once.
+/// The maximum number of rejected transactions whose reasons are checked again after each block.
+/// Older ones can be fetched again at once.
 pub(super) const REJECTIONS: usize = 2_000;
 /// A node polls one mempool in this many ping intervals, which adds little to the pings of all its
 /// peers.
 pub(super) const POLL_PINGS: u32 = 2;
-/// Bounds of that interval, however the pings are configured.
+/// The minimum and maximum interval between mempool polls, however the pings are configured.
 pub(super) const POLL_INTERVAL: (Duration, Duration) =
     (Duration::from_secs(4), Duration::from_secs(240));
-/// Least time between two turns of the same peer.
+/// The minimum time between two routine mempool polls of the same peer.
 pub(super) const POLL_REPEAT: Duration = Duration::from_secs(30);
-/// Pause for each known id in the answer to a poll, so that routine polls take at most half of
-/// [`REPAIR_RATE`].
+/// The delay added to the next mempool poll for each already known id in an answer, so that routine
+/// polls take at most half of [`REPAIR_RATE`].
 pub(super) const POLL_PAUSE_PER_ID: Duration = Duration::from_millis(64);
-/// Bytes per second that all repairs of a node may take: an eighth of the slowest acceptable
-/// connection.
+/// The rate limit, in bytes per second, on a node's repair traffic (polls and repeats in case
+/// something was lost): an eighth of the slowest acceptable connection.
 pub(super) const REPAIR_RATE: u64 = SLOWEST_CONNECTION / 8;
-/// Bytes that repairs may take at once: four full lists of ids.
+/// The burst allowance, in bytes, of a node's repair traffic (polls and repeats in case something
+/// was lost): four full lists of ids.
 pub(super) const REPAIR_BURST: u64 = 128 << 10;
-/// Blocks after which a peer is polled if its list was full. The first answers may be from before
-/// the block.
+/// The number of blocks after each of which a peer's mempool is polled again if its last list of
+/// ids was full. The first answers may be from before the block.
 pub(super) const BACKLOG_POLLS: u8 = 3;
 /// Longest time before an item is requested from another peer. The largest one takes 8 s over the
 /// slowest acceptable connection.
@@ -334,10 +349,10 @@ pub const TRANSACTIONS_CHECKING: usize = 20_000;
 /// Peers that a node asks to push transactions or published messages. With fewer, these take much
 /// longer to reach all nodes.
 pub const FULL_LINKS: usize = 3;
-/// The interval of final announcements and the longest one of prompt ones, unless transactions are
-/// collected for longer.
+/// The interval of gossip's final round of id announcements, and the longest interval of its first
+/// round, unless transactions are batched for longer.
 pub const LATE_ANNOUNCEMENT: Duration = Duration::from_secs(2);
-/// Transactions announced to a new peer.
+/// The maximum number of mempool transactions announced to a newly connected peer.
 pub const ANNOUNCE_TO_NEW: usize = 1_000;
 /// Bytes of transactions in one message: far below its limit, so that other messages do not wait
 /// long.
@@ -345,7 +360,7 @@ pub const TRANSACTIONS_BYTES: usize = 64 * 1024;
 /// Number of peers of a typical node.
 #[deprecated(since = "0.1.1", note = "nothing depends on it")]
 pub const TYPICAL_PEERS: usize = 8;
-/// How long all requests for the best transactions get the same answer.
+/// How long the node caches its answer to requests for the best transactions in its mempool.
 pub const MEMPOOL_ANSWER: Duration = Duration::from_secs(1);
 /// Interval at which transactions older than an hour are removed from the mempool.
 pub const MEMPOOL_EXPIRY_CHECK: Duration = Duration::from_secs(600);
@@ -353,38 +368,41 @@ pub const MEMPOOL_EXPIRY_CHECK: Duration = Duration::from_secs(600);
 /// Payments that a node keeps for its users, waiting and confirmed ones together: as many as its
 /// mempool holds.
 pub const KEPT_PAYMENTS: usize = 100_000;
-/// Blocks on top of a kept payment's block, after which the node stops to follow it. A deeper reorg
-/// returns it like any other payment.
+/// The number of confirmations after which the node stops tracking a payment that a user submitted.
+/// A deeper reorg returns it to the mempool like any other payment.
 pub const KEPT_CONFIRMATIONS: u64 = 100;
-/// Earlier payments that a node reports of each kind: kept ones, small ones and others. A dashboard
-/// keeps as many.
+/// The maximum number of past payments that a node reports in each category: submitted by users,
+/// small, and other. A dashboard keeps as many.
 pub(crate) const EARLIER_PAYMENTS: usize = 256;
-/// The largest payment that may be an automatic one, in the smallest unit. Nothing else tells those
-/// from a user's.
+/// The largest amount, in the smallest unit, that an automatically generated payment can have.
+/// Nothing else distinguishes those from a user's payments.
 #[doc(hidden)]
 pub const SMALL_PAYMENT: u64 = 25;
 /// Stored blocks with payments that a node searches for its own after a start: 11 hours of a lab
 /// chain that is never idle. Unit tests cross lower limits, here and below.
 pub(crate) const SEARCHED_BLOCKS: usize = if cfg!(test) { 40 } else { 10_000 };
-/// It reads no further blocks once it has seen this many payments, which take about 40 MB on disk.
+/// The number of payments after which a node stops searching stored blocks for its own at startup.
+/// They take about 40 MB on disk.
 pub(crate) const SEARCHED_PAYMENTS: usize = if cfg!(test) { 600 } else { 250_000 };
-/// Payments in the mempool that a node follows only to report them. A dashboard shows far fewer.
+/// The maximum number of mempool payments that a node tracks only to report them. A dashboard shows
+/// far fewer.
 pub const FOLLOWED_PAYMENTS: usize = 2_000;
-/// Followed payments with the same payer and nonce, unless a user submits more. Each new one
-/// updates all the others.
+/// The maximum number of tracked conflicting payments (same payer and nonce), unless a user submits
+/// more. Each new one updates all the others.
 pub(super) const FOLLOWED_RIVALS: usize = 32;
-/// Followed payments that are not kept, with those of dropped blocks: two full blocks of the lab
-/// chain, about 8 MB.
+/// The maximum number of tracked payments that no user submitted here, including those returned by
+/// a reorg: two full blocks of the lab chain, about 8 MB.
 pub const RETURNED_PAYMENTS: usize = 20_000;
-/// Records of payments that have lost against a rival or were reversed. The oldest ones of other
-/// accounts are removed first.
+/// The maximum number of records of payments that lost to a conflicting one or were reversed. The
+/// oldest ones of other accounts are removed first.
 pub const FAILED_PAYMENTS: usize = 1_000;
 /// The first and the longest interval between announcements of a payment that is in no block. It
 /// doubles each time. The longest one exceeds [`SEEN_TIME`], so that even a peer that has rejected
 /// the payment checks it again.
 pub const REANNOUNCEMENT: (Duration, Duration) =
     (Duration::from_secs(15), Duration::from_secs(600));
-/// Payments that are announced again at a time: 64 KB of ids for each peer.
+/// The maximum number of unconfirmed payments that are announced again at a time: 64 KB of ids for
+/// each peer.
 pub const REANNOUNCED: usize = 2_000;
 /// How long a reversed payment needs the attention of the node's user.
 pub const REVERSAL_WARNING: Duration = Duration::from_secs(3_600);
@@ -394,93 +412,96 @@ pub const REVERSAL_WARNING: Duration = Duration::from_secs(3_600);
 pub const EAGER_BLOCK_BYTES: usize = 64 * 1024;
 // Peers accept larger ones too, because other programs may have another limit.
 const _: () = assert!(EAGER_BLOCK_BYTES < crate::wire::limits::MAX_UNREQUESTED_BLOCK);
-/// Larger blocks are sent in the compact form. For smaller ones, a missing transaction would cost
-/// more than the form saves.
+/// The block size in bytes above which blocks are sent in compact form. For smaller ones, a missing
+/// transaction would cost more than the form saves.
 pub const COMPACT_BLOCK_BYTES: usize = 8 * 1024;
-/// All peers get a new block, whole or compact, if that takes at most this many bytes. It fits into
+/// The size in bytes up to which a new block, whole or compact, is sent to all peers. It fits into
 /// one packet, as its header would.
 pub(super) const TINY_BLOCK_BYTES: usize = 1_200;
-/// On a slow uplink, it must also leave within this time, or be at most twice as large as its
-/// header. Payments wait for all copies.
+/// The longest upload time for a block to count as tiny and go to all peers, unless it is at most
+/// twice as large as its header. On a slow uplink, payments wait for all copies.
 pub(super) const TINY_BLOCK_TIME: Duration = Duration::from_millis(10);
 /// Blocks at most this far from both the tip and the best header are requested in the compact form.
 pub const COMPACT_BLOCK_DISTANCE: u64 = 3;
 /// If this many bytes wait for a peer, it gets only the headers of new blocks. Unrequested blocks
 /// would delay the answers that it waits for. Four seconds at 32 kbit/s.
 pub const EAGER_BACKLOG: usize = 16 * 1024;
-/// Remembered blocks that a peer has.
+/// The number of recent blocks that the node remembers each peer to have.
 pub const KNOWN_BLOCKS_PER_PEER: usize = 64;
 /// Limit of blocks that are read from the store for one peer at a time.
 pub const LOADS_PER_PEER: usize = 32;
-/// Requests for blocks that wait for each peer: the most that any version can be set to make. One
-/// `NotFound` can decline them all.
+/// The maximum number of block requests queued for each peer: the most that any version can be
+/// configured to make. One `NotFound` can decline them all.
 pub(super) const QUEUED_REQUESTS: usize = crate::wire::limits::MAX_IDS;
-/// Bytes of blocks that are on their way to a peer: what it [requests](LONG_LINE_BYTES) on purpose,
-/// and what it has yet to confirm.
+/// The maximum bytes of blocks in flight to a peer: what it may [request](LONG_LINE_BYTES) at a
+/// time, plus what it has received but not yet confirmed.
 pub(super) const UNCONFIRMED_BYTES: usize = LONG_LINE_BYTES + 2 * MARKED_BYTES;
 const _: () = assert!(UNCONFIRMED_BYTES < OUTBOX_BYTES);
-/// Bytes of blocks that one ping confirms.
+/// The bytes of uploaded blocks after which the node sends a ping, whose pong confirms that they
+/// arrived.
 pub(super) const MARKED_BYTES: usize = 1 << 20;
-/// Requests that still wait once that limit is reached. They keep the line busy until the peer asks
-/// again.
+/// The number of a peer's block requests that stay queued once [`UNCONFIRMED_BYTES`] are in flight
+/// to it; the rest are declined. They keep the link busy until the peer asks again.
 pub(super) const KEPT_REQUESTS: usize = 4;
 
-/// Bodies requested from one peer at a time, until its answers show that the line has room for
-/// more.
+/// The initial download window: the number of block bodies requested from one peer at a time, until
+/// its answers show that the link has room for more.
 pub const BODIES_PER_PEER: usize = 16;
-/// The most that this window grows to. The requests and their answers must fit into the outboxes,
-/// beside other messages.
+/// The maximum download window, in block bodies requested from one peer. The requests and their
+/// answers must fit into the outboxes, beside other messages.
 pub(super) const LARGEST_WINDOW: usize = OUTBOX_MESSAGES / 5 * 4;
-/// What each prompt answer adds to a window, which quadruples it in a round trip.
+/// How many blocks each prompt answer adds to the download window, which quadruples it in a round
+/// trip.
 pub(super) const WINDOW_GROWTH: usize = 3;
-/// Time that a window covers beyond its round trips, for the peer's disk and the scheduling on both
-/// ends.
+/// The time that a download window covers beyond its round trips, for the peer's disk and the
+/// scheduling on both ends.
 pub(super) const WINDOW_SLACK: Duration = Duration::from_millis(100);
-/// Limit of bytes requested from one peer at a time, unless a long line needs more. It is half of
-/// the outbox of an older peer, which drops what does not fit.
+/// The maximum bytes of blocks requested from one peer at a time, unless a high-latency link needs
+/// more. It is half of the outbox of an older peer, which drops what doesn't fit.
 pub const REQUESTED_BYTES: usize = 4 << 20;
-/// The limit on a long, fast line, if the peer queues requests. It fills 100 Mbit/s with blocks of
-/// 3 MB and round trips of 0.7 s.
+/// The maximum bytes of blocks requested from one peer over a fast, high-latency link, if the peer
+/// queues requests. It fills 100 Mbit/s with blocks of 3 MB and round trips of 0.7 s.
 pub(super) const LONG_LINE_BYTES: usize = 12 << 20;
-/// Limit of bytes and blocks before a snapshot that are downloaded and not stored yet. Each commit
-/// takes as long as the disk needs.
+/// The maximum bytes of blocks from before a snapshot that are downloaded but not yet stored. Each
+/// commit takes as long as the disk needs.
 pub const HISTORY_BYTES: usize = 16 << 20;
-/// The same limit in blocks, which applies to small ones.
+/// The maximum number of blocks from before a snapshot that are downloaded but not yet stored.
+/// Small blocks reach this limit before [`HISTORY_BYTES`].
 pub const HISTORY_BLOCKS: usize = 1_024;
 /// The expected size of a body before the first one has arrived.
 pub const EXPECTED_BODY: usize = 1 << 20;
-/// What a peer sends within this time may be requested from it at a time. Many times the longest
-/// round trip, so that requests do not interrupt the transfer, and short enough for the next block
-/// not to wait long behind it.
+/// How much block data may be requested from a peer at a time, measured in its sending time. This
+/// is many times the longest round trip, so that requests don't interrupt the transfer, and short
+/// enough that the next block doesn't wait long behind it.
 pub const REQUESTED_TIME: Duration = Duration::from_secs(8);
-/// What may be requested at a time from a peer whose throughput is unknown.
+/// The bytes of blocks that may be requested at a time from a peer whose throughput is unknown.
 pub const UNMEASURED_BYTES: usize = (SLOWEST_CONNECTION * REQUESTED_TIME.as_secs()) as usize;
-/// For how long the throughput of a peer is measured. The older half counts less.
+/// The time span over which a peer's throughput is measured. The older half counts less.
 pub const THROUGHPUT_MEMORY: Duration = Duration::from_secs(16);
 /// A peer that sends other data may take this many times the expected time for a body: the
 /// throughput may fall meanwhile.
 pub const LATE_FACTOR: u32 = 4;
 /// Bodies are requested up to this many blocks above the last validated one.
 pub const BODY_WINDOW: usize = 1_024;
-/// Blocks above the tip that are requested from reliable peers only, at least: two requests to each
-/// of eight peers arrive meanwhile.
+/// The minimum number of blocks above the tip that are requested only from reliable peers: two
+/// requests to each of eight peers arrive meanwhile.
 pub const URGENT_BODIES: u64 = 256;
 /// The next block to validate is requested from another peer after this many times the usual time
 /// of other peers.
 pub const STALL_FACTOR: u32 = 4;
 /// Parts of a state requested from one peer at a time: 200 KB, which keep a fast connection busy.
 pub const STATE_PARTS_PER_PEER: usize = 4;
-/// Time for a part of a state. Then it is requested from another peer.
+/// The timeout for one part of a state snapshot, after which it is requested from another peer.
 pub const STATE_PART_TIMEOUT: Duration = Duration::from_secs(5);
 /// Round trips after which headers are requested from another peer too: 2,000 headers take a few on
 /// a usual connection.
 pub const HEADERS_TRIPS: u32 = 8;
-/// The same time while the round trip is unknown: a long one, and a chunk over the slowest
-/// acceptable connection. A peer that claims the most work and sends nothing delays the others no
-/// longer than this.
+/// The time after which headers are requested from another peer too, while the round-trip time is
+/// unknown. It allows for a long round trip and a chunk over the slowest acceptable connection. A
+/// peer that claims the most work and sends nothing delays the others no longer than this.
 pub const HEADERS_PATIENCE: Duration = Duration::from_secs(4);
-/// A peer that has sent no part of a requested block for this long no longer keeps a node from
-/// counting as in sync with the others.
+/// How long a peer may send no part of a requested block before it stops keeping the node from
+/// counting as synchronized.
 pub(super) const WITHHELD_PATIENCE: Duration = HEADERS_PATIENCE;
 /// Longest time for an answer. After it the request is given up.
 pub const ANSWER_TIMEOUT: Duration = Duration::from_secs(20);
@@ -490,15 +511,16 @@ pub const LONGEST_ANSWER_TIMEOUT: Duration = Duration::from_secs(64);
 /// How long a new node waits for proof of what its peers claim: the time for the first headers over
 /// the slowest acceptable connection.
 pub const CLAIM_TIMEOUT: Duration = LONGEST_ANSWER_TIMEOUT;
-/// Time for the other peers to send an old block that one does not have. Then it counts as dropped
-/// by all of them.
+/// How long the other peers get to send an old block that one peer doesn't have. After that, it
+/// counts as pruned by all of them.
 pub const DROPPED_TIMEOUT: Duration = Duration::from_secs(5);
-/// Pause between two searches for a snapshot after a dropped block. Each costs the peers a request.
+/// The pause between two searches for a snapshot after a needed block turned out to be pruned. Each
+/// costs the peers a request.
 pub const SNAPSHOT_RETRY: Duration = Duration::from_secs(30);
 /// How long a body is not requested again from a peer that did not send it.
 pub const REFUSAL: Duration = Duration::from_secs(5);
-/// Remembered senders of bodies that are not validated yet. Without one there is neither a penalty
-/// nor a reward.
+/// The maximum number of unvalidated block bodies whose sender is remembered. Without a sender
+/// there is neither a penalty nor a reward.
 pub const BODY_SOURCES: usize = 4_096;
 /// A block of this node that left the main chain is remembered while it is at most this many blocks
 /// below the tip. A reorg may bring it back.
@@ -508,15 +530,16 @@ pub const MINED_KEPT: u64 = 100;
 pub const INITIAL_DOWNLOAD: u64 = 32;
 /// Interval at which a node that is catching up announces its tip to other newcomers.
 pub(super) const SHARING: Duration = Duration::from_secs(1);
-/// The same for those that are downloading from it. Each hop of a convoy adds this delay.
+/// The interval at which a node that is catching up announces its tip to the peers that are
+/// downloading from it. Each hop in a chain of such nodes adds this delay.
 pub(super) const PROMPT_SHARING: Duration = Duration::from_millis(100);
 /// A peer that has announced no old block for this long has finished its catch-up, or is stuck.
 pub(super) const SHARING_TIMEOUT: Duration = Duration::from_secs(3);
-/// Peers that a node downloads from at once even over the slowest line, so that one sends while the
-/// other gets its next requests.
+/// The minimum number of peers that a node downloads from at once, even over the slowest link, so
+/// that one sends while the other gets its next requests.
 pub(super) const FEWEST_SOURCES: usize = 2;
-/// Further peers are asked for blocks as long as less than this is requested from all of them.
-/// Small blocks wait for round trips, not for the line.
+/// The total of requested bytes below which further peers are asked for blocks. Small blocks are
+/// limited by round trips, not by bandwidth.
 pub(super) const SMALL_DOWNLOAD: usize = 2 * SMALL_CHUNK;
 /// If no old block was validated for this long, the node mines although there is a heavier branch:
 /// its bodies may not exist.
@@ -533,7 +556,8 @@ pub const MAINTENANCE: Duration = Duration::from_secs(1);
 /// The chain has stalled after this many block times without a block, or after [`STALLED`] if that
 /// is longer. By chance, that happens once in 100,000 blocks.
 pub const STALLED_BLOCK_TIMES: u32 = 12;
-/// See [`STALLED_BLOCK_TIMES`].
+/// The minimum time without a block before the chain counts as stalled; see
+/// [`STALLED_BLOCK_TIMES`].
 pub const STALLED: Duration = Duration::from_secs(30);
 /// Speed at which a block is mined at the request of the user: more than a machine can do.
 pub const URGENT_MINING: Mining = Mining { tries_per_second: 100_000_000 };
@@ -541,22 +565,24 @@ pub const URGENT_MINING: Mining = Mining { tries_per_second: 100_000_000 };
 /// found for this many block times. More would lower the difficulty with fewer blocks, but each
 /// would take longer.
 pub const LOWERING_BLOCK_TIMES: u64 = 2;
-/// Blocks on request may raise the difficulty to this many percent. It varies by a sixth anyway,
-/// and a few blocks at once are always possible.
+/// The highest difficulty that blocks mined on request may cause, in percent of the usual one. It
+/// varies by a sixth anyway, and a few blocks at once are always possible.
 pub const REQUESTED_DIFFICULTY_PERCENT: u64 = 117;
-/// Of a very low difficulty, this many hashes more are allowed.
+/// The increase in difficulty, in hashes, that blocks mined on request may always cause, which
+/// matters when the difficulty is very low.
 pub const REQUESTED_HASHES: u64 = 16;
-/// The difficulty has adjusted this many blocks after each requested one. Lowering it takes about
-/// as many blocks as raising it.
+/// The number of blocks that the difficulty is given to recover from each block mined on request.
+/// Lowering it takes about as many blocks as raising it.
 pub const REQUEST_ADJUSTMENT: u64 = 3;
-/// Least interval between templates with new transactions.
+/// The minimum interval between mining templates that are rebuilt to include new transactions.
 pub const TEMPLATE_RENEWAL: Duration = Duration::from_secs(1);
 /// Old blocks that a node collects for one commit. Each commit rewrites whole pages, however small
 /// its blocks are.
 pub(super) const COLLECTED_BLOCKS: usize = 4_096;
-/// The same limit in bytes.
+/// The maximum bytes of old blocks that a node collects for one commit to the store.
 pub(super) const COLLECTED_BYTES: usize = 1 << 20;
-/// How long it collects them at most. After a crash, it downloads these blocks again.
+/// The longest time that a node collects old blocks before committing them to the store. After a
+/// crash, it downloads these blocks again.
 pub(super) const COLLECTED_TIME: Duration = Duration::from_millis(500);
 /// Pause before a failed read or write of the store is repeated.
 pub const STORE_RETRY: Duration = Duration::from_secs(5);
@@ -570,16 +596,16 @@ pub(super) const TIP_CHECK: (Duration, Duration) =
 /// Interval at which a peer on a rival branch is asked whether it still is. One header answers
 /// that.
 pub(super) const RIVAL_PROBE: Duration = Duration::from_secs(5);
-/// Interval at which such a branch is weighed again while it is the lighter one, in case an
-/// announcement was missed.
+/// The interval at which the work of a peer's rival branch (one without this node's final block) is
+/// checked again while it is the lighter one, in case an announcement was missed.
 pub(super) const RIVAL_WEIGHING: Duration = Duration::from_secs(30);
 /// Time that a peer gets to leave a rival branch before that is reported. It usually learns of the
 /// final block a moment later.
 pub(super) const RIVAL_GRACE: Duration = Duration::from_secs(10);
-/// Least time between two reports of the same phase.
+/// The minimum time between two progress reports in the same phase of synchronization.
 pub const SYNC_REPORT: Duration = Duration::from_millis(250);
-/// The latest blocks, which a node reports: those of its stored chain when it starts, and the
-/// transfers in them during a download.
+/// The number of recent blocks that a node reports: those of its stored chain when it starts, and
+/// the transfers in them during a download.
 pub const REPORTED_BLOCKS: u64 = 100;
 /// Transfers of a block that a node reports: about half a megabyte.
 pub const REPORTED_TRANSFERS: usize = 5_000;
@@ -591,35 +617,39 @@ pub const REPORTED_BRANCHES: usize = 4;
 /// Messages of custom protocols and their relay that a peer may send at once. Honest peers that
 /// pass on what many others publish stay below it.
 pub const PROTOCOL_BURST: u64 = 50_000;
-/// The same per second: a few percent of a core.
+/// The rate limit, per second, on a peer's messages of custom protocols and their relay. Handling
+/// that many takes a few percent of a core.
 pub const PROTOCOL_RATE: u64 = 12_000;
 /// New published messages that are accepted from a peer at once, each counted as one and another
 /// one for each KiB. Further ones are fetched later. The sum over all peers is below
 /// [`PROTOCOL_BURST`], since every peer gets these messages.
 pub const PUBLISH_BURST: u64 = 1_000;
-/// The same per second.
+/// The rate limit, per second, on new published messages from a peer, each weighted by
+/// [`publish_cost`].
 pub const PUBLISH_RATE: u64 = 250;
-/// What a published message with this many bytes of data counts against [`PUBLISH_BURST`] and
+/// Returns how much a published message with `bytes` of data counts against [`PUBLISH_BURST`] and
 /// [`PUBLISH_RATE`].
 pub const fn publish_cost(bytes: usize) -> u64 {
     1 + bytes as u64 / 1_024
 }
-/// Announcements of unknown messages that are accepted from a peer: at once, and per second.
+/// The burst of announcements of unknown messages that earlier releases accepted from a peer.
 #[deprecated(
     since = "0.1.6",
     note = "a node remembers the last `PUBLICATIONS` announcements of every peer"
 )]
 pub const ANNOUNCE_BURST: u64 = 2_000;
-/// See [`ANNOUNCE_BURST`].
+/// The announcements of unknown messages per second that earlier releases accepted from a peer; see
+/// [`ANNOUNCE_BURST`].
 #[deprecated(
     since = "0.1.6",
     note = "a node remembers the last `PUBLICATIONS` announcements of every peer"
 )]
 pub const ANNOUNCE_RATE: u64 = 1_000;
-/// Published messages with more data are announced instead of pushed. They exceed what TCP sends in
-/// its first flight, so their redundant copies would cost more than the round trip that they save.
+/// The size in bytes above which published messages are announced instead of pushed. Such messages
+/// exceed what TCP sends in its first flight, so their redundant copies would cost more than the
+/// round trip that they save.
 pub(super) const PUSHED_DATA: usize = 16 << 10;
-/// The shortest interval of late announcements.
+/// The shortest interval between gossip's batches of delayed id announcements.
 pub const PUBLISH_ANNOUNCE: Duration = Duration::from_millis(100);
 /// Published messages that are kept for peers that missed them: at most 64 MiB.
 pub const PUBLICATIONS: usize = 1_024;
@@ -634,7 +664,7 @@ pub(super) const FORMER_READERS: usize = 4_096;
 pub const ANNOUNCERS: usize = 8;
 /// Kinds of custom messages that are counted separately. Peers choose their names.
 pub const CUSTOM_KINDS: usize = 32;
-/// Time for a receipt. Then the message is sent again.
+/// The timeout for a message's delivery receipt, after which the message is sent again.
 pub const RECEIPT_TIMEOUT: Duration = Duration::from_secs(3);
 /// How often a message with a receipt is sent before it counts as lost.
 pub const RECEIPT_TRIES: u32 = 3;
@@ -644,47 +674,53 @@ pub const UNCONFIRMED_MESSAGES: usize = 1_024;
 /// cannot replace them before the last repetition.
 pub const CONFIRMED_MESSAGES: usize = 100_000;
 
-/// Values that the protocols of a node can set: more than a screen has columns for.
+/// The maximum number of named values that the custom protocols of a node can set: more than a
+/// screen has columns for.
 pub const PROTOCOL_VALUES: usize = 16;
 
-/// Bytes of the name of such a value.
+/// The maximum length in bytes of the name of a value that a custom protocol sets.
 pub const MAX_VALUE_NAME: usize = 32;
 
-/// Bytes of such a value: an id fits, in hexadecimal digits.
+/// The maximum length in bytes of a text value that a custom protocol sets: an id in hexadecimal
+/// fits.
 pub const MAX_VALUE_TEXT: usize = 64;
 
 /// Peers that check a node's address at a time. One honest peer among them is enough.
 pub const CHECKING_PEERS: usize = 3;
 
-/// Intervals of the traversal after which a check without a result is requested again.
+/// The number of NAT traversal intervals after which an inconclusive reachability check is
+/// requested again.
 pub const CHECK_RETRY_INTERVALS: u32 = 2;
 
-/// Checks that a node makes for its peers at a time. Each holds a socket until its dial times out.
+/// The maximum number of reachability checks that a node performs for its peers at a time. Each
+/// holds a socket until its dial times out.
 pub const DIAL_BACKS: usize = 16;
 
-/// Checks that a peer may request at once: one, and another after its port has changed.
+/// The burst of reachability checks that a peer may request: one, and another after its port has
+/// changed.
 pub const DIAL_BACK_BURST: u64 = 2;
 
 /// Attempts at hole punching with one node before a long pause. If the routers allow it at all, the
 /// first one usually succeeds.
 pub const PUNCH_ATTEMPTS: u32 = 3;
 
-/// Failed dials that one common peer can cause at once, and in each long pause: all attempts at
-/// hole punching with two nodes.
+/// The number of failed hole punching dials that one introducing peer can cause at once, and in
+/// each backoff period: all attempts with two nodes.
 pub const PUNCH_BUDGET_OF_PEER: u64 = 2 * PUNCH_ATTEMPTS as u64;
 
-/// The same for all peers together, because a peer that connects again has a new budget.
+/// The number of failed hole punching dials that all introducing peers together can cause at once,
+/// and in each backoff period. It's needed because a peer that reconnects has a new budget.
 pub const PUNCH_BUDGET: u64 = 3 * PUNCH_BUDGET_OF_PEER;
 
 /// How long peers cannot bring back an address that the user has removed.
 pub(crate) const FORGOTTEN_ADDRESS: Duration = Duration::from_secs(86_400);
 
-/// Blocks that a protocol waits for, because they have not arrived or are not validated. Later ones
-/// usually descend from earlier ones.
+/// The maximum number of blocks that a protocol can wait to finalize, because they haven't arrived
+/// or aren't validated. Later ones usually descend from earlier ones.
 pub(crate) const FINAL_CANDIDATES: usize = 64;
 
-/// Headers that the search for such a block holds until they connect to the ledger: 2 MB, and one
-/// round trip for each.
+/// The maximum number of headers held while searching for a block that a protocol has named, until
+/// they connect to the ledger: 2 MB, and one round trip for each.
 pub(crate) const SOUGHT_HEADERS: usize = 10_000;
 
 /// Bytes of a value that a protocol stores. Each change writes the whole value again.
@@ -697,15 +733,15 @@ pub const STORED_BYTES: usize = 16 << 20;
 /// program sends half as many in a second.
 pub(crate) const HELD_MESSAGES: usize = 10_000;
 
-/// How long the message of a node to itself takes, like one over loopback. With none, answers to
-/// answers would stop the time.
+/// The delay of a message that a node sends to itself, like that of loopback. Without any, answers
+/// to answers would keep time from advancing.
 pub(crate) const OWN_MESSAGE_DELAY: Duration = Duration::from_micros(50);
 
 /// Bytes of a key in [`Event::Agreed`](super::Event::Agreed): room for a few ids, and little enough
 /// to keep many.
 pub(crate) const MAX_AGREED_KEY: usize = 256;
-/// Bytes of its value. A violation can only show where two values differ if it has them up to
-/// there.
+/// The maximum bytes of a value in [`Event::Agreed`](super::Event::Agreed). A violation can only
+/// show where two values differ if they are kept up to that point.
 pub(crate) const MAX_AGREED_VALUE: usize = 16 << 10;
 
 /// Bytes of a message's data in [`Event::ProtocolMessage`](super::Event::ProtocolMessage): as much

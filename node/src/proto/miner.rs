@@ -1,4 +1,7 @@
-//! Decides when to mine, and on which template. The driver does the hashing.
+//! Mining: decides when to mine, and builds the block template.
+//!
+//! The driver does the hashing, with the seals in `chain`. A block that it finds is validated like
+//! any other, and `relay` then announces it to peers.
 
 use super::block_requests::BlockRequests;
 use super::context::Context;
@@ -14,31 +17,32 @@ use crate::chain::{Block, BlockId, Ledger, Mempool, SealKind};
 use crate::small_set::SmallSet;
 use std::time::Duration;
 
-/// What the decision to mine depends on.
+/// The state of the rest of the node that decides whether it should mine.
 pub(super) struct Conditions {
     pub(super) has_peers: bool,
     pub(super) has_bootstrap: bool,
     /// Until when the node waits for the blocks of a heavier branch, if it does.
     pub(super) catching_up_until: Option<Time>,
-    /// When the main chain changed.
+    /// When the main chain's tip last changed.
     pub(super) tip_since: Time,
 }
 
-/// The difficulty that blocks on request may have raised.
+/// Tracks a rise in difficulty that blocks mined on request may have caused.
 struct Raised {
-    /// The difficulty before.
+    /// The difficulty before the first block was requested.
     from: u64,
-    /// Whether there were more than [`Miner::requests_at_once`] allows.
+    /// Whether more blocks were requested than [`Miner::requests_at_once`] allows without raising
+    /// the difficulty.
     by_requests: bool,
-    /// Height of the tip at the last request.
+    /// The height of the tip when a block was last requested.
     requested_at: u64,
-    /// Whether it was twice as high since then.
+    /// Whether excess block requests have made the difficulty more than double.
     is_high: bool,
-    /// Height at which it has adjusted to the speed of the miners in any case.
+    /// The height by which the difficulty has certainly readjusted to the speed of the miners.
     adjusted_at: u64,
 }
 
-/// What a block is built on that a protocol requests.
+/// The parent on which a protocol asks for a block to be built.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Parent {
     /// Whichever block is the tip.
@@ -57,12 +61,12 @@ impl Parent {
 
 #[derive(Default)]
 pub(super) struct Miner {
-    /// The block that a protocol has requested, which comes before all others.
+    /// The parent of the block that a protocol has requested, which is mined before any other.
     pub(super) request: Option<Parent>,
     is_running: bool,
-    /// From when the template may be renewed.
+    /// The earliest time at which the mining template may be rebuilt with new transactions.
     renewable: Time,
-    /// The time of [`Timer::Template`], if the template lacks transactions.
+    /// When [`Timer::Template`] is due to rebuild the mining template, if it lacks transactions.
     renewal: Option<Time>,
     /// When the block will be found, if the driver knows that; see
     /// [`Input::BlockDue`](super::Input::BlockDue).
@@ -71,7 +75,7 @@ pub(super) struct Miner {
     /// The blocks that are to be mined as fast as possible.
     pub(super) requested: BlockRequests,
     raised: Option<Raised>,
-    /// Blocks of this node that have had no [`Event::BlockMined`] yet.
+    /// The blocks mined by this node for which no [`Event::BlockMined`] has been emitted yet.
     unreported: SmallSet<BlockId>,
 }
 
@@ -123,8 +127,8 @@ impl Miner {
         self.update(cx, ledger, mempool, conditions);
     }
 
-    /// How many blocks on request, up to `count`, can follow each other at once without raising the
-    /// difficulty noticeably. `now` is Unix milliseconds.
+    /// Returns how many requested blocks, up to `count`, can be mined back to back without raising
+    /// the difficulty noticeably. `now` is in Unix milliseconds.
     pub(super) fn requests_at_once(&self, ledger: &Ledger, now: u64, count: u32) -> u32 {
         let usual = self.usual_difficulty(ledger);
         let highest = (usual.saturating_mul(REQUESTED_DIFFICULTY_PERCENT) / 100)
@@ -132,13 +136,14 @@ impl Miner {
         ledger.requests_without_exceeding(highest, usual, now, count)
     }
 
-    /// The difficulty without requests.
+    /// Returns the difficulty as it was before any blocks mined on request raised it.
     fn usual_difficulty(&self, ledger: &Ledger) -> u64 {
         self.raised.as_ref().map_or_else(|| ledger.difficulty(), |raised| raised.from)
     }
 
-    /// How long until this node makes a block itself, if blocks on request have raised the
-    /// difficulty. At its usual speed, the search could take hours.
+    /// Returns how long until this node mines a block at full speed to bring the difficulty back
+    /// down, or `None` unless requested blocks have raised it. At the usual speed, the search could
+    /// take hours.
     fn time_to_lower_difficulty(
         &mut self,
         cx: &mut Context,
@@ -153,7 +158,7 @@ impl Miner {
         // The difficulty varies by a sixth without requests.
         raised.is_high |= raised.by_requests && difficulty > raised.from.saturating_mul(2);
         let limit = if raised.is_high { raised.from.saturating_mul(3) / 2 } else { raised.from };
-        // The dates of requested blocks lower and raise it by turns.
+        // The timestamps of requested blocks alternately lower and raise the difficulty.
         let is_settled = height >= raised.requested_at + MEDIAN_SPAN as u64;
         let is_over = height >= raised.adjusted_at
             || is_settled && (!raised.by_requests || difficulty <= limit);
@@ -175,7 +180,7 @@ impl Miner {
         is_high.then(|| interval.saturating_sub(cx.now.since(conditions.tip_since)))
     }
 
-    /// The main chain has changed.
+    /// Restarts mining on the new tip after the main chain has changed.
     pub(super) fn on_new_tip(
         &mut self,
         cx: &mut Context,
@@ -283,7 +288,7 @@ impl Miner {
         }
     }
 
-    /// The node did not run for this long, and its timers were postponed.
+    /// Postpones the miner's deadlines by `pause`, a time during which the node wasn't running.
     pub(super) fn extend_deadlines(&mut self, pause: Duration) {
         [&mut self.renewal, &mut self.due]
             .into_iter()
@@ -291,14 +296,16 @@ impl Miner {
             .for_each(|time| *time = *time + pause);
     }
 
-    /// There are new transactions. The template is renewed soon, but not too often.
+    /// Schedules a new mining template after transactions have arrived, limiting how often it is
+    /// rebuilt.
     pub(super) fn on_new_transactions(&mut self, cx: &mut Context) {
         if self.is_running && self.renewal.is_none() {
             self.schedule_renewal(cx);
         }
     }
 
-    /// The driver will find the block of the current template at this time.
+    /// Records that the driver will find the current template's block at `due`, so that
+    /// transactions are selected only shortly before.
     pub(super) fn on_block_due(&mut self, cx: &mut Context, due: Time) {
         self.due = Some(due);
         if self.renewal.is_some() {
@@ -308,7 +315,7 @@ impl Miner {
 
     fn schedule_renewal(&mut self, cx: &mut Context) {
         self.cancel_renewal(cx);
-        // When the block is found, its template is as old as one that is renewed all the time is on
+        // When the block is found, its template is then as old as a regularly renewed one is on
         // average.
         let last_moment = cx.now
             + self.due.map_or(Duration::ZERO, |due| due.since(cx.now + TEMPLATE_RENEWAL / 2));
@@ -335,13 +342,13 @@ impl Miner {
         }
     }
 
-    /// Whether a protocol has requested a block on this parent.
+    /// Returns whether a protocol has requested a block on `parent`.
     pub(super) fn is_requested(&self, ledger: &Ledger, parent: &BlockId) -> bool {
         self.request.is_some_and(|requested| requested.id(ledger) == *parent)
     }
 
-    /// This node mined a block, or a user has submitted one. Blocks far below the tip are
-    /// forgotten.
+    /// Remembers a block that this node mined or a user submitted, to report it once it joins the
+    /// main chain. Blocks far below the tip are forgotten.
     pub(super) fn note_mined(&mut self, ledger: &Ledger, id: BlockId) {
         let tip = ledger.tip().height;
         self.unreported
@@ -352,8 +359,9 @@ impl Miner {
         }
     }
 
-    /// A block joined the main chain, or is validated for a protocol. Reports it once if this node
-    /// mined it, and returns whether it did.
+    /// Emits [`Event::BlockMined`] if this node mined `block` and hasn't reported it yet, and
+    /// returns whether it did. Called when a block joins the main chain, or is validated for a
+    /// protocol.
     pub(super) fn report_own(&mut self, cx: &mut Context, ledger: &Ledger, block: &Block) -> bool {
         let id = ledger.id_of(&block.header);
         let is_own = self.unreported.remove(&id);

@@ -1,4 +1,5 @@
-//! The state machine of a node, without any I/O.
+//! The state machine of a node, without any I/O: peer management, discovery, gossip, chain sync,
+//! mining and custom protocols.
 //!
 //! [`State::handle`] takes one [`Input`] and the current time, and appends [`Output`]s. Time is an
 //! argument, all randomness comes from one seeded generator, and no collection is iterated in hash
@@ -11,16 +12,25 @@
 //! |---|---|
 //! | `peers` | connections, handshake, slots, health, reputation, bans |
 //! | `discovery` | address book, peer exchange, DNS seeds, Kademlia, dialer |
-//! | `traversal` | whether others can dial this node; connections between nodes behind routers |
-//! | `relay` | announces and serves blocks and transactions |
+//! | `traversal` | NAT traversal: reachability checks and hole punching |
+//! | `relay` | gossips new blocks and transactions, and serves requests for them |
 //! | `payments` | keeps the payments of users, and reports what becomes of them |
-//! | `sync` | downloads and validates chains |
-//! | `miner` | decides when to mine, and on which template |
-//! | `protocols` | custom protocols, and the relay of published messages |
+//! | `sync` | chain sync: downloads and validates headers and blocks, new or old |
+//! | `miner` | mining: decides when to mine, and builds the block template |
+//! | `protocols` | custom protocols, and the gossip of their published messages |
 //!
-//! `peers` is below the other components: `peer_data` has what they remember about each peer.
-//! `relay` and `protocols` share `gossip`, which spreads their items and fetches the missing ones.
-//! No two modules use each other.
+//! A block is created by `miner`, sent to peers by `relay`, and received and validated by `sync`.
+//!
+//! Where to look for gossip depends on what spreads:
+//!
+//! - Blocks: `relay`.
+//! - Transactions and published messages: `gossip` has the algorithm, which chooses the peers that
+//!   get an item in full or only its id, and fetches missing items. `relay` runs it for
+//!   transactions, and `protocols` for published messages.
+//! - Peer addresses: `discovery`.
+//!
+//! `peers` is below the other components: `peer_data` has what they remember about each peer. No
+//! two modules use each other.
 
 mod barrier;
 mod block_details;

@@ -20,10 +20,10 @@ pub(super) struct ReadRetries {
     /// Whether the store has reported a failure since its last answer.
     has_failed: bool,
     unreadable: BTreeSet<BlockId>,
-    /// The block that was tried last. The next attempt continues after it, so that damaged blocks
-    /// don't hold up the others.
+    /// The unreadable block that was retried last. The next attempt continues after it, so that
+    /// damaged blocks don't hold up the others.
     last_tried: BlockId,
-    /// The request of the attempt in progress.
+    /// The id of the store request that is retrying unreadable blocks, if one is in progress.
     pub(super) loading: Option<u64>,
     /// Whether [`Timer::ReadRetry`] is set.
     has_timer: bool,
@@ -38,8 +38,8 @@ impl ReadRetries {
         }
     }
 
-    /// Takes note of any answer of the store. Returns whether a read has failed, so that the blocks
-    /// that the answer lacks may well exist.
+    /// Queues the blocks missing from the store's answer for a retry if a read has failed. Returns
+    /// whether one has, in which case those blocks may well exist.
     pub(super) fn note_answer(
         &mut self,
         cx: &mut Context,
@@ -62,8 +62,8 @@ impl ReadRetries {
         self.try_next(cx);
     }
 
-    /// The store has answered an attempt. Returns whether it has found a block, or has found out
-    /// that one doesn't exist.
+    /// Handles the store's answer to a retried read. Returns whether any block was either found or
+    /// shown not to exist.
     pub(super) fn on_loaded(
         &mut self,
         cx: &mut Context,

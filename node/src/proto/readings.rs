@@ -9,7 +9,7 @@ use std::fmt;
 use std::net::SocketAddr;
 use std::time::Duration;
 
-/// What [`Command::Read`](super::Command::Read) reports.
+/// A group of counters that [`Command::Read`](super::Command::Read) can report.
 #[derive(
     Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, serde::Serialize, serde::Deserialize,
 )]
@@ -26,14 +26,14 @@ pub enum Counters {
     NextBlock,
 }
 
-/// What a node knows of its own condition.
+/// A node's own view of its condition: its failures and its problems with peers.
 #[derive(Clone, Debug, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub struct Condition {
-    /// The node was given no address, and no other node has joined it. It is the first of its
-    /// network, and needs no peers.
+    /// Whether the node is the first of its network, and so needs no peers: it was given no
+    /// address, and no other node has joined it.
     #[serde(default)]
     pub is_first: bool,
-    /// What fails at the moment.
+    /// The node's components that are currently failing.
     #[serde(default)]
     pub failures: Vec<Failure>,
     /// The peers that something is wrong with.
@@ -48,13 +48,13 @@ pub struct Condition {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 #[non_exhaustive]
 pub struct PeerCondition {
-    /// The connection.
+    /// The connection to the peer that has a problem.
     pub connection: ConnectionId,
     /// How long the peer has sent nothing, if a pong is overdue.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub silence: Option<Duration>,
-    /// How many seconds its clock is ahead by its own account, if the clocks differ enough for one
-    /// side to refuse the other's blocks.
+    /// How many seconds the peer says its clock is ahead, if the clocks differ enough for one side
+    /// to refuse the other's blocks.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub clock_offset: Option<i64>,
     /// Why the node cannot follow the chain that the peer has proved.
@@ -63,7 +63,7 @@ pub struct PeerCondition {
 }
 
 impl PeerCondition {
-    /// The condition of a peer that nothing is wrong with.
+    /// Creates the condition of a peer without any problems.
     pub const fn new(connection: ConnectionId) -> Self {
         Self { connection, silence: None, clock_offset: None, obstacle: None }
     }
@@ -79,16 +79,16 @@ impl PeerCondition {
 pub enum Obstacle {
     /// The chain has more work, but its blocks are too far ahead of the node's clock.
     Clock {
-        /// Height of its last verified header.
+        /// The height of the last verified header on the chain that is ahead of the clock.
         height: u64,
-        /// How far its latest header is ahead of the clock.
+        /// How far the chain's latest header is ahead of the node's clock.
         ahead: Duration,
     },
     /// The chain lacks the node's final block.
     FinalBlock {
-        /// Height of the last block that it shares with the node's chain.
+        /// The height of the last block that the peer's chain shares with the node's.
         fork: u64,
-        /// Whether it was shown to have more work than the node's chain.
+        /// Whether the peer's chain was shown to have more work than the node's.
         has_more_work: bool,
     },
 }
@@ -102,33 +102,34 @@ impl Condition {
 /// An entry of the address book.
 #[derive(Clone, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub struct BookEntry {
-    /// Where a node listens.
+    /// The address at which a node listens.
     pub address: SocketAddr,
-    /// The node that was found there, or is expected.
+    /// The node that was found at the address, or is expected there.
     pub node: Option<NodeId>,
     /// Where the address came from; `None` if the user gave it.
     pub source: Option<AddressSource>,
-    /// Time since a node was known to be there, also from what others say.
+    /// The time since a node was last known to be at the address, including from what others say.
     pub last_seen: Option<Duration>,
-    /// Whether a dial has succeeded, also in an earlier run.
+    /// Whether a dial of the address has ever succeeded, including in an earlier run.
     pub has_answered: bool,
-    /// Time since a connection with it last worked in this run, whichever side had dialed.
+    /// The time since a connection with the address last worked in this run, whichever side dialed.
     pub last_success: Option<Duration>,
     /// Failed dials and short connections in a row.
     pub failures: u32,
-    /// Whether the node dials it.
+    /// Whether the address is idle, being dialed or connected.
     pub state: DialState,
 }
 
-/// What a node does with an address.
+/// Whether an address in the address book is idle, being dialed or connected.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum DialState {
-    /// It is not dialed within this time. After that, it is dialed when the node needs a peer.
+    /// The address isn't dialed for the given backoff time. After that, it is dialed when the node
+    /// needs a peer.
     Idle(Duration),
-    /// An attempt has no result yet.
+    /// The address is being dialed, with no result yet.
     Dialing,
-    /// The node there is a peer, whichever side has dialed.
+    /// The node at the address is a peer, whichever side dialed.
     Connected,
 }
 
@@ -136,19 +137,19 @@ pub enum DialState {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 #[serde(tag = "state", rename_all = "kebab-case")]
 pub enum Reachability {
-    /// No peer has tested it.
+    /// No peer has tested whether the node can be dialed.
     #[default]
     Unknown,
-    /// A peer has dialed the node.
+    /// A peer has successfully dialed the node.
     Reachable {
-        /// Where.
+        /// The address at which a peer reached the node.
         address: SocketAddr,
     },
     /// Peers have failed to dial the node, and see it at another address than its own.
     BehindRouter {
         /// Where a peer sees the node's connection come from.
         address: SocketAddr,
-        /// Whether that is the port on which the node listens.
+        /// Whether the router keeps the port, so that peers see the one on which the node listens.
         keeps_port: bool,
     },
     /// Peers have failed to dial the node, although they see it at its own address. A firewall may
@@ -157,8 +158,8 @@ pub enum Reachability {
         /// Where a peer sees the node's connection come from.
         address: SocketAddr,
     },
-    /// No peer can test it, because the node listens on IPv4 and reaches its peers over IPv6, or
-    /// the other way round.
+    /// No peer can test whether the node is reachable, because it listens on IPv4 and reaches its
+    /// peers over IPv6, or the other way round.
     WrongFamily {
         /// Where the node listens.
         address: SocketAddr,
@@ -166,7 +167,7 @@ pub enum Reachability {
 }
 
 impl Reachability {
-    /// The name of the state, as in JSON.
+    /// Returns the name of the reachability state, as it appears in JSON.
     pub const fn name(&self) -> &'static str {
         match self {
             Self::Unknown => "unknown",
@@ -177,7 +178,7 @@ impl Reachability {
         }
     }
 
-    /// The address at which peers see the node.
+    /// Returns the address at which peers see the node, if known.
     pub const fn address(&self) -> Option<SocketAddr> {
         match self {
             Self::Unknown | Self::WrongFamily { .. } => None,
@@ -187,7 +188,7 @@ impl Reachability {
         }
     }
 
-    /// Whether peers have failed to dial the node through a router.
+    /// Returns whether peers have failed to dial the node because it is behind a router.
     pub const fn is_behind_router(&self) -> bool {
         matches!(self, Self::BehindRouter { .. })
     }
@@ -220,38 +221,42 @@ impl fmt::Display for Reachability {
     }
 }
 
-/// A part of a node that fails until it is reported to work again.
-/// [`Event::Warning`](super::Event::Warning) reports the beginning and the end.
+/// A failing component of a node. The failure lasts until the component is reported to work again,
+/// and an [`Event::Warning`](super::Event::Warning) marks both its beginning and its end.
 #[derive(Clone, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub struct Failure {
-    /// The part: one of the constants below, or the name that a program gives to its own.
+    /// The name of the failing component: one of the constants of [`Failure`], or a name that a
+    /// program gives to a component of its own.
     pub part: Cow<'static, str>,
-    /// What fails, and why.
+    /// The error message, which says what is failing and why.
     pub error: String,
 }
 
 impl Failure {
-    /// Storing blocks.
+    /// The name of the failure to store blocks.
     pub const STORE: &str = "store";
-    /// Synchronizing, because the peers have dropped the blocks that come next.
+    /// The name of the failure to synchronize because the peers have pruned the blocks that come
+    /// next.
     pub const SYNC: &str = "sync";
-    /// Saving the address book.
+    /// The name of the failure to save the address book.
     pub const ADDRESS_BOOK: &str = "address-book";
-    /// Mining, although it is turned on.
+    /// The name of the failure to mine although mining is turned on.
     pub const MINING: &str = "mining";
-    /// Keeping the block time, because blocks on request have raised the difficulty.
+    /// The name of the failure to keep the block time because blocks mined on request have raised
+    /// the difficulty.
     pub const DIFFICULTY: &str = "difficulty";
-    /// Following the chain, because its last blocks are too far ahead of the node's clock.
+    /// The name of the failure to follow the chain because its last blocks are too far ahead of the
+    /// node's clock.
     pub const CLOCK: &str = "clock";
-    /// Accepting connections.
+    /// The name of the failure to accept connections.
     pub const LISTENER: &str = "listener";
-    /// Resolving the names of peers.
+    /// The name of the failure to resolve the host names of peers.
     pub const NAMES: &str = "names";
-    /// Getting addresses from DNS seeds, while they are needed.
+    /// The name of the failure to get addresses from DNS seeds while they are needed.
     pub const SEEDS: &str = "dns-seeds";
-    /// Forwarding of the port by a gateway.
+    /// The name of the failure to have a gateway forward the node's port.
     pub const PORT_MAPPING: &str = "port-mapping";
-    /// Finding a usable address for what the node is to announce.
+    /// The name of the failure to find a usable address for the node to announce.
     pub const ANNOUNCE: &str = "announce";
 }
 
@@ -286,18 +291,18 @@ pub struct PeerTraffic {
 /// The messages of one kind on one connection.
 #[derive(Clone, Debug, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub struct KindTraffic {
-    /// The kind's name.
+    /// The name of the message kind.
     pub kind: Cow<'static, str>,
-    /// Messages received and sent.
+    /// The numbers of messages received and sent, in that order.
     pub messages: (u64, u64),
-    /// Their bytes before compression.
+    /// The bytes received and sent, in that order, before compression.
     pub bytes: (u64, u64),
 }
 
 /// A named counter.
 #[derive(Clone, Debug, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub struct NamedCount {
-    /// What is counted.
+    /// The name of the counter.
     pub name: Cow<'static, str>,
     /// The count since the node started.
     pub count: u64,
@@ -306,20 +311,22 @@ pub struct NamedCount {
 /// Messages of one kind since the node started.
 #[derive(Clone, Debug, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub struct KindCount {
-    /// The kind's name.
+    /// The name of the message kind.
     pub kind: Cow<'static, str>,
     /// Number of received messages.
     pub count: u64,
-    /// Bytes of their frames.
+    /// The total bytes of the received messages' frames.
     pub bytes: u64,
     /// Number of sent messages, each receiver counted. Those that a full outbox dropped later are
     /// included.
     #[serde(default)]
     pub sent: u64,
-    /// Blocks, transactions, ids and published messages in received messages that were not new.
+    /// The number of blocks, transactions, ids and published messages that were received but
+    /// already known.
     #[serde(default)]
     pub duplicates: u64,
-    /// Messages, blocks and transactions that were dropped for other reasons.
+    /// The number of messages, blocks and transactions dropped for each reason other than being
+    /// duplicates.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub dropped: BTreeMap<DropReason, u64>,
 }

@@ -8,19 +8,21 @@
 use super::context::{Context, genesis_in_realm};
 use crate::wire::{Capabilities, Hello};
 
-/// Everything that involves a node record, or a dial to the visitor.
+/// The capabilities that are withheld from a visitor (a peer outside the node's realm): all that
+/// involve a node record, or a dial to the visitor.
 const NOT_FOR_VISITORS: u64 = Capabilities::DHT.0
     | Capabilities::ADDRESS_CHECKS.0
     | Capabilities::UNCHECKED_PORT.0
     | Capabilities::PUNCHING.0
     | Capabilities::LOCAL_ADDRESSES.0;
 
-/// Why a node of a realm was refused. The peer can't tell, because it doesn't recognize the realm's
-/// id.
+/// The explanation shown when a peer outside this node's realm (its named network) refuses it. The
+/// peer can't give that reason, because it doesn't recognize the realm's genesis id.
 pub(super) const PEER_IS_OUTSIDE: &str =
     "it isn't in this copy of the cluster, or is older than 0.1.4";
 
-/// Whether this node is in a realm, and the sender is on the same chain without one.
+/// Returns whether this node is in a realm (a named network), and the sender of `hello` is on the
+/// same chain without one.
 fn lacks_realm(cx: &Context, hello: &Hello) -> bool {
     let realm = cx.config.realm.as_deref();
     realm.is_some() && genesis_in_realm(hello.genesis, realm) == cx.genesis
@@ -31,13 +33,14 @@ pub(super) fn is_visitor(cx: &Context, hello: &Hello) -> bool {
     lacks_realm(cx, hello) && !members.contains(&hello.node)
 }
 
-/// What remains of either side's capabilities on a connection with a visitor.
+/// Removes the capabilities that can't be used with a visitor, a peer from outside this node's
+/// realm.
 pub(super) fn with_visitor(capabilities: Capabilities) -> Capabilities {
     Capabilities(capabilities.0 & !NOT_FOR_VISITORS)
 }
 
-/// Why a Hello for another chain or realm is refused. The sender's user reads this after "refused
-/// by the peer".
+/// Returns the explanation for refusing a Hello from another chain or realm. The sender's user
+/// reads it after "refused by the peer".
 pub(super) fn refusal(cx: &Context, hello: &Hello) -> &'static str {
     if cx.config.realm.is_none() {
         "it uses a different --network or --chain"

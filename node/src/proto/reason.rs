@@ -17,7 +17,7 @@ pub enum DisconnectReason {
     /// This node shuts down.
     #[error("this node is shutting down")]
     ShuttingDown,
-    /// [`Command::Disconnect`](super::Command::Disconnect).
+    /// The user asked to disconnect, with [`Command::Disconnect`](super::Command::Disconnect).
     #[error("disconnected by the user")]
     UserRequest,
     /// [`Command::Neighbors`](super::Command::Neighbors) does not contain the peer.
@@ -29,7 +29,7 @@ pub enum DisconnectReason {
     /// More connections from one IP address than [`Config::max_per_ip`](super::Config::max_per_ip).
     #[error("too many connections from its address")]
     AddressLimit,
-    /// A new peer got its slot.
+    /// The peer was evicted to give its slot to a new one.
     #[error("evicted for another peer")]
     Evicted,
     /// The connection was idle while inbound slots were scarce.
@@ -44,16 +44,17 @@ pub enum DisconnectReason {
     /// The peer's IP address is banned.
     #[error("its address is banned: {0}")]
     AddressBanned(BanReason),
-    /// This misbehavior lowered the peer's reputation below what a connection needs.
+    /// The given misbehavior lowered the peer's reputation to the threshold for disconnecting.
     #[error("reputation too low: {0}")]
     LowReputation(Misbehavior),
-    /// After this misbehavior the rest of the stream cannot be read.
+    /// The connection was closed because the rest of the stream can't be read after the given
+    /// misbehavior.
     #[error("{0}")]
     Misbehavior(Misbehavior),
     /// The handshake took too long.
     #[error("the handshake timed out")]
     HandshakeTimeout,
-    /// No answer to a ping within this time.
+    /// The peer didn't answer a ping within the given time.
     #[error("no pong within {} s", .0.as_secs())]
     PingTimeout(Duration),
     /// The handshake names another node id than the one that the encryption proved.
@@ -82,15 +83,15 @@ pub enum DisconnectReason {
         if *highest < VERSION_LOWEST { "its" } else { "this node's" }
     )]
     NoCommonVersion {
-        /// The peer's lowest version.
+        /// The lowest protocol version that the peer supports.
         lowest: u16,
-        /// The peer's highest version.
+        /// The highest protocol version that the peer supports.
         highest: u16,
     },
     /// The peer did not choose the highest common protocol version.
     #[error("it chose protocol version {chosen}, the highest common version is {highest}")]
     WrongVersion {
-        /// The version it chose.
+        /// The protocol version that the peer chose.
         chosen: u16,
         /// The highest common version.
         highest: u16,
@@ -101,16 +102,16 @@ pub enum DisconnectReason {
     /// Another node runs with a copy of this node's key.
     #[error("it has the same key as this node")]
     DuplicateKey,
-    /// A feeler reached the address: there was nothing else to do.
+    /// A feeler connection, which only tests whether an address answers, has served its purpose.
     #[error("feeler: the address answers")]
     FeelerAnswered,
-    /// A query connection had its answer.
+    /// A connection opened for one query has received its answer.
     #[error("the query is answered")]
     QueryAnswered,
     /// Too many inbound queries at the same time.
     #[error("too many inbound queries")]
     TooManyQueries,
-    /// It was evicted for another inbound query.
+    /// An inbound query connection was evicted to make room for another.
     #[error("evicted for another inbound query")]
     QueryEvicted,
     /// An inbound query took too long.
@@ -122,7 +123,7 @@ pub enum DisconnectReason {
     /// The peer refused this node.
     #[error("refused by the peer: {text}")]
     Refused {
-        /// What is wrong.
+        /// The error code with which the peer refused this node.
         code: ErrorCode,
         /// The peer's explanation, without control characters.
         text: String,
@@ -139,10 +140,10 @@ pub enum DisconnectReason {
     /// A record could not be encrypted or decrypted.
     #[error("{0}")]
     Encryption(String),
-    /// The peer does not take what is sent to it.
+    /// The peer isn't reading what is sent to it.
     #[error("the peer does not read")]
     NotReading,
-    /// Urgent messages waited too long for the peer to take them.
+    /// Urgent messages waited too long for the peer to read them.
     #[error("the peer reads too slowly: urgent messages waited too long")]
     ReadsTooSlowly,
     /// The peer's outbox is full, and nothing in it can be dropped.
@@ -157,7 +158,7 @@ pub enum DisconnectReason {
 }
 
 impl DisconnectReason {
-    /// The misbehavior that caused this, if one did.
+    /// Returns the misbehavior that caused the disconnection, if any.
     pub const fn misbehavior(&self) -> Option<Misbehavior> {
         match self {
             Self::LowReputation(misbehavior)
@@ -167,8 +168,8 @@ impl DisconnectReason {
         }
     }
 
-    /// Whether one side ended the connection as the protocol intends, with nothing wrong on either
-    /// side.
+    /// Returns whether one side ended the connection as the protocol intends, with nothing wrong on
+    /// either side.
     pub const fn is_orderly(&self) -> bool {
         matches!(
             self,
@@ -217,7 +218,7 @@ pub enum BanReason {
     /// Misbehavior lowered the reputation to the limit for a ban.
     #[error("{0}")]
     Misbehavior(Misbehavior),
-    /// The user banned it.
+    /// The user imposed the ban.
     #[error("requested by the user")]
     UserRequest,
     /// Too many banned node ids came from this IP address.
@@ -229,71 +230,72 @@ pub enum BanReason {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum ReputationReason {
-    /// It fell.
+    /// The reputation fell because of the given misbehavior.
     #[error("{0}")]
     Misbehavior(Misbehavior),
-    /// It rose.
+    /// The reputation rose because of the given contribution.
     #[error("{0}")]
     Contribution(Contribution),
 }
 
-/// What lowers a peer's reputation. Only what the sender could have known is here; a duplicate
-/// costs nothing.
+/// An offense that lowers a peer's reputation. It covers only what the sender could have known; a
+/// duplicate costs nothing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Misbehavior {
-    /// It does not have what it announced.
+    /// The peer didn't have an item that it had announced.
     #[error("did not have what it announced")]
     NotFound,
-    /// It sent an answer that was not expected.
+    /// The peer sent an answer that wasn't expected, such as one that came too late.
     #[error("answered late")]
     LateAnswer,
-    /// It did not answer a request at all.
+    /// The peer didn't answer a request at all.
     #[error("did not answer a request")]
     NoAnswer,
-    /// More unsolicited messages than the limit.
+    /// The peer exceeded the rate limit for unsolicited messages.
     #[error("sent too many unsolicited messages")]
     Spam,
-    /// A node record with an invalid signature, or another node's record as its own.
+    /// The peer sent a node record with an invalid signature, or another node's record as its own.
     #[error("sent an address with an invalid signature")]
     InvalidRecord,
-    /// A transaction that is invalid in any state.
+    /// The peer sent a transaction that is invalid in any state.
     #[error("sent an invalid transaction")]
     InvalidTransaction,
-    /// A frame that is not a message.
+    /// The peer sent a frame that can't be decoded as a message.
     #[error("sent a malformed frame")]
     MalformedFrame,
-    /// A message that is not allowed at this point.
+    /// The peer sent a message that isn't allowed at this point.
     #[error("sent an unexpected message")]
     UnexpectedMessage,
-    /// More messages of unknown types than the limit.
+    /// The peer sent too many messages of unknown types.
     #[error("sent too many messages of unknown types")]
     UnknownMessages,
-    /// Headers that do not form a chain.
+    /// The peer sent headers that don't form a chain.
     #[error("sent headers that do not connect")]
     UnconnectedHeaders,
-    /// A long chain with almost no work.
+    /// The peer sent a long chain with almost no work.
     #[error("sent headers of low work")]
     LowWork,
-    /// A header that breaks a rule. Fatal.
+    /// The peer sent a header that breaks a consensus rule, which gets it banned at once.
     #[error("sent an invalid header")]
     InvalidHeader,
-    /// A block that breaks a rule. Fatal.
+    /// The peer sent a block that breaks a consensus rule, which gets it banned at once.
     #[error("sent an invalid block")]
     InvalidBlock,
-    /// A part of a state that does not match the state root. Fatal.
+    /// The peer sent a part of a state snapshot that doesn't match the state root, which gets it
+    /// banned at once.
     #[error("sent an invalid part of a state")]
     InvalidState,
 }
 
-/// What raises a peer's reputation.
+/// A useful act that raises a peer's reputation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Contribution {
-    /// It was the first to send a valid block.
+    /// The peer was the first to send a valid block.
     #[error("first to send a valid block")]
     Block,
-    /// It was the first to send this many valid transactions.
+    /// The peer was the first to send the given number of valid transactions.
     #[error("first to send valid transactions")]
     Transactions(usize),
 }
@@ -336,7 +338,8 @@ pub enum PunchError {
          use --upnp"
     )]
     OwnPortChanges,
-    /// The same is true of the other node.
+    /// The other node's router changes the port of each connection, so the common peer sees a
+    /// different port than the one that it dials from.
     #[error("its router changes the port of each connection")]
     OtherPortChanges,
     /// Both routers keep the port, and the dial failed all the same.
@@ -355,24 +358,24 @@ pub enum PunchError {
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
 pub enum Decision {
-    /// To make it final.
+    /// The protocol asked the node to finalize the block.
     Finalize,
-    /// To build on it. That also stands for the block that was built, if it has become a rival
-    /// before it was validated.
+    /// The protocol asked the node to build on the block. This also stands for the newly built
+    /// block, if it came to conflict with a final block before it was validated.
     Build,
-    /// To download and validate it.
+    /// The protocol asked the node to download and validate the block.
     Fetch,
 }
 
-/// A node has not done what a custom protocol has decided.
+/// A node's refusal to carry out a custom protocol's decision about a block.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Refusal {
-    /// The block.
+    /// The block that the refused decision was about.
     pub id: crate::chain::BlockId,
-    /// What the node was to do with it.
+    /// What the protocol asked the node to do with the block.
     pub decision: Decision,
-    /// Why it has not.
+    /// Why the node refused the protocol's decision.
     pub reason: crate::chain::RefusalReason,
 }
 
@@ -391,16 +394,16 @@ impl std::fmt::Display for Refusal {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum SubmitError {
-    /// It is invalid in any state.
+    /// The transaction is invalid in any state.
     #[error(transparent)]
     Invalid(#[from] TransactionError),
-    /// The mempool did not accept it.
+    /// The mempool didn't accept the transaction.
     #[error(transparent)]
     Mempool(#[from] PoolError),
-    /// The node cannot keep it, because its store fails.
+    /// The node can't keep the payment, because its store is failing.
     #[error("the node cannot store it: see the problems in its status, or use another node")]
     StoreFails,
-    /// The node keeps as many payments as it can.
+    /// The node already keeps the maximum number of submitted payments.
     #[error(
         "the node keeps {KEPT_PAYMENTS} payments already: wait until some are deep in the chain, \
          or use another node"
@@ -418,7 +421,7 @@ pub enum SubmitError {
 )]
 #[serde(rename_all = "kebab-case")]
 pub enum DropReason {
-    /// The node had it already.
+    /// The node already had the item.
     #[error("duplicate")]
     Duplicate,
     /// The transaction is invalid in any state.
@@ -427,7 +430,7 @@ pub enum DropReason {
     /// The mempool did not accept the transaction.
     #[error("rejected by the mempool")]
     Mempool,
-    /// Its sender sends too much.
+    /// The sender exceeded its rate limit.
     #[error("rate limit exceeded")]
     RateLimited,
     /// Too many signatures wait to be checked.
@@ -451,15 +454,15 @@ impl From<SubmitError> for DropReason {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Requested {
-    /// Headers after the best known ones.
+    /// A request for the headers after the best known ones.
     Headers,
-    /// The body of the block at this height.
+    /// A request for the body of the block at the given height.
     Block(u64),
-    /// A part of the state after the block at this height.
+    /// A request for a part of the state after the block at the given height.
     State(u64),
-    /// One transaction.
+    /// A request for one transaction.
     Transaction(TxId),
-    /// This many transactions.
+    /// A request for the given number of transactions.
     Transactions(usize),
 }
 

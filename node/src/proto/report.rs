@@ -28,7 +28,7 @@ pub(super) struct Report {
     transactions: u64,
     /// When the node started, or the main chain changed.
     pub(super) tip_since: Time,
-    /// The last [`Event::ChainStalled`] since then.
+    /// The last [`Event::ChainStalled`] emitted since the tip changed.
     stall: Option<Event>,
     /// Unstored blocks in the last [`Event::Statistics`].
     unstored: u64,
@@ -104,7 +104,8 @@ impl Report {
         cx.set_timer(stall_time(ledger).1, Timer::Stall);
     }
 
-    /// The main chain has a new tip.
+    /// Updates the transaction count and emits [`Event::TipChanged`] after the main chain has a new
+    /// tip.
     pub(super) fn on_new_tip(
         &mut self,
         cx: &mut Context,
@@ -123,7 +124,7 @@ impl Report {
         cx.event(Event::TipChanged { id: tip.id, height: tip.height, balance, transactions });
     }
 
-    /// The node continues from a downloaded state.
+    /// Reports the new tip after the node has jumped to a downloaded state snapshot.
     pub(super) fn on_snapshot(&mut self, cx: &mut Context, ledger: &Ledger) {
         self.transactions = ledger.state().transfers();
         self.on_new_tip(cx, ledger, &[], &[]);
@@ -193,7 +194,8 @@ impl Report {
         }
     }
 
-    /// Whether the last statistics contradict the failures that are reported with the traffic.
+    /// Returns whether the number of unstored blocks has changed since the last statistics, which
+    /// would then contradict the failures reported with the traffic.
     pub(super) fn is_outdated(&self, storage: &Storage) -> bool {
         self.unstored != storage.unstored()
     }
@@ -225,7 +227,8 @@ impl Report {
         }
     }
 
-    /// `is_syncing`: the node does not have the newest blocks yet.
+    /// Emits [`Event::ChainStalled`] if no block has arrived for too long, unless the node
+    /// `is_syncing` and so lacks the newest blocks. Schedules the next check.
     pub(super) fn on_stall_timer(&mut self, cx: &mut Context, ledger: &Ledger, is_syncing: bool) {
         let (block_time, limit) = stall_time(ledger);
         let since = cx.now.since(self.tip_since);
@@ -252,8 +255,8 @@ impl Report {
     }
 }
 
-/// The entries of the address book. The book only follows the connections that the node has dialed,
-/// so the peers decide which addresses are connected.
+/// Returns up to `limit` entries of the address book. The book only tracks the connections that the
+/// node has dialed, so the list of peers decides which addresses count as connected.
 pub(super) fn list_addresses(
     discovery: &Discovery,
     peers: &Peers,
@@ -265,7 +268,7 @@ pub(super) fn list_addresses(
     for entry in &mut entries {
         if connected.contains(&entry.address) {
             entry.state = DialState::Connected;
-            // The book keeps them for its next dial, but the peer is there, whoever has dialed.
+            // The book keeps the failures for its next dial, but the peer is there, whoever dialed.
             entry.failures = 0;
         } else if entry.state == DialState::Connected {
             // The handshake is under way.
@@ -275,7 +278,7 @@ pub(super) fn list_addresses(
     entries
 }
 
-/// Reports what the miner would select now.
+/// Emits the transactions that the miner would select for its next block now.
 pub(super) fn report_next_block(cx: &mut Context, ledger: &Ledger, mempool: &mut Mempool) {
     let transactions = mempool.best_ids(ledger.spec().most_transactions().min(REPORTED_TRANSFERS));
     cx.event(Event::NextBlock { transactions });
@@ -306,7 +309,7 @@ pub(super) fn report_balances(cx: &mut Context, ledger: &Ledger, peers: &Peers) 
     }
 }
 
-/// Reports counters by itself after the configured interval, if there is one.
+/// Schedules the next periodic report of `counters`, if an interval is configured.
 pub(super) fn set_report_timer(cx: &mut Context, counters: Counters) {
     let (traffic, statistics) = cx.config.timing.report;
     let interval = if counters == Counters::Traffic { traffic } else { statistics };
@@ -315,7 +318,8 @@ pub(super) fn set_report_timer(cx: &mut Context, counters: Counters) {
     }
 }
 
-/// The shortest block time of all streams, and how long after a block the chain has stalled.
+/// Returns the shortest block time of all streams, and how long without a block counts as a stalled
+/// chain.
 fn stall_time(ledger: &Ledger) -> (Duration, Duration) {
     let block_time =
         ledger.spec().streams().map(|(_, stream)| stream.block_time_ms).min().unwrap_or(0);
@@ -323,8 +327,8 @@ fn stall_time(ledger: &Ledger) -> (Duration, Duration) {
     (block_time, STALLED.max(block_time.saturating_mul(STALLED_BLOCK_TIMES)))
 }
 
-/// How far the last blocks are ahead of the node's clock, if that is so much that no valid block
-/// can follow yet.
+/// Returns how far `earliest_time`, the next block's earliest timestamp, is ahead of the node's
+/// clock, if that is too far for any valid block to follow yet.
 pub(super) fn ahead_of_clock(cx: &Context, earliest_time: u64) -> Option<Duration> {
     let allowed = cx.clock().saturating_add(MAX_FUTURE_MS);
     (earliest_time > allowed).then(|| Duration::from_millis(earliest_time - cx.clock()))
@@ -361,7 +365,7 @@ pub(super) fn check_clock(cx: &mut Context, ledger: &Ledger) -> bool {
     true
 }
 
-/// Balance of a node's account at the tip.
+/// Returns the balance of a node's account at the tip.
 fn balance(node: NodeId, ledger: &Ledger) -> u64 {
     ledger.state().get(&node.account()).map_or(0, |account| account.balance)
 }

@@ -8,17 +8,18 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, SocketAddrV6};
 /// Prefix lengths of a network, for IPv4 and IPv6.
 pub(crate) type Prefix = [u32; 2];
 
-/// A network group, as in Bitcoin Core's `netgroup`. Its addresses may have the same owner.
+/// The IPv4 and IPv6 prefix lengths of a network group, as in Bitcoin Core's `netgroup`. Its
+/// addresses may have the same owner.
 pub(crate) const GROUP: Prefix = [16, 32];
 
-/// What one customer of a provider has.
+/// The IPv4 and IPv6 prefix lengths of a subnet, which is what one customer of a provider has.
 pub(crate) const SUBNET: Prefix = [24, 48];
 
-/// What one host has: it chooses the last 64 bits of an IPv6 address freely (RFC 4291, section
-/// 2.5.4).
+/// The IPv4 and IPv6 prefix lengths of a single host, which chooses the last 64 bits of an IPv6
+/// address freely (RFC 4291, section 2.5.4).
 const HOST: Prefix = [32, 64];
 
-/// How far away the owner of an address can be.
+/// The scope of an IP address: this machine, a private network, or the Internet.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Range {
     Machine,
@@ -35,22 +36,23 @@ impl Range {
         }
     }
 
-    /// Whether an address may travel over a connection of this range. One of a narrower range would
-    /// mean nothing at the other end.
+    /// Returns whether `ip` may be shared over a connection of this scope. An address of a narrower
+    /// scope would mean nothing at the other end.
     pub(crate) fn carries(self, ip: IpAddr) -> bool {
         Self::of(ip) >= self
     }
 }
 
 impl AddressScope {
-    /// Whether an address can be dialed and is in scope.
+    /// Returns whether an address can be dialed and is in scope.
     pub(crate) fn takes(self, address: &SocketAddr) -> bool {
         is_dialable(canonical(*address)) && (self == Self::Any || is_routable(address.ip()))
     }
 }
 
-/// IPv4 mapped into IPv6 becomes IPv4. The flow label is removed, and so is the scope id, except
-/// for link-local addresses: without their interface, they cannot be dialed.
+/// Normalizes a socket address. IPv4 mapped into IPv6 becomes IPv4. The flow label is removed, and
+/// so is the scope id, except for link-local addresses: without their interface, they can't be
+/// dialed.
 pub fn canonical(address: SocketAddr) -> SocketAddr {
     match address {
         SocketAddr::V6(v6) if v6.ip().is_unicast_link_local() => {
@@ -60,18 +62,20 @@ pub fn canonical(address: SocketAddr) -> SocketAddr {
     }
 }
 
-/// The first address of the network group; `None` for loopback, private and connection-local
-/// addresses, where groups do not indicate the owner.
+/// Returns the first address of the network group (/16 or /32) of `ip`, or `None` for loopback,
+/// private and link-local addresses, where groups don't indicate the owner.
 pub(crate) fn group(ip: IpAddr) -> Option<IpAddr> {
     (!is_local(ip)).then(|| span(ip, GROUP).0.ip())
 }
 
-/// The first address of the subnet; `None` as for [`group`].
+/// Returns the first address of the subnet (/24 or /48) of `ip`, or `None` for loopback, private
+/// and link-local addresses.
 pub(crate) fn subnet(ip: IpAddr) -> Option<IpAddr> {
     (!is_local(ip)).then(|| span(ip, SUBNET).0.ip())
 }
 
-/// The first and the last address in the network of `ip`.
+/// Returns the first and the last socket address in the network of `ip` with the given prefix
+/// length.
 pub(crate) fn span(ip: IpAddr, [v4, v6]: Prefix) -> (SocketAddr, SocketAddr) {
     let length = if ip.to_canonical().is_ipv4() { 96 + v4 } else { v6 };
     let (bits, rest) =
@@ -80,15 +84,17 @@ pub(crate) fn span(ip: IpAddr, [v4, v6]: Prefix) -> (SocketAddr, SocketAddr) {
     (address(bits & !rest, 0), address(bits | rest, u16::MAX))
 }
 
-/// What counts as one address for connection limits and bans. IPv4 mapped into IPv6 is IPv4. IPv6
-/// addresses become the first one of their /64, because one host can use all of them. Loopback,
-/// connection-local and unique local IPv6 addresses stay as they are, because many hosts may share
-/// a /64.
+/// Returns the address that stands for the host at `ip` in connection limits and bans.
+///
+/// IPv4 mapped into IPv6 becomes IPv4. An IPv6 address becomes the first one of its /64, because
+/// one host can use all of them. Loopback, link-local and unique local IPv6 addresses stay as they
+/// are, because many hosts may share a /64.
 pub fn host(ip: IpAddr) -> IpAddr {
     if is_local(ip) { ip.to_canonical() } else { span(ip, HOST).0.ip() }
 }
 
-/// The result of [`host`] as text: `2001:db8:1:2::/64`, or the address.
+/// Formats the result of [`host`] as text: a prefix such as `2001:db8:1:2::/64`, or a plain
+/// address.
 pub fn host_name(ip: IpAddr) -> String {
     match host(ip) {
         IpAddr::V6(v6) if !is_local(ip) => format!("{v6}/{}", HOST[1]),
@@ -96,7 +102,7 @@ pub fn host_name(ip: IpAddr) -> String {
     }
 }
 
-/// Whether the address can be dialed at all.
+/// Returns whether an address can be dialed at all.
 pub(crate) fn is_dialable(address: SocketAddr) -> bool {
     let ip = address.ip();
     let broadcast = matches!(ip, IpAddr::V4(v4) if v4.is_broadcast());
@@ -108,8 +114,8 @@ pub(crate) fn is_dialable(address: SocketAddr) -> bool {
         && !without_interface
 }
 
-/// Whether a router may have given the address to a machine behind it. That excludes loopback and
-/// link-local addresses.
+/// Returns whether a router may have given the address to a machine behind it. That excludes
+/// loopback and link-local addresses.
 pub(crate) fn is_private(ip: IpAddr) -> bool {
     let is_link_local = match ip.to_canonical() {
         IpAddr::V4(v4) => v4.is_link_local(),
@@ -118,8 +124,8 @@ pub(crate) fn is_private(ip: IpAddr) -> bool {
     Range::of(ip) == Range::PrivateNetwork && !is_link_local
 }
 
-/// Whether a socket that listens on `listen` takes connections of the address family of `ip`. On
-/// `::` it takes both.
+/// Returns whether a socket that listens on `listen` accepts connections of the address family of
+/// `ip`. On `::` it accepts both.
 pub(crate) fn accepts_family(listen: IpAddr, ip: IpAddr) -> bool {
     listen == Ipv6Addr::UNSPECIFIED
         || listen.to_canonical().is_ipv4() == ip.to_canonical().is_ipv4()
@@ -138,8 +144,8 @@ fn is_local(ip: IpAddr) -> bool {
     }
 }
 
-/// Whether the Internet routes an address, according to IANA's registries of special-purpose
-/// addresses (RFC 6890 and its updates).
+/// Returns whether the Internet routes an address, according to IANA's registries of
+/// special-purpose addresses (RFC 6890 and its updates).
 pub(crate) fn is_routable(ip: IpAddr) -> bool {
     match ip.to_canonical() {
         IpAddr::V4(v4) => is_routable_v4(v4),

@@ -14,7 +14,7 @@ use crate::store::{Batch, ProtocolChanges};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-/// Blocks that wait for the next batch.
+/// Validated blocks that are being collected for the next batch written to the store.
 struct Collected {
     blocks: Vec<Arc<Block>>,
     bytes: usize,
@@ -26,25 +26,25 @@ pub(super) struct Storage {
     collected: Option<Collected>,
     /// Blocks that the store has not confirmed, by height.
     unconfirmed: BTreeMap<(u64, BlockId), Arc<Block>>,
-    /// Changes that go into the next batch.
+    /// The changes to payments that go into the next batch written to the store.
     pub(super) payments: PaymentChanges,
     pub(super) protocols: ProtocolChanges,
     barrier: Barrier,
     /// Final blocks that are not reported yet, each with the change that makes it durable.
     final_blocks: Vec<(u64, Tip)>,
-    /// Whether the headers before the snapshot that the node started from go into the next batch.
-    /// The driver keeps them until they are stored.
+    /// Whether the headers before the snapshot that the node started from go into the next batch
+    /// for the store. The driver keeps them until they are stored.
     has_new_headers: bool,
-    /// Whether the store hasn't confirmed them.
+    /// Whether the store has yet to confirm the headers before the snapshot.
     lacks_headers: bool,
-    /// Whether the last attempt failed and [`Timer::StoreRetry`] is set.
+    /// Whether the last write to the store failed and [`Timer::StoreRetry`] is set.
     pub(super) waits_for_retry: bool,
-    /// The last error, if nothing was stored since.
+    /// The store's last error, if nothing has been stored since.
     error: Option<String>,
 }
 
 impl Storage {
-    /// Keeps blocks for the next batch. Returns whether that is full.
+    /// Collects blocks for the next batch written to the store. Returns whether that batch is full.
     pub(super) fn collect(&mut self, cx: &mut Context, blocks: &[Arc<Block>]) -> bool {
         let due = cx.now + COLLECTED_TIME;
         if self.collected.is_none() {
@@ -62,8 +62,8 @@ impl Storage {
         self.collected.is_some()
     }
 
-    /// The collected blocks and then `blocks`, which all await the store's confirmation from now
-    /// on.
+    /// Returns the collected blocks followed by `blocks`, and marks them all as awaiting the
+    /// store's confirmation.
     fn hand_over(
         &mut self,
         cx: &mut Context,
@@ -105,14 +105,15 @@ impl Storage {
         self.write(cx, ledger, collected);
     }
 
-    /// Adds changes to the next batch.
+    /// Adds changes to the protocols' stored data to the next batch, and holds back their messages
+    /// until it is durable.
     pub(super) fn add_protocol_changes(&mut self, changes: ProtocolChanges) {
         self.protocols.extend(changes);
         self.barrier.on_change();
     }
 
-    /// A block has become final. It is reported once the next batch is durable, so that no crash
-    /// can take it back.
+    /// Queues a newly finalized block to be reported once the next batch is durable, so that no
+    /// crash can take it back.
     pub(super) fn add_final_block(&mut self, block: Tip) {
         self.final_blocks.push((self.barrier.on_change(), block));
     }
@@ -130,7 +131,7 @@ impl Storage {
         self.barrier.filter(&mut cx.out, first, self.waits_for_retry);
     }
 
-    /// Number of blocks that wait because the store has failed.
+    /// Returns the number of blocks that are waiting to be written because the store has failed.
     pub(super) fn unstored(&self) -> u64 {
         if self.error.is_some() { self.unconfirmed.len() as u64 } else { 0 }
     }
@@ -170,7 +171,7 @@ impl Storage {
         }
     }
 
-    /// Whether the store has confirmed everything.
+    /// Returns whether the store has confirmed all blocks and changes.
     pub(super) fn is_complete(&self) -> bool {
         let has_changes =
             self.is_collecting() || !self.payments.is_empty() || self.barrier.pending().is_some();

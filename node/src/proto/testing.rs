@@ -9,14 +9,14 @@ use crate::wire::{Capabilities, Hello, Message};
 use std::net::SocketAddr;
 use std::sync::Arc;
 
-/// The context of a node on the chain of [`easy_spec`], long after its genesis.
+/// Creates the context of a node on the chain of [`easy_spec`], long after its genesis.
 pub(crate) fn context(config: Config) -> Context {
     let spec = easy_spec();
     let now = Time::from_millis(spec.genesis_time + 1_000_000_000);
     Context::new(config, KeyPair::from_seed([1; 32]), spec.chain, spec.genesis_id(), 1, now)
 }
 
-/// The key pair of peer `n`.
+/// Returns the key pair of test peer `n`.
 pub(crate) fn peer_keys(n: u8) -> KeyPair {
     KeyPair::from_seed([n.wrapping_add(200); 32])
 }
@@ -52,7 +52,7 @@ impl Fixture {
         connection
     }
 
-    /// The Hello of peer `n`, whose chain has this height and work.
+    /// Returns the Hello of test peer `n`, whose chain has the given height and work.
     pub(crate) fn hello(&self, n: u8, height: u64, work: u128) -> Hello {
         Hello {
             version_lowest: 1,

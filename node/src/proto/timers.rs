@@ -19,7 +19,7 @@ pub(super) enum Timer {
     Handshake(ConnectionId),
     /// Pings all peers at once.
     Ping,
-    /// A pong may be overdue.
+    /// Checks whether any pong is overdue.
     Pong,
     /// Deadline of the answer to this request for headers.
     Headers(ConnectionId, u64),
@@ -27,21 +27,21 @@ pub(super) enum Timer {
     Body(BlockId, ConnectionId),
     /// Deadline of a body that this peer announced and did not send in time.
     OverdueBlock(BlockId, ConnectionId),
-    /// The limit of the bandwidth allows to request blocks again.
+    /// Resumes block requests once the download rate limit allows them again.
     Downloads,
-    /// Some requested parts of a state may be late.
+    /// Checks whether any requested parts of a state snapshot are late.
     StateParts,
-    /// Checks on the announced items that are missing.
+    /// Checks the timeouts of requests for announced items, and requests more of them.
     Fetch(Feed),
-    /// Sends the collected transactions.
+    /// Sends the batch of new transactions to peers.
     Announce,
     /// Announces items to the peers that did not get them in full.
     AnnounceLate(Feed, Stage),
-    /// An address may be due for a dial.
+    /// Dials any address that is due.
     Dial,
     /// Requests addresses from peers.
     Exchange,
-    /// Sends a feeler.
+    /// Opens a feeler connection, which tests whether a known address answers.
     Feeler,
     /// Saves the address book.
     SaveAddresses,
@@ -51,7 +51,7 @@ pub(super) enum Timer {
     Seeds,
     /// Resolves the names of peers that are not connected.
     Hosts,
-    /// Refreshes the routing table.
+    /// Refreshes the Kademlia routing table.
     Lookup,
     /// Deadline of the answer to the `FindNode` with this nonce.
     FindNode(u64),
@@ -67,33 +67,34 @@ pub(super) enum Timer {
     Template,
     /// Removes old transactions from the mempool.
     ExpireMempool,
-    /// Timer of the custom protocol at a position.
+    /// A timer set by a custom protocol, with the protocol's index and its own id for the timer.
     Protocol(usize, u64),
-    /// The receipt with this number should have arrived.
+    /// The deadline for the delivery receipt with the given number.
     Receipt(u64),
     /// Stores unconfirmed blocks again.
     StoreRetry,
-    /// Reports counters by itself.
+    /// Emits the periodic report of the given counters.
     Report(Counters),
-    /// The chain may have stalled.
+    /// Checks whether the chain has stalled.
     Stall,
-    /// A synchronization goes on although nothing arrives.
+    /// Wakes the node for periodic maintenance, so that synchronization goes on even if nothing
+    /// arrives.
     Maintenance,
-    /// The block that is validated next may be late.
+    /// Checks whether the download of the next block to validate has stalled.
     Stalled,
     /// Announces payments again that are still in no block.
     Reannounce,
-    /// Has the node's address checked, and asks for introductions, if that is due.
+    /// Requests reachability checks and introductions for NAT traversal, if they are due.
     Traversal,
-    /// The moment or the deadline of this attempt at hole punching.
+    /// The start or the deadline of the hole punching attempt with the given number.
     Punch(u64),
     /// Resolves the name that the node announces.
     AnnouncedName,
     /// Delivers the messages that protocols have sent to their own node.
     OwnMessages,
-    /// This peer should have pinged the node again.
+    /// The deadline for the next ping of a peer whose pings this node relies on.
     ExpectedPing(ConnectionId),
-    /// A poll of a mempool or a repeated announcement may be due.
+    /// Sends any mempool poll or repeated announcement that is due.
     Repair,
     /// Announces how far the node has caught up.
     Share,
@@ -103,7 +104,7 @@ pub(super) enum Timer {
     Store,
     /// Reads the blocks again that the store has failed to read.
     ReadRetry,
-    /// The uplink may have room for queued items.
+    /// Sends queued gossip items, if the uplink has room.
     SendQueued,
 }
 
@@ -125,7 +126,7 @@ impl Timers {
         self.update_next();
     }
 
-    /// Cancels a timer, however often and for whichever times it is set.
+    /// Cancels every pending instance of a timer, whatever time it is set for.
     pub(super) fn cancel_all(&mut self, timer: Timer) {
         self.queue.retain(|(_, set)| *set != timer);
         self.update_next();
@@ -135,7 +136,7 @@ impl Timers {
         self.next = self.queue.first().map(|(at, _)| *at);
     }
 
-    /// Time of the first timer; [`Time::MAX`] if there is none.
+    /// Returns when the first timer is due, or [`Time::MAX`] if there is none.
     pub(super) fn next(&self) -> Time {
         self.next.unwrap_or(Time::MAX)
     }
@@ -155,8 +156,8 @@ impl Timers {
         Some(timer)
     }
 
-    /// If the first timer is overdue by more than `tolerance`, this node itself did not run.
-    /// Postpones all timers by the length of that pause and returns it.
+    /// Detects that this node was suspended, which shows as a timer overdue by more than
+    /// `tolerance`. Postpones all timers by the length of that pause and returns it.
     pub(super) fn postpone_after_pause(
         &mut self,
         now: Time,

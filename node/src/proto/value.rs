@@ -19,27 +19,27 @@ pub enum ProtocolValue {
 /// Why a value was not set.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ValueError {
-    /// The name does not suit a column of a table.
+    /// The value's name is empty, too long, or has characters that don't suit a table column.
     #[error("the name of a value has 1 to {MAX_VALUE_NAME} lowercase letters, digits and _")]
     Name,
     /// The text is too long, or the number is not finite.
     #[error("a value is a finite number, or a string of at most {MAX_VALUE_TEXT} bytes")]
     Content,
-    /// The node has too many names.
+    /// The node already has the maximum number of named values.
     #[error("a node has at most {PROTOCOL_VALUES} values")]
     TooMany,
 }
 
 impl ProtocolValue {
-    /// The number, if it is one.
+    /// Returns the value as a number, or `None` if it is text.
     pub fn number(&self) -> Option<f64> {
         if let Self::Number(number) = self { Some(*number) } else { None }
     }
 
-    /// Whether a value can have this name and content.
+    /// Checks that this value can be set under `name`.
     ///
     /// # Errors
-    /// Which of the two it cannot have.
+    /// Returns whether it is the name or the content that is invalid.
     pub fn check(&self, name: &str) -> Result<(), ValueError> {
         let is_allowed =
             |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'_';
@@ -80,7 +80,8 @@ impl PartialEq for ProtocolValue {
 
 impl Eq for ProtocolValue {}
 
-/// A number has three digits, or all those before the point.
+/// Formats a number with three significant digits, or all those before the decimal point, and a
+/// text as it is.
 impl fmt::Display for ProtocolValue {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match *self {

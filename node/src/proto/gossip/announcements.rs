@@ -21,11 +21,11 @@ use crate::wire::limits::MAX_IDS;
 use rand::RngExt;
 use std::time::Duration;
 
-/// Each stage takes at most one part in this many of a limited uplink. With many peers, the ids of
-/// small items would fill it.
+/// The divisor that caps late announcements: each stage uses at most 1/N of a limited uplink. With
+/// many peers, the ids of small items would otherwise fill it.
 const UPLINK_PARTS: u32 = 6;
-/// The final stage takes less of an uplink without room, or it would keep a network that is behind
-/// from catching up.
+/// The divisor that caps the final stage of announcements at 1/N of a saturated uplink. A larger
+/// share would keep a network that is behind from catching up.
 const FULL_UPLINK_PARTS: u32 = 32;
 
 impl Gossip {
@@ -46,7 +46,8 @@ impl Gossip {
         }
     }
 
-    /// Announces an item to the peers that haven't got it by the time of their stage.
+    /// Queues an item for late announcement to the peers that still lack it when their stage is
+    /// due.
     pub(super) fn announce_late(&mut self, cx: &mut Context, peers: &Peers, id: Hash256) {
         self.add_late(cx, peers, Stage::Prompt, id);
     }
@@ -91,7 +92,7 @@ impl Gossip {
             self.announce(cx, peers, &ids, &to);
         }
 
-        // Those that didn't fit would delay all newer ones.
+        // Items that didn't fit move to the final stage, or they would delay all newer ones.
         while stage == Stage::Prompt
             && let Some(id) = self.take_due(stage, interval, cx.now)
         {
@@ -102,16 +103,16 @@ impl Gossip {
         }
     }
 
-    /// Removes the oldest item of a stage if it has waited long enough. An announcement that beats
-    /// a push causes a needless request.
+    /// Removes and returns the oldest item of an announcement stage if it has waited long enough.
+    /// An announcement that overtakes a push causes a needless request.
     fn take_due(&mut self, stage: Stage, interval: Duration, now: Time) -> Option<Hash256> {
         let (_, id) = self.late[stage as usize]
             .pop_front_if(|(added, _)| now.since(*added) >= interval / 2)?;
         Some(id)
     }
 
-    /// Adds an item for the peers that are due at this stage, and returns their number. Any others
-    /// get it at the final stage.
+    /// Adds an item's id to the announcement batches of the peers that are due at `stage`, and
+    /// returns their number. Any other peers get it at the final stage.
     fn add_to_batches(
         &mut self,
         cx: &mut Context,
@@ -150,7 +151,7 @@ impl Gossip {
         cx.set_timer(after, Timer::AnnounceLate(self.feed, stage));
     }
 
-    /// The mean time between two batches of late announcements.
+    /// Returns the mean time between two batches of late announcements.
     fn interval(&self, cx: &Context, peers: &Peers, stage: Stage) -> Duration {
         match stage {
             Stage::Prompt => self.prompt_interval(cx, peers),
@@ -186,8 +187,8 @@ impl Gossip {
         !self.repeats.is_empty()
     }
 
-    /// Announces one message's worth of a peer's repeated items, and charges the budget for
-    /// repairs.
+    /// Announces one message's worth of the ids queued to be repeated to a peer, and charges them
+    /// to its budget for repair traffic.
     pub(in crate::proto) fn send_repeats(
         &mut self,
         cx: &mut Context,
@@ -206,8 +207,8 @@ impl Gossip {
 }
 
 impl Feed {
-    /// Whether both ends have declined the other's pushes. Over any other link, an item that hasn't
-    /// crossed it is probably missing.
+    /// Returns whether this node and the peer have both declined each other's pushes. On any other
+    /// link, an item that hasn't crossed it is probably missing.
     fn is_unused_link(self, peer: &Peer) -> bool {
         let link = self.link(peer);
         link.announce_only && link.asked == Asked::ToAnnounce

@@ -6,12 +6,12 @@ use crate::chain::Hash256;
 use crate::proto::ConnectionId;
 use crate::small_map::SmallMap;
 
-/// A transaction or published message that is to be sent.
+/// The id and size of a transaction or published message that gossip is spreading.
 #[derive(Clone, Copy)]
 pub(in crate::proto) struct Item {
     pub(in crate::proto) id: Hash256,
     pub(in crate::proto) bytes: usize,
-    /// Whether it starts at this node, so that no peer has it yet.
+    /// Whether the item originates at this node, so that no peer has it yet.
     pub(in crate::proto) is_own: bool,
 }
 
@@ -19,7 +19,8 @@ pub(in crate::proto) struct Item {
 pub(in crate::proto) struct Deliveries {
     pub(in crate::proto) in_full: Batches,
     pub(in crate::proto) by_id: Batches,
-    /// Requested items that have waited in the send queue.
+    /// Requested items that have waited in the send queue, each with the connection that asked for
+    /// it.
     pub(in crate::proto) answers: Vec<(ConnectionId, Hash256)>,
 }
 
@@ -28,7 +29,8 @@ impl Deliveries {
         self.in_full.is_empty() && self.by_id.is_empty() && self.answers.is_empty()
     }
 
-    /// Adds an item or its id, and returns the bytes that this takes.
+    /// Schedules an item, or just its id, to be sent to a peer. Returns the bytes that this will
+    /// take.
     pub(super) fn add(&mut self, item: Item, to: ConnectionId, route: Route) -> usize {
         if route == Route::InFull {
             self.in_full.add(item.id, to);
@@ -40,7 +42,7 @@ impl Deliveries {
     }
 }
 
-/// A list of items for each peer.
+/// A list of item ids to send to each peer.
 #[derive(Default)]
 pub(in crate::proto) struct Batches(SmallMap<ConnectionId, Vec<Hash256>>);
 
@@ -53,8 +55,8 @@ impl Batches {
         self.0.is_empty()
     }
 
-    /// The different lists, each with the peers that get it. They share a message, which is encoded
-    /// once.
+    /// Groups the peers by the list of ids that they get, so that each group shares one message,
+    /// which is encoded once.
     pub(in crate::proto) fn into_groups(self) -> Vec<(Vec<Hash256>, Vec<ConnectionId>)> {
         let mut groups: Vec<(Vec<Hash256>, Vec<ConnectionId>)> = Vec::new();
         for (connection, ids) in self.0 {

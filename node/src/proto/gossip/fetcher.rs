@@ -29,41 +29,43 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
-/// How often timeouts and rate limits are checked while anything is missing.
+/// How often the fetcher checks timeouts and rate limits while any item is missing.
 const TICK: Duration = Duration::from_millis(100);
-/// Round trips in a timeout, which is enough for a lost packet in each direction.
+/// The number of round trips in a fetch timeout: enough for a lost packet in each direction.
 const TIMEOUT_TRIPS: u32 = 3;
-/// With fewer requests, a link would be idle between two answers.
+/// The minimum number of requests allowed in flight to a peer. With fewer, the link would be idle
+/// between two answers.
 const SMALLEST_WINDOW: u64 = 2;
-/// A window covers at most this round trip.
+/// The cap on the round-trip time that is used to size a peer's request window.
 const LONGEST_TRIP: Duration = Duration::from_secs(1);
 
 /// An item that has been announced, and hasn't arrived.
 struct Missing {
-    /// The peers that have it, and haven't been asked.
+    /// The peers that have the missing item, and haven't been asked for it yet.
     candidates: Vec<ConnectionId>,
     requested_from: Option<ConnectionId>,
-    /// When it was first announced, or when its last request failed.
+    /// When the missing item was first announced, or when the last request for it failed.
     waiting_since: Time,
 }
 
 struct Request {
     id: Hash256,
     sent: Time,
-    /// An overdue request stays in the window, because its answer is more likely queued than lost.
+    /// Whether the request has timed out. It then stays in the window, because its answer is more
+    /// likely queued than lost.
     is_overdue: bool,
 }
 
 /// A peer that has announced missing items.
 #[derive(Default)]
 struct Source {
-    /// Its items, the oldest first. Some may have arrived meanwhile.
+    /// The ids that the peer has announced, oldest first. Some may have arrived in the meantime.
     offered: VecDeque<Hash256>,
     /// The unanswered requests, the oldest first.
     requested: Vec<Request>,
-    /// When it last sent an item. Answers queue behind the items that it pushes.
+    /// When the peer last sent an item. Its answers queue behind the items that it pushes.
     last_item: Time,
-    /// Until when it is asked last.
+    /// The time until which the peer is asked last for items, after a slow or failed fetch.
     last_place_until: Time,
 }
 
@@ -78,11 +80,11 @@ pub(in crate::proto) struct Fetcher {
     feed: Feed,
     missing: BTreeMap<Hash256, Missing>,
     sources: SmallMap<ConnectionId, Source>,
-    /// Announcements have no sizes, so the last item that was fetched or turned away stands for the
-    /// next ones.
+    /// The estimated size of the next item to fetch. Announcements carry no sizes, so this is the
+    /// size of the last item that was fetched or turned away.
     expected_bytes: usize,
-    /// Moving average of the time from a request to its answer, over all peers. It grows when the
-    /// lines are full.
+    /// The moving average of the time from a request to its answer, over all peers. It grows when
+    /// links are saturated.
     usual_wait: Duration,
     /// Whether [`Timer::Fetch`] is set.
     is_ticking: bool,
@@ -109,19 +111,20 @@ impl Fetcher {
         self.sources.values().map(|source| source.offered.len()).max().unwrap_or(0)
     }
 
-    /// Whether any peer has offered an item that hasn't arrived.
+    /// Returns whether a peer has announced the item and it hasn't arrived yet.
     pub(in crate::proto) fn is_missing(&self, id: &Hash256) -> bool {
         self.missing.contains_key(id)
     }
 
-    /// Whether a peer has offered more than its window holds.
+    /// Returns whether a peer has announced more items than fit in its request window.
     pub(in crate::proto) fn is_busy_with(&self, connection: ConnectionId) -> bool {
         self.sources
             .get(&connection)
             .is_some_and(|source| !source.requested.is_empty() && !source.offered.is_empty())
     }
 
-    /// A peer has an item that this node lacks. [`Self::request`] has to follow.
+    /// Records that a peer has an item that this node lacks. The caller must then call
+    /// [`Self::request`].
     pub(in crate::proto) fn offer(
         &mut self,
         peers: &mut Peers,
@@ -142,7 +145,7 @@ impl Fetcher {
         self.make_room(peers, from).push_back(id);
     }
 
-    /// Returns the offers of a peer, without the oldest if there is no room for another.
+    /// Returns the queue of ids that a peer has announced, after evicting the oldest if it is full.
     fn make_room(&mut self, peers: &mut Peers, from: ConnectionId) -> &mut VecDeque<Hash256> {
         let offered = &mut self.sources.get_or_default(from).offered;
         if offered.len() >= self.feed.backlog()
@@ -165,7 +168,8 @@ impl Fetcher {
         }
     }
 
-    /// The node has given up on an item of a peer. Only transactions can be polled for.
+    /// Records that the node gave up on a peer's transaction, so that it polls that peer's mempool
+    /// later. Does nothing for published messages, which can't be polled.
     fn note_missed(&self, peers: &mut Peers, connection: ConnectionId) {
         if self.feed == Feed::Transactions
             && let Some(peer) = peers.get_mut(&connection)
@@ -183,7 +187,8 @@ impl Fetcher {
         holders
     }
 
-    /// A peer has sent an item of this size. Returns whether it was requested there.
+    /// Records that a peer sent an item of `bytes` bytes. Returns whether it was requested from
+    /// that peer.
     pub(in crate::proto) fn on_item(
         &mut self,
         peers: &mut Peers,
@@ -211,8 +216,7 @@ impl Fetcher {
         true
     }
 
-    /// The node has turned away an item of this size, and fetches it when the sender's rate limit
-    /// allows.
+    /// Queues an item that the node turned away, to fetch it once the sender's rate limit allows.
     pub(in crate::proto) fn postpone(
         &mut self,
         cx: &Context,
@@ -226,7 +230,8 @@ impl Fetcher {
         self.offer(peers, from, id, cx.now);
     }
 
-    /// A request never left this node. If the item `is_missing`, its peer is a candidate again.
+    /// Cancels a request that never left this node. If the item `is_missing`, the peer can be asked
+    /// for it again.
     pub(super) fn on_dropped_request(
         &mut self,
         cx: &mut Context,
@@ -243,7 +248,7 @@ impl Fetcher {
         }
     }
 
-    /// A peer no longer has these items.
+    /// Handles a peer's answer that it no longer has the requested items, by asking other peers.
     pub(in crate::proto) fn on_not_found(
         &mut self,
         cx: &mut Context,
@@ -288,8 +293,8 @@ impl Fetcher {
         self.request_from_all(cx, peers);
     }
 
-    /// Gives up on a request, and puts its item first in line at the other holders. Returns whether
-    /// there are any.
+    /// Gives up on the request to `failed`, and moves its item to the front of the other holders'
+    /// queues. Returns whether there are other holders.
     fn ask_others(
         &mut self,
         peers: &mut Peers,
@@ -316,8 +321,8 @@ impl Fetcher {
         true
     }
 
-    /// Requests as much from a peer as its window allows. It follows each of the peer's answers, so
-    /// a slow link sets its own pace.
+    /// Requests as many items from a peer as its window allows. This runs after each of the peer's
+    /// answers, so a slow link sets its own pace.
     pub(in crate::proto) fn request(
         &mut self,
         cx: &mut Context,
@@ -357,7 +362,7 @@ impl Fetcher {
         }
     }
 
-    /// Moves offers of a peer into its window, and returns them.
+    /// Moves ids that a peer has announced into its request window, and returns them.
     fn choose_requests(&mut self, cx: &Context, peers: &Peers, from: ConnectionId) -> Vec<Hash256> {
         let Some(peer) = peers.get(&from).filter(|peer| peer.is_ready()) else { return Vec::new() };
         let window = self.window(peer, cx.now);
@@ -395,7 +400,7 @@ impl Fetcher {
         ids
     }
 
-    /// How many requests a peer may have to answer at a time.
+    /// Returns how many item requests may be in flight to `peer` at a time.
     fn window(&self, peer: &Peer, now: Time) -> usize {
         // The present round trip would grow with the window's own queue.
         let trip = peer.probes.idle_trip.unwrap_or_default().clamp(TICK, LONGEST_TRIP);
@@ -408,8 +413,8 @@ impl Fetcher {
             ),
         };
 
-        // On full lines, whole windows would queue until they're overdue, and every item would be
-        // fetched twice.
+        // On saturated links, whole windows would queue until they're overdue, and every item would
+        // be fetched twice.
         let prompt_wait = trip + LONGEST_QUEUE;
         let reduced = whole_rate * prompt_wait.as_millis() as u64
             / self.usual_wait.max(prompt_wait).as_millis() as u64;
@@ -474,7 +479,8 @@ impl Fetcher {
         }
     }
 
-    /// Adds the time during which this node itself did not run to all requests.
+    /// Extends the deadlines of all requests by `pause`, a time during which this node wasn't
+    /// running.
     pub(in crate::proto) fn extend_deadlines(&mut self, pause: Duration) {
         for request in self.sources.values_mut().flat_map(|source| &mut source.requested) {
             request.sent = request.sent + pause;
@@ -482,7 +488,7 @@ impl Fetcher {
     }
 }
 
-/// How long a peer may take to answer, or to send the next part of its answers.
+/// Returns how long a peer may take to answer a request, or to send the next part of its answers.
 fn timeout(peer: &Peer, usual_wait: Duration) -> Duration {
     let trip = peer.probes.round_trip.unwrap_or_default().max(TICK);
     (trip * TIMEOUT_TRIPS + usual_wait).min(LONGEST_FETCH)

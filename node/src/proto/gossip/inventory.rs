@@ -17,18 +17,20 @@ use crate::util::id_prefix;
 use std::collections::HashMap;
 use std::time::Duration;
 
-/// For each peer, a bit for each of 64 consecutive items. The bits of one item lie together,
-/// because they are read together.
+/// A bitmap for each peer that says which of 64 consecutive items it has. The bits of one item lie
+/// together, because they are read together.
 type Group = SmallMap<ConnectionId, u64>;
 
-/// Items that have arrived. They are not requested again, whether they were valid or not.
+/// One generation of the cache of seen items. They aren't requested again, whether they were valid
+/// or not.
 #[derive(Default)]
 #[allow(clippy::disallowed_types, reason = "never iterated")]
 struct Generation {
     /// The number of each item, by its [`id_prefix`]. The map is never iterated, so its order has
     /// no effect.
     numbers: HashMap<u64, usize>,
-    /// Numbers are not reused when their items are forgotten.
+    /// The number that the next new item gets. Numbers aren't reused when their items are
+    /// forgotten.
     next_number: usize,
     groups: Vec<Group>,
 }
@@ -62,7 +64,7 @@ impl Holders<'_> {
         self.group.values().filter(|bits| *bits & self.mask != 0).count()
     }
 
-    /// Returns whether the peer is a new holder.
+    /// Marks a peer as having the item, and returns whether it wasn't marked before.
     pub(in crate::proto) fn add(&mut self, connection: ConnectionId) -> bool {
         let bits = self.group.get_or_default(connection);
         let is_new = *bits & self.mask == 0;
@@ -83,7 +85,7 @@ impl Inventory {
         Self { young: Generation::default(), old: Generation::default(), since: now, seen_time }
     }
 
-    /// The peers that have an item; `None` if it is unknown.
+    /// Returns the peers that have an item, or `None` if the item hasn't been seen.
     pub(in crate::proto) fn holders(&mut self, id: &Hash256) -> Option<Holders<'_>> {
         [&mut self.young, &mut self.old].into_iter().find_map(|generation| {
             let number = *generation.numbers.get(&id_prefix(&id.0))?;
@@ -91,9 +93,9 @@ impl Inventory {
         })
     }
 
-    /// The peers that have an item, which counts as arrived from now on.
+    /// Marks an item as seen, and returns the peers that have it.
     pub(in crate::proto) fn entry(&mut self, id: &Hash256, now: Time) -> Holders<'_> {
-        // First, so that the entry is not split between generations.
+        // Rotate first, so that the entry isn't split between generations.
         self.rotate(now);
         let Self { young, old, .. } = self;
         let key = id_prefix(&id.0);
@@ -108,7 +110,7 @@ impl Inventory {
         self.young.numbers.len() + self.old.numbers.len()
     }
 
-    /// Drops an entry, so that the item can be requested again.
+    /// Forgets that an item was seen, so that it can be requested again.
     pub(in crate::proto) fn forget(&mut self, id: &Hash256) {
         self.young.numbers.remove(&id_prefix(&id.0));
         self.old.numbers.remove(&id_prefix(&id.0));
@@ -121,7 +123,8 @@ impl Inventory {
         }
     }
 
-    /// Drops the old generation if the young one is full or old.
+    /// Starts a new generation of seen items, and drops the oldest, if the current one is full or
+    /// has reached half of the retention time.
     pub(in crate::proto) fn rotate(&mut self, now: Time) {
         if self.young.next_number >= SEEN_IDS / 2 || now.since(self.since) > self.seen_time / 2 {
             self.old = std::mem::take(&mut self.young);

@@ -1,5 +1,10 @@
-//! Gossip: how transactions and published messages spread. Each [`Feed`] has one [`Gossip`], which
-//! handles only ids. Its owner checks, keeps and sends the items.
+//! Gossip: the algorithm by which transactions and published messages spread (eager push, lazy
+//! announcements, and fetching on demand).
+//!
+//! Each [`Feed`] has one [`Gossip`], which handles only ids and decides who gets what, and when.
+//! Its owner checks, keeps and sends the items themselves: `relay` for transactions, and
+//! `protocols` for published messages. Blocks don't use this module: `relay` announces them, and
+//! `sync` downloads them. The gossip of peer addresses is in `discovery`.
 //!
 //! An item is pushed in full over the few links that its receivers have chosen. The other peers get
 //! its id later, and fetch it if no push has reached them. So a poor choice of pushers costs
@@ -47,16 +52,16 @@ pub(super) struct Gossip {
     pub(super) inventory: Inventory,
     pub(super) pushers: Pushers,
     pub(super) fetcher: Fetcher,
-    /// For each stage, the items to announce, with the time they were added. Its
-    /// [timer](super::timers::Timer) is set while there are any.
+    /// For each stage of late announcements, the queued item ids with the time they were added. A
+    /// stage's [timer](super::timers::Timer) is set while its queue isn't empty.
     late: [VecDeque<(Time, Hash256)>; 2],
     queue: SendQueue,
-    /// The items to announce again to each peer, once the budget for repairs allows it.
+    /// The item ids to announce again to each peer, once its budget for repair traffic allows.
     repeats: SmallMap<ConnectionId, VecDeque<Hash256>>,
 }
 
 impl Gossip {
-    /// `seen_time` is how long items stay in the inventory.
+    /// Creates the gossip state for `feed`. Items stay in the inventory for `seen_time`.
     pub(super) fn new(feed: Feed, seen_time: Duration, now: Time) -> Self {
         Self {
             feed,
@@ -69,7 +74,8 @@ impl Gossip {
         }
     }
 
-    /// The node has an item now, so it stops fetching it. Returns whether the item is new.
+    /// Records that an item has arrived and which peers have it, and stops fetching it. Returns
+    /// whether the item is new.
     pub(super) fn note_arrival(
         &mut self,
         id: &Hash256,
@@ -124,8 +130,7 @@ impl Gossip {
         }
     }
 
-    /// Passes a new item on to all peers that lack it by the same route, whatever the state of
-    /// their links.
+    /// Forwards a new item by the same `route` to all peers that lack it, regardless of congestion.
     pub(super) fn flood(
         &mut self,
         peers: &Peers,
@@ -142,7 +147,8 @@ impl Gossip {
         }
     }
 
-    /// An outbox has dropped a request. The items that are still missing are requested again.
+    /// Handles a request that an outbox dropped, by requesting the items that are still missing
+    /// again.
     pub(super) fn on_dropped_request(
         &mut self,
         cx: &mut Context,
@@ -156,7 +162,7 @@ impl Gossip {
         }
     }
 
-    /// A connection was closed. Other peers take over its requests and its pushes.
+    /// Forgets a closed connection, and lets other peers take over its requests and its pushing.
     pub(super) fn on_closed(
         &mut self,
         cx: &mut Context,
@@ -169,7 +175,7 @@ impl Gossip {
         self.pushers.invite_best(cx, peers);
     }
 
-    /// Sizes against their limits: name, size, limit.
+    /// Returns the name, current size and limit of each bounded gossip collection.
     pub(super) fn sizes(&self) -> [(&'static str, usize, usize); 6] {
         let [needed, optional] = self.queue.sizes(self.feed);
         let repeats = self.repeats.values().map(VecDeque::len).max().unwrap_or(0);
@@ -188,9 +194,11 @@ impl Gossip {
     }
 }
 
-/// Removes the congested peers from the receivers of an own item, and returns whether there are
-/// any. If they got its id now, they would all fetch it here, and the cause may be this node's
-/// uplink. One stays if the item would otherwise not leave.
+/// Removes congested peers from the receivers of an item that originates here, and returns whether
+/// there were any.
+///
+/// If they got its id now, they would all fetch it from this node, whose uplink may be the cause of
+/// the congestion. If all are congested, one stays so that the item still leaves.
 fn spare_congested(cx: &mut Context, peers: &Peers, to: &mut Receivers) -> bool {
     let now = cx.now;
     let is_congested = |connection: &ConnectionId| {
@@ -211,8 +219,8 @@ fn spare_congested(cx: &mut Context, peers: &Peers, to: &mut Receivers) -> bool 
 }
 
 impl Feed {
-    /// How many ids may wait for one peer. Older published messages are no longer kept, and polls
-    /// bring back older transactions.
+    /// Returns how many item ids may be queued for one peer. Older published messages are no longer
+    /// cached, and mempool polls recover older transactions.
     fn backlog(self) -> usize {
         match self {
             Self::Transactions => OFFERED_TRANSACTIONS,

@@ -1,4 +1,5 @@
-//! Who pushes transactions and published messages to whom.
+//! Chooses the peers that push transactions and published messages to this node (eager push, as
+//! opposed to lazy announcements).
 //!
 //! A node gets new items in full from the [`FULL_LINKS`] peers that are most often the first to
 //! deliver them. These links carry nearly all shortest paths, wherever an item starts. The other
@@ -24,37 +25,40 @@ use crate::proto::{ConnectionId, Time};
 use crate::util::id_prefix;
 use std::time::Duration;
 
-/// The shares are updated after this many new items.
+/// The minimum number of new items in a scoring round, after which each peer's share of first
+/// deliveries is updated.
 const ROUND_ITEMS: u64 = 24;
-/// A round also lasts at least this long, so that an invitation takes effect before the peer is
-/// judged.
+/// The minimum duration of a scoring round, so that an invitation to push takes effect before the
+/// peer is judged.
 const ROUND_TIME: Duration = Duration::from_secs(1);
 
-/// The share of a peer that is always first.
+/// The fixed-point value of a 100% share of first deliveries, for a peer that is always first.
 const WHOLE_SHARE: u64 = 1_000_000;
-/// With less, a poor choice lasts. With more, good peers keep losing their places to untried ones.
+/// The share of first deliveries assumed for an untried peer. With less, a poor choice of pushers
+/// lasts. With more, good peers keep losing their places to untried ones.
 const ASSUMED_SHARE: u64 = WHOLE_SHARE / 5;
-/// What a typical round trip costs a peer in the ranking. Near peers are likely to be first, so
-/// they are tried before the others.
+/// The ranking penalty for a peer with a typical round-trip time. Near peers are likely to deliver
+/// first, so they are tried before the others.
 const DISTANCE_SHARE: u64 = WHOLE_SHARE / 4;
 /// How many first deliveries a fetched item is worth.
 const FETCHED_WEIGHT: u64 = 4;
-/// Differences between shorter round trips are mostly noise.
+/// The floor on the typical round-trip time when ranking peers. Differences between shorter round
+/// trips are mostly noise.
 const SHORT_TRIP: Duration = Duration::from_millis(20);
 /// Roughly how many rounds a share is remembered after the peer has stopped pushing.
 const MEMORY_ROUNDS: u64 = 32;
 
-/// A declined peer that still sends this many duplicates in a round is declined again. A request
-/// may have crossed the first message.
+/// The number of duplicates in a round after which a peer is asked again to stop pushing. A request
+/// may have crossed the first such message.
 const REMINDER_DUPLICATES: u64 = ROUND_ITEMS / 2;
 
 /// How a new item has come from a peer.
 #[derive(Clone, Copy)]
 pub(in crate::proto) enum Arrival {
-    /// It started at the peer, which pushes its own items to everyone.
+    /// The item originated at the peer, which pushes its own items to everyone.
     Own,
     Pushed,
-    /// All pushers have missed it.
+    /// The item had to be requested, because no peer pushed it.
     Fetched,
 }
 
@@ -69,7 +73,7 @@ impl Arrival {
         }
     }
 
-    /// How many first deliveries the item counts as.
+    /// Returns how many first deliveries an item that arrived this way counts as.
     fn weight(self) -> u64 {
         match self {
             Self::Own => 0,
@@ -80,7 +84,7 @@ impl Arrival {
 }
 
 impl Feed {
-    /// Whether this node can count on the peer to push.
+    /// Returns whether this node can count on `peer` to push it the feed's items in full.
     fn is_expected_from(self, peer: &Peer) -> bool {
         match self.link(peer).asked {
             Asked::ToPush => true,
@@ -94,13 +98,13 @@ impl Feed {
 /// Chooses the peers that push one feed to this node.
 pub(in crate::proto) struct Pushers {
     feed: Feed,
-    /// When the current round began. `None` until an item arrives, so that an unused feed causes no
-    /// traffic.
+    /// When the current scoring round began. `None` until an item arrives, so that an unused feed
+    /// causes no traffic.
     round_start: Option<Time>,
-    /// The new items in this round.
+    /// The number of new items in the current scoring round.
     items: u64,
-    /// Whether at most one peer passed on anything new in the last round. One standby is enough for
-    /// it.
+    /// Whether at most one peer delivered anything new in the last round. One standby pusher is
+    /// then enough.
     has_one_source: bool,
 }
 
@@ -109,7 +113,8 @@ impl Pushers {
         Self { feed, round_start: None, items: 0, has_one_source: false }
     }
 
-    /// A peer was the first to deliver an item.
+    /// Credits a peer for being the first to deliver an item, and chooses the pushing peers again
+    /// when a round ends.
     pub(in crate::proto) fn on_first(
         &mut self,
         cx: &mut Context,
@@ -132,7 +137,7 @@ impl Pushers {
         self.invite_best(cx, peers);
     }
 
-    /// A peer has passed on what this node had already.
+    /// Handles a duplicate item from a peer, asking it to stop pushing unless it is among the best.
     pub(in crate::proto) fn on_duplicate(
         &self,
         cx: &mut Context,
@@ -155,8 +160,8 @@ impl Pushers {
         }
     }
 
-    /// The node has no use for a peer's items for now. The next item that it accepts brings its
-    /// pushers back.
+    /// Asks a peer to stop pushing while the node has no use for its items. The next item that the
+    /// node accepts invites the best peers to push again.
     pub(in crate::proto) fn suspend(
         &mut self,
         cx: &mut Context,
@@ -167,8 +172,8 @@ impl Pushers {
         self.decline(cx, peers, from);
     }
 
-    /// Invites those of the best peers that don't push yet. After a connection has closed, that
-    /// replaces its peer.
+    /// Invites the best-ranked peers to push, unless they already do. This also replaces a peer
+    /// whose connection has closed.
     pub(super) fn invite_best(&self, cx: &mut Context, peers: &mut Peers) {
         if self.round_start.is_none() || cx.stopping {
             return;
@@ -197,7 +202,8 @@ impl Pushers {
         }
     }
 
-    /// The peers that should push. Every duplicate asks this, so it doesn't allocate.
+    /// Returns the best-ranked peers, which should push to this node. This runs for every
+    /// duplicate, so it doesn't allocate.
     fn best(&self, cx: &Context, peers: &Peers) -> [Option<ConnectionId>; FULL_LINKS] {
         let typical_trip = peers.typical_round_trip();
         let mut best = [None; FULL_LINKS];
@@ -215,7 +221,7 @@ impl Pushers {
         best.map(|place| place.map(|(_, connection)| connection))
     }
 
-    /// Greater is better.
+    /// Returns a peer's score as a pusher, with a tiebreaker. Greater is better.
     fn rank(&self, cx: &Context, peer: &Peer, typical_trip: Duration) -> (i64, u64) {
         let link = self.feed.link(peer);
         let share = link.share.unwrap_or(ASSUMED_SHARE) + self.share_of_round(link);

@@ -12,16 +12,17 @@ use crate::wire::Capabilities;
 pub(in crate::proto) enum Route {
     InFull,
     Id,
-    /// Its id, unless the peer has announced it by then.
+    /// The peer gets only the item's id, after a delay, unless it has announced the item by then.
     LateId,
 }
 
 /// Which peers get an item in full.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(in crate::proto) enum Audience {
-    /// For an item that starts here, which no peer can have yet.
+    /// All peers, even those that declined pushes. This is for an item that originates here, which
+    /// no peer can have yet.
     All,
-    /// The peers that haven't declined.
+    /// Only the peers that haven't asked this node to stop pushing.
     Willing,
 }
 
@@ -38,7 +39,7 @@ impl Feed {
         }
     }
 
-    /// Whether the peer gets these items at all.
+    /// Returns whether this feed's items are relayed to `peer` at all.
     pub(in crate::proto) fn is_relayed_to(self, peer: &Peer) -> bool {
         match self {
             Self::Transactions => {
@@ -50,7 +51,7 @@ impl Feed {
         }
     }
 
-    /// Whether the peer takes part in pushing.
+    /// Returns whether `peer` is ready and supports pushing this feed's items in full.
     pub(super) fn is_pushed_by(self, peer: &Peer) -> bool {
         let capability = match self {
             Self::Transactions => Capabilities::ANNOUNCE_ONLY,
@@ -59,8 +60,8 @@ impl Feed {
         peer.is_ready() && peer.capabilities.has(capability)
     }
 
-    /// Whether every request between this node and the peer is also an invitation to push, and not
-    /// only an empty one.
+    /// Returns whether any request between this node and `peer`, not only an empty one, also counts
+    /// as an invitation to push.
     pub(in crate::proto) fn invites_by_request(self, peer: &Peer) -> bool {
         self == Self::Transactions || !peer.capabilities.has(Capabilities::PROMPT_FETCHES)
     }

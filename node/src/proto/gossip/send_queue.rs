@@ -23,56 +23,60 @@ use rand::RngExt;
 use std::collections::VecDeque;
 use std::time::Duration;
 
-/// Optional copies get the time of this many uploads before they expire, in which the holders of an
-/// item can double a few times.
+/// The lifetime of an item's optional copies, as a multiple of its upload time. That lets the
+/// number of its holders double a few times.
 const LIFETIME_UPLOADS: u32 = 8;
-/// The ids of an item that are sent in the time of one upload. Many of their peers are already
-/// getting it elsewhere.
+/// How many announcements of an item are sent in the time of one full upload. Many of the peers
+/// that get one are already receiving the item from elsewhere.
 const IDS_PER_UPLOAD: u32 = 3;
 
-/// Needed copies get one part in this many of the uplink even if it never has room, as when a peer
-/// keeps requesting transactions.
+/// The divisor that guarantees needed copies 1/N of the uplink even if it never has room, as when a
+/// peer keeps requesting transactions.
 const NEEDED_PARTS: u32 = 4;
-/// The upload time of the answers that may wait for one peer. Further ones go to its outbox, where
-/// they delay no other peer's.
+/// The limit on the answers queued for one peer, measured in upload time. Further ones go to its
+/// outbox, where they don't delay answers to other peers.
 const ANSWERS_PER_PEER: Duration = Duration::from_secs(1);
 
-/// The peers that may still need an item, the next one last.
+/// The peers that may still need an item, each with its route. The last entry is served first.
 pub(super) type Receivers = Vec<(ConnectionId, Route)>;
 
 #[derive(Default)]
 pub(super) struct SendQueue {
-    /// The first copies, and then the answers, each with the oldest first.
+    /// The copies that must be sent: the first copies of own items, then answers to requests, each
+    /// oldest first.
     needed: VecDeque<Needed>,
-    /// When the turn of the first one began.
+    /// When the needed copy at the front of the queue began to wait for its turn.
     turn_since: Time,
-    /// In the order of arrival, which breaks ties between items that have been sent equally often.
+    /// The items with optional copies left to send, in order of arrival, which breaks ties between
+    /// items that have been sent equally often.
     optional: Vec<Optional>,
-    /// How many items the node has spread.
+    /// The number of items that the node has queued for spreading so far.
     items: usize,
 }
 
-/// A copy that nobody else will send.
+/// A queued copy of an item that this node must send, because no other node will.
 struct Needed {
     item: Item,
-    /// [`SendQueue::items`] when it was queued.
+    /// The value of [`SendQueue::items`] when the copy was queued, which tells how many newer items
+    /// have followed.
     number: usize,
     reason: Reason,
 }
 
 enum Reason {
-    /// The item has started here, and hasn't left yet.
+    /// The first copy of an item that originated here, with the peers that are to get the item.
     FirstCopy(Receivers),
     Request(ConnectionId),
 }
 
-/// The copies of an item that other nodes have too.
+/// A queued item whose remaining copies are optional, because other nodes have it too.
 struct Optional {
     item: Item,
     to: Receivers,
-    /// How many of them have been sent.
+    /// The number of optional copies of the item that have been sent.
     sent: usize,
-    /// When those would have left the uplink. The next one waits for that.
+    /// The earliest time for the item's next copy, which is when the earlier ones would have left
+    /// the uplink.
     next_copy: Time,
     expires: Time,
 }
@@ -93,7 +97,8 @@ impl SendQueue {
             .insert(self.needed.len() - overtaken, Needed { item, number: self.items, reason });
     }
 
-    /// When the next needed copy leaves even without room; [`Time::MAX`] if none waits.
+    /// Returns when the next needed copy must be sent even if the uplink has no room, or
+    /// [`Time::MAX`] if none is queued.
     fn overdue_at(&self, cx: &Context) -> Time {
         let Some(next) = self.needed.front() else { return Time::MAX };
         self.turn_since + cx.config.upload_time(next.item.bytes) * NEEDED_PARTS
@@ -147,10 +152,10 @@ impl Gossip {
     }
 
     /// Queues the answer to a request. Returns `false` if the caller has to send it, because the
-    /// uplink has no limit or too much waits.
+    /// uplink has no limit or too much is queued.
     ///
-    /// In their outboxes, long answers would share the uplink, and all be late. From here, the
-    /// first is complete, and spreading, early.
+    /// In the peers' outboxes, long answers would share the uplink and all arrive late. Sent one by
+    /// one from this queue, the first arrives early and starts to spread.
     pub(in crate::proto) fn enqueue_answer(
         &mut self,
         cx: &mut Context,
@@ -234,7 +239,8 @@ impl Gossip {
         }
     }
 
-    /// The fewest optional copies that an item has had, among those whose next copy is due.
+    /// Returns the lowest number of optional copies sent for any queued item whose next copy is
+    /// due.
     pub(in crate::proto) fn fewest_copies(&self, now: Time) -> Option<usize> {
         let due = self
             .queue
@@ -244,8 +250,8 @@ impl Gossip {
         due.map(|optional| optional.sent).min()
     }
 
-    /// Adds another copy of each item that has had this many to `deliveries`, the oldest first, for
-    /// as long as there is `room`.
+    /// Adds to `deliveries` one more copy of each queued item that has been sent `copies` times,
+    /// oldest first, while there is `room`.
     pub(in crate::proto) fn choose_optional(
         &mut self,
         cx: &Context,
@@ -314,8 +320,8 @@ impl super::Inventory {
 }
 
 impl Feed {
-    /// After this many newer items, a needed copy goes to its outbox even without room, before the
-    /// node forgets the item.
+    /// Returns the number of newer items after which a needed copy goes to its outbox even without
+    /// room, so that it leaves before the node forgets the item.
     fn longest_wait(self) -> usize {
         match self {
             Self::Transactions => SEEN_IDS / 2,
@@ -324,8 +330,8 @@ impl Feed {
     }
 }
 
-/// When the copy after one that was `due` may leave. Several copies that fit into the uplink's
-/// queue leave together.
+/// Returns when an item's next copy may be sent, after one that was `due`. Several copies that fit
+/// into the uplink's queue leave together.
 fn next_copy(cx: &Context, item: Item, route: Route, due: Time) -> Time {
     let earliest = Time(cx.now.0.saturating_sub(UPLINK_QUEUE.as_micros() as u64));
     let upload = cx.config.upload_time(item.bytes);

@@ -22,25 +22,26 @@ pub struct OutboxFull;
 
 /// Number of priorities.
 const CLASSES: usize = Priority::ALL.len();
-/// The first priority whose messages may be dropped.
+/// The index of the most urgent priority whose messages may be dropped.
 const FIRST_DROPPABLE: usize = Priority::Normal as usize;
 /// Smallest chunk in bytes. Handshakes fit, so they are never split.
 const MIN_CHUNK: usize = 1_100;
-/// The largest size that a message counts with, in bytes: three quarters of the limit. So a larger
-/// message still fits, but only one at a time, and leaves room for urgent ones.
+/// The most bytes that one message counts toward the outbox's size limit: three quarters of it. A
+/// larger message therefore still fits, but only one at a time, and leaves room for urgent ones.
 const HEAVIEST: usize = OUTBOX_BYTES / 4 * 3;
 /// Bytes of normal priority that are sent for each byte of low priority while both wait, which
 /// gives low priority an eighth.
 const NORMAL_PER_LOW: u64 = 7;
 
-/// The share of a line that low priority is guaranteed, as a deficit counter.
+/// The share of a link that low priority is guaranteed, as a deficit counter.
 ///
 /// Bytes of normal priority earn credit, and low priority goes first while there is any. A chunk
 /// may overdraw the credit, so a small message waits for only one chunk of a download. Without
 /// credit, low priority gets the bandwidth that nothing else wants, for free.
 #[derive(Clone, Copy, Debug, Default)]
 struct LowShare {
-    /// In bytes of normal priority.
+    /// The credit that low-priority traffic has earned, measured in bytes of normal priority. It is
+    /// negative when overdrawn.
     credit: i64,
 }
 
@@ -49,14 +50,15 @@ impl LowShare {
         self.credit > 0
     }
 
-    /// Counts bytes of normal priority. They earn nothing once the credit exceeds `most_saved`.
+    /// Earns credit for low-priority traffic from `bytes` sent at normal priority, unless the
+    /// credit already exceeds `most_saved`.
     fn earn(&mut self, bytes: usize, most_saved: u64) {
         if self.credit <= 0 || self.credit.unsigned_abs() <= most_saved {
             self.credit = self.credit.saturating_add_unsigned(bytes as u64);
         }
     }
 
-    /// Counts bytes of low priority.
+    /// Charges `bytes` sent at low priority against the credit, if there is any.
     fn charge(&mut self, bytes: usize) {
         if self.is_due() {
             self.credit =
@@ -69,10 +71,10 @@ impl LowShare {
     }
 }
 
-/// What an outbox sends next.
+/// An outbox's choice of which priority queue to send from next.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Turn {
-    /// The priority of the message.
+    /// The priority of the message that is sent next.
     priority: Priority,
     /// The priority to pass to [`Pacer::ready`]. It is normal for a message of low priority that
     /// takes its share of a link, because the messages behind it would otherwise have to wait for
@@ -80,34 +82,34 @@ pub(crate) struct Turn {
     pub(crate) paced_as: Priority,
 }
 
-/// Bytes of a message that are sent together.
+/// A part of a queued message that is sent in one piece.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Chunk<M> {
-    /// The message.
+    /// The message that the chunk is part of.
     pub message: M,
-    /// Its priority.
+    /// The priority of the chunk's message.
     pub priority: Priority,
-    /// The bytes to send now.
+    /// The byte range of the message to send now.
     pub range: Range<usize>,
     /// Whether the message is complete with this chunk.
     pub is_last: bool,
 }
 
 impl<M> Chunk<M> {
-    /// Whether this is the whole message.
+    /// Returns whether the chunk covers its whole message.
     pub fn is_whole(&self) -> bool {
         self.range.start == 0 && self.is_last
     }
 }
 
-/// What waits in an outbox.
+/// Statistics of the messages queued in an outbox.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct OutboxStats {
-    /// Messages that wait.
+    /// The number of queued messages.
     pub messages: usize,
-    /// Their bytes.
+    /// The total size of the queued messages in bytes.
     pub bytes: usize,
-    /// How long the oldest one has waited.
+    /// How long the oldest queued message has waited.
     #[serde(default)]
     pub age: Duration,
     /// Messages dropped since the connection was made.
@@ -122,8 +124,8 @@ pub struct OutboxStats {
 pub struct Backlog {
     /// Bytes of the waiting messages of [low priority](Priority::Low).
     pub bytes: usize,
-    /// Whether they wait for the link or the peer, rather than for the uplink that all connections
-    /// share.
+    /// Whether the queued messages are waiting for the link or the peer, rather than for the uplink
+    /// that all connections share.
     pub is_link_full: bool,
     /// Whether a request for headers, blocks, state, transactions or published messages waits, with
     /// any priority.
@@ -147,12 +149,12 @@ pub struct Backlog {
 /// Pushing and popping take constant time.
 #[derive(Debug)]
 pub struct Outbox<M> {
-    /// Messages with their size, and when they were queued.
+    /// One queue for each priority, holding messages with their size and the time they were queued.
     queues: [VecDeque<(M, usize, Time)>; CLASSES],
     /// Bytes of the first message of each queue that were sent already.
     sent: [usize; CLASSES],
     bytes: usize,
-    /// Bytes, each message counted with at most [`HEAVIEST`].
+    /// The queued bytes that count toward the size limit, with each message capped at [`HEAVIEST`].
     weight: usize,
     dropped: u64,
     low_share: LowShare,
@@ -160,7 +162,7 @@ pub struct Outbox<M> {
     is_prepaid: bool,
     /// Bytes of the messages of low priority.
     low_bytes: usize,
-    /// How many messages of each queue have to leave before it holds no request.
+    /// For each priority queue, how many messages must leave before it holds no request.
     up_to_request: [usize; CLASSES],
 }
 
@@ -232,7 +234,7 @@ impl<M: Clone> Outbox<M> {
         Ok(())
     }
 
-    /// Whether a message of `bytes` fits without dropping another.
+    /// Returns whether a message of `bytes` fits without dropping another.
     pub(crate) fn has_room(&self, bytes: usize) -> bool {
         self.len() < OUTBOX_MESSAGES && self.weight + weight(bytes) <= OUTBOX_BYTES
     }
@@ -258,7 +260,8 @@ impl<M: Clone> Outbox<M> {
         self.up_to_request[priority as usize] = self.queues[priority as usize].len();
     }
 
-    /// What waits, for a link that is full or for the uplink.
+    /// Summarizes what is queued, for the driver's report to the node. `is_link_full` says whether
+    /// the link, rather than the uplink, is the bottleneck.
     pub(crate) fn backlog(&self, is_link_full: bool) -> Backlog {
         let bytes = self.low_bytes - self.sent[Priority::Low as usize];
         Backlog {
@@ -327,7 +330,8 @@ impl<M: Clone> Outbox<M> {
         Some(chunk)
     }
 
-    /// Priority of the next message: the highest that waits, or low priority when its share is due.
+    /// Returns the priority of the next message to send: the highest that is queued, or low
+    /// priority when its share is due.
     pub fn next_priority(&self) -> Option<Priority> {
         self.next_turn(|_| false).map(|turn| turn.priority)
     }
@@ -351,12 +355,13 @@ impl<M: Clone> Outbox<M> {
         Some(Turn { priority: if yields { Priority::Low } else { highest }, paced_as: highest })
     }
 
-    /// The oldest message of a priority, and when it was queued.
+    /// Returns the oldest queued message of a priority, and when it was queued.
     pub fn oldest(&self, priority: Priority) -> Option<(&M, Time)> {
         self.queues[priority as usize].front().map(|(message, _, since)| (message, *since))
     }
 
-    /// What waits, and for how long.
+    /// Returns how much is queued, how long the oldest message has waited, and how many were
+    /// dropped.
     pub fn stats(&self, now: Time) -> OutboxStats {
         let oldest = Priority::ALL
             .into_iter()
@@ -367,28 +372,29 @@ impl<M: Clone> Outbox<M> {
         OutboxStats { messages: self.len(), bytes: self.bytes, age, dropped: self.dropped }
     }
 
-    /// Number of messages.
+    /// Returns the number of queued messages.
     pub fn len(&self) -> usize {
         self.queues.iter().map(VecDeque::len).sum()
     }
 
-    /// Whether there are no messages.
+    /// Returns whether no messages are queued.
     pub fn is_empty(&self) -> bool {
         self.len() == 0
     }
 
-    /// Bytes of all messages.
+    /// Returns the total size of the queued messages in bytes.
     pub fn bytes(&self) -> usize {
         self.bytes
     }
 
-    /// Whether more waits than the connection can send soon. Then [shorter messages](shortened) are
-    /// sent where possible.
+    /// Returns whether more is queued than the connection can send soon. [Shorter
+    /// messages](shortened) are then sent where possible.
     pub fn is_backed_up(&self) -> bool {
         self.bytes >= EAGER_BACKLOG
     }
 
-    /// Number of messages of a class that cannot be dropped, because their first chunk was sent.
+    /// Returns how many messages of a priority class (0 or 1) can't be dropped because their first
+    /// chunk has been sent.
     fn started(&self, class: usize) -> usize {
         usize::from(self.sent[class] > 0)
     }
@@ -419,8 +425,11 @@ impl<M: Clone> Outbox<M> {
     }
 }
 
-/// A shorter message for a peer whose outbox [is backed up](Outbox::is_backed_up): the header of a
-/// new block instead of the block. The peer requests the body when it has room.
+/// Returns a shorter replacement for a message, if there is one: the header of a new block instead
+/// of the block.
+///
+/// Drivers send it to a peer whose outbox [is backed up](Outbox::is_backed_up). The peer requests
+/// the body when it has room.
 pub fn shortened(message: &Message) -> Option<Message> {
     match message {
         Message::NewBlock { block } => {
@@ -433,32 +442,33 @@ pub fn shortened(message: &Message) -> Option<Message> {
     }
 }
 
-/// Whether a driver [reports](super::NodeBehavior::on_dropped) the message if an outbox drops it.
-/// Whoever waits for any other message asks again after a timeout, so blocks don't have to be kept
-/// for a report.
+/// Returns whether a driver [reports](super::NodeBehavior::on_dropped) the message if an outbox
+/// drops it. Whoever waits for any other message asks again after a timeout, so blocks don't have
+/// to be kept for a report.
 pub(crate) fn is_reported(message: &Message, priority: Priority) -> bool {
     priority == Priority::Low || is_request(message)
 }
 
-/// Whether the node would hold it against the peer if this message got no answer.
+/// Returns whether `message` is a request, which the peer would be blamed for not answering.
 pub(crate) fn is_request(message: &Message) -> bool {
     message.kind().is_request() || matches!(message, Message::GetPublished { .. })
 }
 
-/// The size that a message counts with.
+/// Returns how much a message of `bytes` counts toward the outbox's size limit.
 fn weight(bytes: usize) -> usize {
     bytes.min(HEAVIEST)
 }
 
-/// The bandwidth that a node uses to send, to one peer or to all, with an optional limit. Over any
-/// second it stays below the limit if messages are sent in chunks of at most [`Pacer::max_chunk`].
+/// An optional rate limiter for what a node sends, to one peer or to all. Over any second it stays
+/// below the limit if messages are sent in chunks of at most [`Pacer::max_chunk`].
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Pacer {
-    /// Bytes per second.
+    /// The rate limit in bytes per second, or `None` for unlimited.
     limit: Option<u64>,
     /// When everything sent so far would have left at the limited rate.
     next_free: Time,
-    /// Only [`Outbox::pop_turn`] earns credit, so it stays zero unless this is a node's uplink.
+    /// The credit of low-priority traffic. Only [`Outbox::pop_turn`] earns any, so it stays zero
+    /// unless the pacer is a node's uplink.
     low_share: LowShare,
 }
 
@@ -468,13 +478,13 @@ impl Pacer {
         Self { limit, next_free: Time(0), low_share: LowShare::default() }
     }
 
-    /// Whether there is a limit.
+    /// Returns whether the pacer has a rate limit.
     pub fn is_limited(&self) -> bool {
         self.limit.is_some()
     }
 
-    /// When the next message of this priority may be sent. Less urgent messages leave a share of
-    /// the burst to more urgent ones.
+    /// Returns when the next message of `priority` may be sent. Less urgent messages leave a share
+    /// of the burst to more urgent ones.
     pub fn ready(&self, priority: Priority) -> Time {
         let eighths = match priority {
             Priority::Critical => 8,
@@ -486,14 +496,15 @@ impl Pacer {
         Time(self.next_free.0.saturating_sub((SEND_BURST * eighths / 8).as_micros() as u64))
     }
 
-    /// Bytes that the limit allows in [`SEND_BURST`]. Low priority may save that much credit,
-    /// because a link that waits only notices it when its timer ends, and on a fast uplink several
-    /// chunks have left by then.
+    /// Returns the bytes that the rate limit allows in [`SEND_BURST`]. Low priority may save that
+    /// much credit, because a waiting link only notices the credit when its timer ends, and on a
+    /// fast uplink several chunks have left by then.
     fn burst_bytes(&self) -> u64 {
         self.limit.unwrap_or(0).saturating_mul(SEND_BURST.as_micros() as u64) / 1_000_000
     }
 
-    /// Bytes that may be sent at once, if `total` also limits them.
+    /// Returns the size of the largest chunk to send at once, under both this pacer's rate limit
+    /// and that of `total`.
     pub fn max_chunk(&self, total: Option<&Self>) -> usize {
         let lowest = self.limit.into_iter().chain(total.and_then(|total| total.limit)).min();
         lowest.map_or(SMALL_CHUNK, |limit| {
@@ -501,10 +512,10 @@ impl Pacer {
         })
     }
 
-    /// Records that something was sent.
+    /// Charges `bytes` that were just sent against the rate limit.
     pub fn spend(&mut self, bytes: usize, now: Time) {
         if let Some(limit) = self.limit {
-            // The line has been idle, so nothing is left to make up for.
+            // The link has been idle, so nothing is left to make up for.
             if self.next_free < now {
                 self.low_share.forgive_debt();
             }

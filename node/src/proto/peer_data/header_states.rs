@@ -22,7 +22,7 @@ pub(crate) enum HeaderFlow {
 }
 
 impl HeaderFlow {
-    /// No new headers are on their way.
+    /// Records that no new headers are on their way from the peer.
     pub(crate) fn stall(&mut self) {
         if *self == Self::Advancing {
             *self = Self::Idle;
@@ -30,14 +30,14 @@ impl HeaderFlow {
     }
 }
 
-/// What has become of a peer's claims about its chain.
+/// How well a peer's claims about its chain have held up.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum Credibility {
     #[default]
     Untested,
-    /// It claimed more work than it then proved.
+    /// The peer claimed more work than it then proved.
     Boasted,
-    /// It has sent a header that was new. That takes work, so it counts whatever the peer has
+    /// The peer has sent a header that was new. That takes work, so it counts whatever the peer has
     /// claimed before or since.
     Proved,
 }
@@ -53,11 +53,12 @@ impl Credibility {
 /// Whether a peer's chain has this node's final block.
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) enum Side {
-    /// It has, or nothing else is known.
+    /// The peer's chain contains this node's final block, as far as is known.
     #[default]
     Same,
     Rival,
-    /// It had not, and the pending request for headers asks whether it has now.
+    /// The peer was on a branch without this node's final block, and a pending request for headers
+    /// checks whether it still is.
     Probed,
 }
 

@@ -27,18 +27,22 @@ use std::time::Duration;
 use uploads::Uploads;
 use window::Window;
 
-/// What `gossip::pushers` knows about a peer, for one kind of item.
+/// The state of eager pushing between this node and one peer, in both directions, for one kind of
+/// gossiped item.
 #[derive(Default)]
 pub(crate) struct PushLink {
     /// Whether the peer gets only the ids of the items that this node passes on. All other fields
     /// are about the other direction.
     pub(crate) announce_only: bool,
     pub(crate) asked: Asked,
-    /// How often the peer is the first to deliver; `None` until its first round ends.
+    /// The peer's estimated share of first deliveries, in millionths; `None` until its first
+    /// scoring round ends.
     pub(crate) share: Option<u64>,
-    /// How often it was in this round.
+    /// The weighted number of items that the peer was the first to deliver in the current scoring
+    /// round.
     pub(crate) firsts: u64,
-    /// The duplicates that it has sent in this round although it was declined.
+    /// The number of duplicates that the peer has pushed in the current round after being asked to
+    /// stop.
     pub(crate) unwanted: u64,
 }
 
@@ -54,25 +58,27 @@ pub(crate) enum Asked {
 /// What relay knows about a peer.
 #[derive(Default)]
 pub(crate) struct PeerRelay {
-    /// Who pushes transactions.
+    /// Whether this node and the peer push transactions to each other in full.
     pub(crate) push: PushLink,
-    /// The peer is catching up. Until it reports this height, it gets no transactions, and only the
-    /// headers of new blocks.
+    /// The height that a peer which is catching up must report before normal relay resumes. Until
+    /// then, it gets no transactions, and only the headers of new blocks.
     pub(crate) held_until_height: u64,
     pub(crate) uploads: Uploads,
-    /// The tip that this node has last announced to the peer while catching up, and when.
+    /// The height of the tip that this node last announced to the peer while catching up.
     pub(crate) shared_height: u64,
+    /// When this node last announced its tip to the peer while catching up.
     pub(crate) shared_at: Time,
-    /// After how many more blocks the peer is polled out of turn.
+    /// The number of upcoming blocks after each of which the peer's mempool gets an extra poll.
     pub(crate) owed_polls: u8,
-    /// When it was last polled.
+    /// When the peer's mempool was last polled.
     pub(crate) polled: Time,
-    /// Until when its announcements count as the answer to that poll.
+    /// The time until which the peer's announcements count as the answer to the last mempool poll.
     pub(crate) listing_until: Time,
 }
 
 impl PeerRelay {
-    /// The peer has offered a transaction that this node hasn't taken.
+    /// Schedules an extra mempool poll, because the peer offered a transaction that this node
+    /// didn't fetch.
     pub(crate) fn note_missed(&mut self) {
         self.owed_polls = self.owed_polls.max(1);
     }
@@ -83,9 +89,9 @@ impl PeerRelay {
 pub(crate) struct PeerDiscovery {
     /// Whether an answer to `GetPeers` is expected.
     pub(crate) addresses_requested: bool,
-    /// Its answers in a row that had no new address.
+    /// The number of the peer's consecutive answers that contained no new address.
     pub(crate) fruitless_answers: u32,
-    /// Rounds of requests that have left it out since its last one.
+    /// The number of rounds of address requests that have skipped the peer since it was last asked.
     pub(crate) skipped_rounds: u32,
     /// Whether the peer has sent addresses instead of accepting the connection.
     pub(crate) referred: bool,
@@ -105,7 +111,7 @@ pub(crate) struct Known {
 }
 
 impl Known {
-    /// The address as it is sent at `now`.
+    /// Converts the address to its wire format, with its age at `now`.
     pub(crate) fn to_message(self, now: Time) -> PeerAddress {
         PeerAddress::new(
             self.address,
@@ -115,10 +121,10 @@ impl Known {
     }
 }
 
-/// Addresses announced to and by one peer.
+/// The state of address gossip with one peer: the addresses announced to it and by it.
 #[derive(Default)]
 pub(crate) struct Gossip {
-    /// The next batch, at most [`GOSSIP_ADDRESSES`].
+    /// The addresses to announce to the peer in the next batch, at most [`GOSSIP_ADDRESSES`].
     pending: Vec<Known>,
     /// Addresses that the peer knows, and since when; at most [`GOSSIP_KNOWN`].
     known: SmallMap<SocketAddr, Time>,
@@ -126,13 +132,14 @@ pub(crate) struct Gossip {
     budget: TokenBucket,
 }
 
-/// The limit for announced addresses.
+/// Returns the rate limit on the addresses that a peer may announce in each `interval`.
 pub(crate) fn gossip_rate(interval: Duration) -> Rate {
     Rate { burst: GOSSIP_ADDRESSES as u64, count: GOSSIP_ADDRESSES as u64, per: interval }
 }
 
 impl Gossip {
-    /// How many of `count` addresses the peer may announce now.
+    /// Charges `count` announced addresses to the peer's rate limit, and returns how many are
+    /// within it.
     pub(crate) fn accept(&mut self, count: usize, rate: &Rate, now: Time) -> usize {
         self.budget.take_up_to(count as u64, rate, now) as usize
     }
@@ -150,7 +157,8 @@ impl Gossip {
         }
     }
 
-    /// The next batch. An address is announced again after `repeat`.
+    /// Takes the next batch of addresses to announce to the peer. An address that it knows is
+    /// announced again only after `repeat`.
     pub(crate) fn take_batch(&mut self, repeat: Duration, now: Time) -> Vec<PeerAddress> {
         self.known.retain(|_, since| now.since(*since) < repeat);
         let mut batch = Vec::new();
@@ -163,7 +171,7 @@ impl Gossip {
         batch
     }
 
-    /// The size of the larger list.
+    /// Returns the number of pending or of known addresses, whichever is larger.
     pub(crate) fn len(&self) -> usize {
         self.pending.len().max(self.known.len())
     }
@@ -173,20 +181,21 @@ impl Gossip {
 pub(crate) struct HeadersRequest {
     pub(crate) request: u64,
     pub(crate) at: Time,
-    /// How long an answer may take. It grows while no other peer answers either.
+    /// The timeout of the request for headers. It grows while no other peer answers either.
     pub(crate) timeout: Duration,
-    /// Whether an answer was taken for that of an earlier check, which the peer may have ignored.
+    /// Whether the request may already have been answered: a reply was attributed to an earlier tip
+    /// check, which the peer may have ignored.
     pub(crate) may_be_answered: bool,
 }
 
-/// When a peer is asked where its tip is.
+/// The schedule for asking a peer where its tip is.
 #[derive(Default)]
 pub(crate) struct TipCheck {
-    /// The height in its last pong.
+    /// The chain height that the peer reported in its last pong.
     pub(crate) height: Option<u64>,
-    /// When it was last seen to follow the chain, or was last checked.
+    /// When the peer was last seen to follow the chain, or its tip was last checked.
     pub(crate) quiet_since: Time,
-    /// The earliest time of the next check.
+    /// The earliest time at which the peer's tip is checked again.
     pub(crate) next: Time,
     pub(crate) pause: Duration,
     pub(crate) unanswered: u8,
@@ -195,10 +204,12 @@ pub(crate) struct TipCheck {
 /// What synchronization knows about a peer.
 #[derive(Default)]
 pub(crate) struct PeerSync {
-    /// Height and work of the peer's chain, as far as known or claimed.
+    /// The height of the peer's chain, as far as it is known or claimed.
     pub(crate) height: u64,
+    /// The total work of the peer's chain, as far as it is known or claimed.
     pub(crate) work: u128,
-    /// The work that it claimed at first. Unlike `work`, that stays if it proves nothing.
+    /// The chain work that the peer claimed in its handshake. Unlike `work`, it stays the same if
+    /// the peer fails to prove it.
     pub(crate) work_at_handshake: u128,
     /// The best block that the peer is known to have. Its header may still be unknown.
     pub(crate) best_known: Option<BlockId>,
@@ -210,9 +221,9 @@ pub(crate) struct PeerSync {
     /// Whether the peer is to be asked for headers, whatever work it claims: it has announced a
     /// block on an unknown chain, or it may have left a chain that this node cannot follow.
     pub(crate) is_due_for_headers: bool,
-    /// When it last announced an old block, as a node does while it catches up.
+    /// When the peer last announced an old block, as a node does while it catches up.
     pub(crate) shared_at: Option<Time>,
-    /// Whether it was too slow while this node downloaded only from it.
+    /// Whether the peer was too slow while this node downloaded only from it.
     pub(crate) has_failed_as_guide: bool,
     pub(crate) headers_request: Option<HeadersRequest>,
     /// The newest block in the locator of the last request for headers.
@@ -221,23 +232,25 @@ pub(crate) struct PeerSync {
     pub(crate) flow: HeaderFlow,
     pub(crate) credibility: Credibility,
     pub(crate) side: Side,
-    /// When the peer's headers are requested in full again, while it is on a rival branch.
+    /// When the peer's headers are next requested in full, to compare its work again while it is on
+    /// a branch without this node's final block.
     pub(crate) next_weighing: Time,
     pub(crate) refused: Option<Box<RefusedChain>>,
     /// A chain of low work that the peer offers.
     pub(crate) low_work: Option<LowWorkChain>,
     /// Bodies requested from the peer, the oldest request first.
     pub(crate) bodies: VecDeque<BlockId>,
-    /// Limit of bodies requested at a time, unless they are large.
+    /// The download window: how many bodies may be requested from the peer at a time, unless they
+    /// are large.
     pub(crate) body_window: Window,
     /// Moving average of the time from the request of a body to its arrival. On a slow connection
     /// it is much longer than a round trip.
     pub(crate) body_time: Duration,
     pub(crate) throughput: Throughput,
-    /// Whether it has sent a requested body since its last ping. The next one may ask to confirm
-    /// that, and is exempt from the limit on unrequested messages.
+    /// Whether the peer has sent a requested body since its last ping. Its next ping may ask to
+    /// confirm that body, and is exempt from the limit on unrequested messages.
     pub(crate) may_send_marker: bool,
-    /// Whether the last body was not sent in time.
+    /// Whether the peer failed to send the last requested body in time.
     pub(crate) withholding: bool,
     /// The last tip that the peer announced and then didn't have.
     pub(crate) denied_tip: Option<BlockId>,
@@ -248,18 +261,19 @@ pub(crate) struct PeerSync {
 
 /// A chain of low work that is followed without storing its headers.
 pub(crate) struct LowWorkChain {
-    /// The last known block below it.
+    /// The last known block before the low-work chain branches off.
     pub(crate) fork: BlockId,
-    /// The last header of each message so far: 32 bytes for every 2,000 headers. It commits to all
-    /// headers before it.
+    /// The id of the last header in each of the low-work chain's messages so far, which commits to
+    /// all headers before it: 32 bytes for every 2,000 headers.
     pub(crate) checkpoints: VecDeque<BlockId>,
     pub(crate) last: UnstoredBlock,
-    /// It had enough work, and its headers are requested again to be stored.
+    /// Whether the chain turned out to have enough work, so that its headers are being requested
+    /// again to be stored.
     pub(crate) is_proven: bool,
 }
 
 impl PeerSync {
-    /// The peer has a block. Returns whether that is new.
+    /// Records that the peer has a block. Returns whether that wasn't known before.
     pub(crate) fn note_block(&mut self, id: BlockId) -> bool {
         let is_new = !self.knows_block(&id);
         if is_new {
@@ -275,7 +289,8 @@ impl PeerSync {
         self.known_blocks.contains(&id_suffix(&id.0))
     }
 
-    /// The handshake completed, and the peer reported the height and work of its chain.
+    /// Records the tip, height and work that the peer reported in its handshake, and opens its
+    /// download window.
     pub(crate) fn on_hello(&mut self, hello: &Hello, config: &config::Sync) {
         (self.height, self.work, self.best_known) = (hello.height, hello.work, Some(hello.tip));
         self.work_at_handshake = hello.work;
@@ -288,7 +303,8 @@ impl PeerSync {
         self.body_window = Window::new(config, hello.capabilities);
     }
 
-    /// The peer has a block at this height. Returns whether its chain is higher than known before.
+    /// Raises the peer's known chain height to `height`. Returns whether that is higher than
+    /// before.
     pub(crate) fn raise_height(&mut self, height: u64) -> bool {
         let is_higher = height > self.height;
         self.height = self.height.max(height);
@@ -299,7 +315,8 @@ impl PeerSync {
         self.shared_at.is_some_and(|at| now.since(at) < time)
     }
 
-    /// How long the peer may take for what is requested from it.
+    /// Returns the longest timeout among the pending requests for headers and bodies to the peer,
+    /// or zero if there are none.
     pub(crate) fn answer_time(&self) -> Duration {
         let headers =
             self.headers_request.as_ref().map_or(Duration::ZERO, |request| request.timeout);
@@ -307,8 +324,8 @@ impl PeerSync {
         headers.max(bodies)
     }
 
-    /// Limit of bodies of this size requested at a time: what the peer sends soon, and one more, so
-    /// that it never waits.
+    /// Returns how many bodies of `body_size` may be requested from the peer at a time: what it can
+    /// send soon, plus one so that it never idles.
     pub(crate) fn window(&self, body_size: Option<usize>) -> usize {
         let size = body_size.unwrap_or(EXPECTED_BODY).max(1);
         // A peer that has sent none yet may have the slowest acceptable connection.
@@ -318,20 +335,21 @@ impl PeerSync {
         self.body_window.size().min(fitting).min(soon).max(1)
     }
 
-    /// Bytes of the requested bodies, if they are of this size.
+    /// Returns the expected total bytes of the bodies requested from the peer, assuming `body_size`
+    /// for each.
     pub(crate) fn expected_bytes(&self, body_size: Option<usize>) -> usize {
         self.bodies.len().saturating_mul(body_size.unwrap_or(EXPECTED_BODY))
     }
 
-    /// How many more bodies of this size can be requested. A large window is refilled in batches,
-    /// which share their packets.
+    /// Returns how many more bodies of `body_size` can be requested from the peer. A large window
+    /// is refilled in batches, which share their packets.
     pub(crate) fn free_requests(&self, body_size: Option<usize>) -> usize {
         let window = self.window(body_size);
         let free = window.saturating_sub(self.bodies.len());
         if free < window / BODIES_PER_PEER { 0 } else { free }
     }
 
-    /// No longer expects a body from the peer. Returns whether it was expected.
+    /// Removes a body from those requested from the peer. Returns whether it was among them.
     pub(crate) fn remove_body(&mut self, id: &BlockId) -> bool {
         let position = self.bodies.iter().position(|other| other == id);
         position.and_then(|position| self.bodies.remove(position)).is_some()
@@ -344,8 +362,9 @@ impl PeerSync {
     }
 }
 
-/// The bytes of a peer's answers, and how long they took. Old ones count less. How much is
-/// requested from the peer at a time, and how long its answers may take, follow from it.
+/// An estimate of a peer's throughput, from the size and duration of its answers, with old ones
+/// counting less. It determines how much is requested from the peer at a time, and how long its
+/// answers may take.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Throughput {
     bytes: u64,
@@ -355,8 +374,8 @@ pub(crate) struct Throughput {
 }
 
 impl Throughput {
-    /// An answer of `bytes` arrived. Requests overlap, so only the time since the previous answer
-    /// counts.
+    /// Adds an answer of `bytes` to the throughput estimate. Requests overlap, so only the time
+    /// since the previous answer counts.
     pub(crate) fn add(&mut self, bytes: usize, requested: Time, now: Time) {
         self.bytes = self.bytes.saturating_add(bytes as u64);
         self.time += now.since(self.last.max(requested));
@@ -366,14 +385,15 @@ impl Throughput {
         }
     }
 
-    /// Bytes that arrive within `time`; `None` while nothing is known.
+    /// Returns how many bytes the peer is expected to deliver in `time`, or `None` before any
+    /// measurement.
     pub(crate) fn bytes_in(&self, time: Duration) -> Option<usize> {
         let bytes = u128::from(self.bytes) * time.as_micros() / self.time.as_micros().max(1);
         (self.bytes > 0).then(|| usize::try_from(bytes).unwrap_or(usize::MAX))
     }
 
-    /// How long `bytes` take. Without an answer so far, this is the time over the slowest
-    /// acceptable connection.
+    /// Returns how long the peer is expected to take for `bytes`. Before any measurement, this
+    /// assumes the slowest acceptable connection.
     pub(crate) fn time_for(&self, bytes: usize) -> Duration {
         let (known, time) = match self.bytes {
             0 => (SLOWEST_CONNECTION, Duration::from_secs(1)),

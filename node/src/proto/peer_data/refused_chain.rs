@@ -7,7 +7,7 @@ use crate::proto::limits::RIVAL_GRACE;
 use crate::proto::{Obstacle, Time};
 use std::time::Duration;
 
-/// How many of its last blocks are remembered. After a deeper reorg, the chain's headers are
+/// How many of a refused chain's last blocks are remembered. After a deeper reorg, its headers are
 /// downloaded again.
 const LAST_BLOCKS: usize = 8;
 
@@ -20,21 +20,21 @@ pub(crate) enum Refusal {
     FromTheFuture {
         /// How far ahead of the clock a header may be, in milliseconds.
         allowed: u64,
-        /// What this node's clock must show for the headers to be requested again; `None` once they
-        /// are.
+        /// The clock time, in Unix milliseconds, at which headers from the future are requested
+        /// again; `None` once they have been.
         due: Option<u64>,
     },
     Rival {
-        /// The known block from which the peer's headers went on.
+        /// The known block on which the peer's rival headers build.
         parent: BlockId,
-        /// Height of the last block that it shares with the main chain.
+        /// The height of the last block that the rival chain shares with the main chain.
         fork: u64,
         has_more_work: bool,
         since: Time,
         next_probe: Time,
     },
     LowWork {
-        /// The last known block below it.
+        /// The last known block before the low-work chain branches off.
         fork: BlockId,
     },
 }
@@ -48,34 +48,36 @@ pub(crate) struct UnstoredBlock {
     pub(crate) work: u128,
 }
 
-/// How far the seals of a refused chain are verified.
+/// The work and height up to which the seals of a refused chain have been verified.
 #[derive(Clone, Copy)]
 pub(crate) struct Proof {
     pub(crate) work: u128,
     pub(crate) height: u64,
-    /// The latest time in its headers, which need not be that of the last one.
+    /// The latest timestamp among the verified headers, which need not be that of the last one.
     pub(crate) time: u64,
 }
 
 /// The last blocks of a chain: enough to follow it, one header at a time.
 #[derive(Default)]
 pub(crate) struct ChainEnd {
-    /// At most [`LAST_BLOCKS`], in the order of their heights.
+    /// The chain's last blocks, at most [`LAST_BLOCKS`], in order of height.
     blocks: Vec<UnstoredBlock>,
-    /// `None` for a chain of low work, whose first header isn't checked.
+    /// How far the chain's work has been verified; `None` for a low-work chain, whose first header
+    /// isn't checked.
     pub(crate) proof: Option<Proof>,
 }
 
 impl ChainEnd {
-    /// The end of consecutive headers, whose parent's chain has this work.
+    /// Creates an unverified chain end from consecutive `headers`, whose parent's chain has
+    /// `parent_work`.
     pub(crate) fn of(parent_work: u128, headers: &[Header]) -> Self {
         let mut end = Self::default();
         end.append(parent_work, headers);
         end
     }
 
-    /// The end of consecutive headers of which the first is sound, so that their work counts as
-    /// proven.
+    /// Creates a chain end from consecutive headers of which `first` has been checked, so that
+    /// their work counts as proven.
     pub(crate) fn proven(parent_work: u128, first: &Header, rest: &[Header]) -> Self {
         let work = parent_work.saturating_add(first.difficulty.into());
         let mut end = Self::of(parent_work, std::slice::from_ref(first));
@@ -88,14 +90,14 @@ impl ChainEnd {
         self.blocks.last()
     }
 
-    /// The start of a locator. It leaves out the last block, so that a peer which is still on this
-    /// chain shows that with its answer.
+    /// Returns the first ids of a block locator for this chain. It omits the last block, so that a
+    /// peer which is still on the chain shows that with its answer.
     pub(crate) fn locator(&self) -> impl Iterator<Item = BlockId> {
         self.blocks.iter().rev().skip(1).map(|block| block.id)
     }
 
-    /// Goes on with consecutive headers if they follow one of the last blocks. Returns whether they
-    /// do.
+    /// Extends the chain with consecutive `headers` if they build on one of its last blocks.
+    /// Returns whether they do.
     pub(crate) fn follow(&mut self, headers: &[Header]) -> bool {
         let Some(first) = headers.first() else { return false };
         let Some(parent) = self.blocks.iter().position(|block| block.id == first.parent) else {
@@ -107,7 +109,8 @@ impl ChainEnd {
         true
     }
 
-    /// Stops at the first header that lacks the work which it states.
+    /// Appends headers to the chain end, stopping at the first that lacks the proof of work that it
+    /// claims.
     fn append(&mut self, mut work: u128, headers: &[Header]) {
         for header in headers {
             let id = header.id();
@@ -139,7 +142,8 @@ impl PeerSync {
         Some(&self.refused.as_deref()?.reason)
     }
 
-    /// Why the node cannot follow the peer at the moment.
+    /// Returns why the node can't follow the peer's chain at the moment, if there is a reason to
+    /// report.
     pub(crate) fn obstacle(&self, cx: &Context, ledger: &Ledger) -> Option<Obstacle> {
         let chain = self.refused.as_deref()?;
         match chain.reason {

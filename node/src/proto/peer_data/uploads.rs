@@ -5,7 +5,7 @@ use crate::proto::Time;
 use crate::proto::limits::{MARKED_BYTES, OUTBOX_AGE, UNCONFIRMED_BYTES};
 use std::collections::VecDeque;
 
-/// A ping that follows some blocks. Its pong confirms them.
+/// A ping sent after some uploaded blocks, whose pong confirms that they arrived.
 struct Marker {
     nonce: u64,
     sent: Time,
@@ -14,20 +14,20 @@ struct Marker {
 
 #[derive(Default)]
 pub(crate) struct Uploads {
-    /// Requests without an answer, the oldest first.
+    /// The blocks that the peer has requested and not been sent yet, oldest first.
     pub(crate) waiting: VecDeque<BlockId>,
     pub(crate) last_request: Time,
-    /// Whether the store is reading the first of them.
+    /// Whether the store is reading the first of the blocks that the peer is waiting for.
     pub(crate) is_loading: bool,
     /// The size of the latest block, which is the best guess for the next ones.
     pub(crate) block_size: usize,
     markers: Vec<Marker>,
-    /// Bytes sent since the last marker.
+    /// The bytes of blocks sent to the peer since the last confirming ping.
     unmarked: usize,
 }
 
 impl Uploads {
-    /// How many more blocks may be sent before the peer confirms any.
+    /// Returns how many more blocks may be sent before the peer has to confirm some.
     pub(crate) fn room(&self) -> usize {
         let unconfirmed =
             self.unmarked + self.markers.iter().map(|marker| marker.bytes).sum::<usize>();
@@ -37,7 +37,7 @@ impl Uploads {
         if self.markers.is_empty() { blocks.max(1) } else { blocks }
     }
 
-    /// Counts a block that is sent. Returns whether a marker is due.
+    /// Counts a block as sent to the peer. Returns whether a confirming ping is due.
     pub(crate) fn count_block(&mut self) -> bool {
         self.unmarked += self.block_size;
         self.unmarked >= MARKED_BYTES
@@ -54,7 +54,8 @@ impl Uploads {
         }
     }
 
-    /// The outbox can drop a marker, but then it no longer holds the blocks before it either.
+    /// Forgets confirming pings that have gone unanswered for too long. The outbox can drop such a
+    /// ping, but then it no longer holds the blocks before it either.
     pub(crate) fn expire_markers(&mut self, now: Time) {
         self.markers.retain(|marker| now.since(marker.sent) < OUTBOX_AGE);
     }

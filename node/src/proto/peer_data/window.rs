@@ -1,7 +1,7 @@
-//! How many bodies may be requested from a peer at a time.
+//! The download window: how many block bodies may be requested from a peer at a time.
 //!
-//! A window that fills the line holds its bandwidth times its round trip, and any more only waits
-//! in a queue. So the window aims for answers that take two round trips: it grows while they come
+//! A window that fills the link holds its bandwidth-delay product, and any more only waits in a
+//! queue. So the window aims for answers that take two round trips: it grows while they come
 //! sooner, and shrinks in proportion when they come later.
 
 use super::Throughput;
@@ -13,15 +13,15 @@ use crate::proto::limits::{
 use crate::wire::Capabilities;
 use std::time::Duration;
 
-/// What an answer says about the line.
+/// The measurements from one answered block request, which are used to resize the download window.
 pub(crate) struct Sample {
     /// The size of the window at the time of the request.
     pub(crate) window: usize,
-    /// From the request to the answer.
+    /// The time from the request to its answer.
     pub(crate) time: Duration,
     /// The round trip of recent pings.
     pub(crate) ping: Option<Duration>,
-    /// How many such bodies a second the user allows.
+    /// The user's download limit, converted to bodies of this size per second.
     pub(crate) rate_limit: Option<u64>,
 }
 
@@ -29,7 +29,7 @@ pub(crate) struct Sample {
 pub(crate) struct Window {
     size: usize,
     largest: usize,
-    /// The limit in bytes, however long the line is.
+    /// The upper bound on the download window in bytes, whatever the link's latency.
     most_bytes: usize,
     /// The shortest round trip since the window has grown.
     trip: Duration,
@@ -50,19 +50,20 @@ impl Window {
         self.size
     }
 
-    /// The size of a new window. Only a peer that fails to answer gets a smaller one.
+    /// Returns the initial size of the download window. Only a peer that fails to answer gets a
+    /// smaller one.
     pub(crate) fn initial(&self) -> usize {
         self.largest.min(BODIES_PER_PEER)
     }
 
-    /// The limit in bytes. It grows only as far as the line needs, so many peers that share one
-    /// don't multiply it.
+    /// Returns the download window's limit in bytes. It grows only as far as the link needs, so
+    /// many peers that share one link don't multiply it.
     pub(super) fn bytes(&self, throughput: &Throughput, body_size: usize) -> usize {
         let needed = throughput.bytes_in(self.target()).unwrap_or(0).saturating_add(body_size);
         needed.min(self.most_bytes).max(REQUESTED_BYTES)
     }
 
-    /// How long an answer should take.
+    /// Returns the response time that the download window aims for: two round trips and some slack.
     fn target(&self) -> Duration {
         self.trip * 2 + WINDOW_SLACK
     }
@@ -73,7 +74,8 @@ impl Window {
 
     pub(crate) fn on_answer(&mut self, sample: &Sample) {
         let trip = sample.time.min(sample.ping.unwrap_or(Duration::MAX));
-        // A small window causes no queue to speak of, so it reveals a line that has become longer.
+        // A small window causes hardly any queuing, so it reveals whether the link's latency has
+        // grown.
         self.trip = if sample.window <= self.initial() { trip } else { trip.min(self.trip) };
         if self.size < self.initial() {
             self.size += 1;

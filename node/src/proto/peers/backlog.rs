@@ -16,17 +16,17 @@ pub(super) struct LinkBacklog {
     request_left: Time,
 }
 
-/// What the messages of low priority are waiting for.
+/// The bottleneck that a connection's low-priority messages are waiting for.
 #[derive(Clone, Copy, Default)]
 enum Waiting {
     #[default]
     Nothing,
     Link {
-        /// When this wait began.
+        /// When the messages began to wait for the full link.
         since: Time,
     },
     Uplink {
-        /// When the driver reported this.
+        /// When the driver reported that the messages are waiting for the uplink.
         since: Time,
         bytes: usize,
     },
@@ -49,8 +49,8 @@ impl Peer {
             if backlog.has_request { Time::MAX } else { self.backlog.request_left.min(now) };
     }
 
-    /// Whether items queue up on their way to the peer: in its outbox, or further on, where only
-    /// probes notice it.
+    /// Returns whether items queue up on their way to the peer: in its outbox, or further on, where
+    /// only probes notice it.
     pub(crate) fn is_congested(&self, now: Time) -> bool {
         match self.backlog.waiting {
             Waiting::Nothing => self.probes.is_late(now),
@@ -63,7 +63,8 @@ impl Peer {
         if let Waiting::Uplink { bytes, .. } = self.backlog.waiting { bytes } else { 0 }
     }
 
-    /// For how long the peer has certainly had a request that the node made at `requested`.
+    /// Returns how long the peer has certainly had to answer a request made at `requested`,
+    /// excluding the time that it spent in this node's outbox.
     ///
     /// Drivers don't say which request has left, so a later one that had to wait excuses the
     /// earlier ones too. That delays only the blame: other peers are asked on time.
@@ -71,8 +72,8 @@ impl Peer {
         now.since(requested.max(self.backlog.request_left))
     }
 
-    /// The node has given up a request after `allowed`. That lowers the peer's health, unless it
-    /// had less than half of the time. Returns whether the peer is at fault.
+    /// Records that a request timed out after `allowed`, which lowers the peer's health unless it
+    /// had less than half of that time to answer. Returns whether the peer is at fault.
     pub(crate) fn note_timeout(&mut self, allowed: Duration, now: Time) -> bool {
         let is_at_fault = self.time_to_answer(Time(0), now) >= allowed / 2;
         if is_at_fault {
@@ -89,13 +90,13 @@ impl Peers {
         }
     }
 
-    /// The bytes of low priority that wait for the uplink. Full links don't count, so a peer that
-    /// stops reading holds up no other.
+    /// Returns the bytes of low priority that are waiting for the uplink. Full links don't count,
+    /// so a peer that stops reading holds up no other.
     pub(crate) fn uplink_backlog(&self) -> usize {
         self.ready().map(|(_, peer)| peer.uplink_bytes()).fold(0, usize::saturating_add)
     }
 
-    /// How many more bytes gossip may queue for the uplink.
+    /// Returns how many more bytes gossip may queue for the uplink.
     pub(crate) fn uplink_room(&self, cx: &Context) -> usize {
         cx.config.uplink_bytes(UPLINK_QUEUE).max(1).saturating_sub(self.uplink_backlog())
     }

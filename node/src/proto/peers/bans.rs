@@ -34,8 +34,8 @@ impl Ban {
     }
 }
 
-/// At most [`BANS`] entries. Ended bans are kept because they determine the duration of the next
-/// one.
+/// A ban list of at most [`BANS`] entries. Ended bans are kept because they determine the duration
+/// of the next one.
 struct List<K> {
     entries: SmallMap<K, Ban>,
 }
@@ -82,7 +82,7 @@ impl<K: Ord + Copy> List<K> {
         }
     }
 
-    /// Why a key is banned at this moment; `None`: it is not.
+    /// Returns why `key` is currently banned, or `None` if it isn't.
     fn reason(&self, key: &K, now: Time) -> Option<BanReason> {
         self.entries.get(key).filter(|ban| ban.active && now < ban.until).map(|ban| ban.reason)
     }
@@ -98,13 +98,13 @@ impl<K: Ord + Copy> List<K> {
 #[derive(Default)]
 pub(super) struct Bans {
     peers: List<NodeId>,
-    /// By the result of [`host`].
+    /// The banned IP addresses, normalized with [`host`].
     addresses: List<IpAddr>,
 }
 
 impl Bans {
-    /// Bans a node id that came `from` an IP address; `None` if the user bans it. Returns how long
-    /// the ban lasts from now on.
+    /// Bans a node id, and records the IP address that it came `from` (`None` for a ban by the
+    /// user). Returns how long the ban lasts from now.
     fn ban(
         &mut self,
         cx: &Context,
@@ -120,8 +120,8 @@ impl Bans {
         time
     }
 
-    /// Whether an IP address has to be banned because of recently banned ids. Loopback and private
-    /// addresses are exempt: unrelated nodes may share them.
+    /// Returns whether an IP address must be banned because too many of its node ids were banned
+    /// recently. Loopback and private addresses are exempt: unrelated nodes may share them.
     fn has_too_many_banned_ids(&self, cx: &Context, ip: IpAddr) -> bool {
         let ip = host(ip);
         if group(ip).is_none() || self.address_reason(&ip, cx.now).is_some() {
@@ -136,17 +136,17 @@ impl Bans {
         from.take(BANNED_IDS_PER_ADDRESS + 1).count() > BANNED_IDS_PER_ADDRESS
     }
 
-    /// Why a node id is banned at this moment; `None`: it is not.
+    /// Returns why a node id is currently banned, or `None` if it isn't.
     pub(super) fn reason(&self, peer: &NodeId, now: Time) -> Option<BanReason> {
         self.peers.reason(peer, now)
     }
 
-    /// Why an IP address is banned at this moment; `None`: it is not.
+    /// Returns why an IP address is currently banned, or `None` if it isn't.
     pub(super) fn address_reason(&self, ip: &IpAddr, now: Time) -> Option<BanReason> {
         self.addresses.reason(&host(*ip), now)
     }
 
-    /// The banned IP addresses, in order.
+    /// Returns the currently banned IP addresses, sorted.
     pub(super) fn addresses(&self, now: Time) -> Arc<[IpAddr]> {
         self.addresses
             .entries
@@ -156,14 +156,14 @@ impl Bans {
             .collect()
     }
 
-    /// Numbers of entries: node ids, IP addresses.
+    /// Returns the numbers of entries in the ban lists for node ids and for IP addresses.
     pub(super) fn len(&self) -> (usize, usize) {
         (self.peers.entries.len(), self.addresses.entries.len())
     }
 }
 
 impl<K: Ord + Copy> List<K> {
-    /// The user's bans, and when they end.
+    /// Returns the active bans that the user imposed, each with its end time.
     fn by_user(&self, now: Time) -> impl Iterator<Item = (K, Time)> + '_ {
         let bans = self.entries.iter().filter(move |(_, ban)| ban.by_user() && now < ban.until);
         bans.map(|(key, ban)| (*key, ban.until))
@@ -171,7 +171,8 @@ impl<K: Ord + Copy> List<K> {
 }
 
 impl Peers {
-    /// The user's bans, to be saved. Automatic ones end with the process.
+    /// Returns the bans that the user imposed, for saving to disk. Automatic ones end with the
+    /// process.
     pub(crate) fn saved_bans(&self, now: Time) -> Vec<SavedBan> {
         let saved =
             |banned, until: Time| SavedBan { banned, until: until.as_millis().div_ceil(1_000) };
@@ -200,8 +201,8 @@ impl Peers {
         }
     }
 
-    /// Bans a node id, and perhaps the IP address that it came `from`; `None` if the user bans it.
-    /// Closes its connections.
+    /// Bans a node id and closes its connections. The IP address that it came `from` (`None` for a
+    /// ban by the user) is banned too if it has too many banned ids.
     pub(crate) fn ban(
         &mut self,
         cx: &mut Context,

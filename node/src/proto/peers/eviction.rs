@@ -31,17 +31,17 @@ fn rank(group: Option<IpAddr>, salt: u64) -> u64 {
     u64::from_be_bytes(hash.finalize().as_chunks().0[0])
 }
 
-/// A peer with an inbound slot.
+/// An inbound peer that is considered for eviction, with the properties that can protect it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Candidate {
     pub(super) connection: ConnectionId,
-    /// Network group; `None` for all private networks together.
+    /// The peer's network group (IP prefix); `None` for all private networks together.
     pub(super) group: Option<IpAddr>,
     pub(super) since: Time,
     pub(super) rtt: Option<Duration>,
-    /// When it was last the first to send a valid block.
+    /// When the peer was last the first to send a valid block.
     pub(super) block: Option<Time>,
-    /// When it was last the first to send a valid transaction.
+    /// When the peer was last the first to send a valid transaction.
     pub(super) transaction: Option<Time>,
     pub(super) reputation: i32,
     pub(super) health: u8,
@@ -82,7 +82,8 @@ pub(super) fn select_eviction_candidate(
     youngest(largest).map(|(_, connection)| connection)
 }
 
-/// Removes the first `count` candidates by `key`. Those without a key are not protected.
+/// Protects the `count` candidates with the lowest `key` from eviction by removing them from
+/// `left`. Those without a key aren't protected.
 fn protect<K: Ord>(left: &mut Vec<Candidate>, count: usize, key: impl Fn(&Candidate) -> Option<K>) {
     let mut ranked: Vec<_> =
         left.iter().filter_map(|one| Some((key(one)?, one.since, one.connection))).collect();

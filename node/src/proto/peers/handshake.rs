@@ -16,7 +16,7 @@ use crate::wire::{ErrorCode, GoodbyeReason, Hello, Message, WireError};
 use std::time::Duration;
 
 impl Peers {
-    /// Whether a new connection may start its handshake. Disconnects it if not.
+    /// Returns whether a new connection may start its handshake, and disconnects it if not.
     pub(crate) fn admit(&mut self, cx: &mut Context, connection: ConnectionId) -> bool {
         let Some(peer) = self.get(&connection) else { return false };
         let reason = if cx.stopping {
@@ -40,8 +40,8 @@ impl Peers {
         false
     }
 
-    /// Whether an inbound connection with a valid Hello becomes a peer. Disconnects it if not.
-    /// Before that, `refer` can send it addresses of other nodes, if there is no free slot.
+    /// Returns whether an inbound connection with a valid Hello becomes a peer, and disconnects it
+    /// if not. If there is no free slot, `refer` can first send it the addresses of other nodes.
     pub(crate) fn accept(
         &mut self,
         cx: &mut Context,
@@ -55,7 +55,8 @@ impl Peers {
         self.close_duplicate(cx, connection) && self.take_slot(cx, connection, refer)
     }
 
-    /// Whether a node is a neighbor, or one that the user gave.
+    /// Returns whether `peer` passes the allowlist of neighbors, or was reached at an address that
+    /// the user gave.
     fn is_link_allowed(&self, cx: &Context, peer: &Peer) -> bool {
         cx.config.may_be_peer(&peer.id)
             || self.values().any(|other| other.id == peer.id && other.given.is_some())
@@ -159,7 +160,7 @@ impl Peers {
         }
     }
 
-    /// The peer sent `Goodbye`.
+    /// Closes the connection of a peer that sent `Goodbye`, recording its reason.
     pub(crate) fn on_goodbye(
         &mut self,
         cx: &mut Context,
@@ -172,7 +173,7 @@ impl Peers {
         self.close(cx, connection, CloseReason::Abrupt(DisconnectReason::Goodbye(reason)));
     }
 
-    /// The peer refuses this node.
+    /// Closes the connection of a peer that refused this node with an `Error` message.
     pub(crate) fn on_error(
         &mut self,
         cx: &mut Context,
@@ -189,7 +190,8 @@ impl Peers {
         self.close(cx, connection, CloseReason::Abrupt(reason));
     }
 
-    /// A frame is not a message. The rest of the stream cannot be trusted.
+    /// Handles a frame that can't be decoded: sends an error and penalizes the peer, which ends the
+    /// connection, since the rest of the stream can't be trusted.
     pub(crate) fn on_malformed(
         &mut self,
         cx: &mut Context,
@@ -206,7 +208,8 @@ impl Peers {
         }
     }
 
-    /// A message has an unknown type. A newer peer may send a few of them.
+    /// Counts a message of unknown type, and penalizes the peer if there are too many. A newer peer
+    /// may send a few.
     pub(crate) fn on_unknown(&mut self, cx: &mut Context, connection: ConnectionId, bytes: usize) {
         let Some(peer) = self.get_mut(&connection) else { return };
         peer.count_received(bytes);

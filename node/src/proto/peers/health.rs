@@ -13,11 +13,12 @@ use std::time::Duration;
 
 /// Below this score a peer is not protected from eviction for its age, round-trip time or network.
 pub(super) const UNHEALTHY: u8 = 40;
-/// Weights of round-trip time, pongs and answers, in percent.
+/// The weights in the health score, in percent, of round-trip time, answered pings and answered
+/// requests.
 const WEIGHTS: [u32; 3] = [30, 30, 40];
-/// The value 1 in the moving averages.
+/// The fixed-point representation of 1 in the health score's moving averages.
 const ONE: u32 = 10_000;
-/// The newest value counts for one part in this many.
+/// The smoothing divisor of the moving averages: the newest sample has a weight of 1/N.
 const NEWEST: u32 = 8;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -28,7 +29,7 @@ pub(crate) struct Health {
     answers: u32,
     /// The requests that were answered in time, and all that were answered or given up.
     pub(super) requests: (u64, u64),
-    /// How short the round-trip time is beside those of the other peers, in percent.
+    /// How short the peer's round-trip time is compared with the median of all peers, in percent.
     proximity: u32,
     reported: Option<u8>,
 }
@@ -46,12 +47,12 @@ impl Default for Health {
 }
 
 impl Health {
-    /// A ping was answered, or not before the next one was due.
+    /// Updates the health score with whether a ping was answered before the next one was due.
     pub(super) fn note_ping(&mut self, answered: bool) {
         self.pongs = averaged(self.pongs, answered);
     }
 
-    /// A request was answered in time, or not.
+    /// Updates the health score with whether a request was answered in time.
     pub(super) fn note_request(&mut self, answered: bool) {
         self.requests.0 += u64::from(answered);
         self.requests.1 += 1;
@@ -78,14 +79,14 @@ fn proximity(rtt: Option<Duration>, median: Option<Duration>) -> u32 {
     u32::try_from(percent.min(100)).unwrap_or(100)
 }
 
-/// The median, or the lower of the two middle values.
+/// Returns the median, or the lower of the two middle values.
 fn median(mut times: Vec<Duration>) -> Option<Duration> {
     times.shared_sort();
     times.get(times.len().saturating_sub(1) / 2).copied()
 }
 
 impl Peers {
-    /// Compares the round-trip times of all peers, if they have changed.
+    /// Updates the latency part of every peer's health score, if any round-trip time has changed.
     pub(crate) fn update_health(&mut self) {
         if !std::mem::take(&mut self.has_new_round_trips) {
             return;
@@ -99,12 +100,12 @@ impl Peers {
         }
     }
 
-    /// A peer's score; 0 if there is no such connection.
+    /// Returns a peer's health score in percent, or 0 if there is no such connection.
     pub(crate) fn health(&self, connection: &ConnectionId) -> u8 {
         self.get(connection).map_or(0, |peer| peer.health.score())
     }
 
-    /// Reports the scores that changed.
+    /// Emits the health scores that have changed since the last report.
     pub(crate) fn report_health(&mut self, cx: &mut Context) {
         let mut scores = Vec::new();
         for (connection, peer) in self.iter_mut().filter(|(_, peer)| peer.is_ready()) {

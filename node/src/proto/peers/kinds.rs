@@ -40,7 +40,7 @@ impl Kinds {
         })
     }
 
-    /// The counts, if they have changed since the last call.
+    /// Returns the connection's message counts by kind, if they have changed since the last call.
     pub(super) fn take_news(&mut self) -> Option<Vec<KindTraffic>> {
         if !std::mem::take(&mut self.has_news) {
             return None;

@@ -77,7 +77,7 @@ pub(super) struct Peers {
     has_new_round_trips: bool,
 }
 
-/// Bytes that a message takes on a link.
+/// Returns the bytes that a message takes on a link, including any simulated block padding.
 fn size(cx: &Context, message: &Message) -> u64 {
     (encoded_len(message) + if message.has_whole_block() { cx.block_padding } else { 0 }) as u64
 }
@@ -128,7 +128,7 @@ impl Peers {
         self.connections.values()
     }
 
-    /// Connections whose handshake completed.
+    /// Returns the connections whose handshake has completed.
     pub(super) fn ready(&self) -> impl Iterator<Item = (&ConnectionId, &Peer)> {
         self.connections.iter().filter(|(_, peer)| peer.is_ready())
     }
@@ -141,7 +141,7 @@ impl Peers {
         self.bans.address_reason(ip, now).is_some()
     }
 
-    /// Numbers of banned node ids and IP addresses, ended bans included.
+    /// Returns the numbers of banned node ids and IP addresses, including ended bans.
     pub(super) fn bans(&self) -> (usize, usize) {
         self.bans.len()
     }
@@ -200,7 +200,7 @@ impl Peers {
         cx.out.push(Output::Send { to, message: Arc::new(message), priority });
     }
 
-    /// A shorter message was sent to a peer than was counted.
+    /// Corrects the traffic counters after the driver sent a shorter message in place of `message`.
     pub(super) fn on_shortened(
         &mut self,
         cx: &mut Context,
@@ -219,7 +219,7 @@ impl Peers {
         }
     }
 
-    /// A peer confirmed a message after this time.
+    /// Records how long a peer took to confirm a message with a receipt.
     pub(super) fn note_receipt(&mut self, connection: ConnectionId, time: Duration) {
         if let Some(peer) = self.connections.get_mut(&connection) {
             peer.traffic.receipt = Some(time);
@@ -303,20 +303,20 @@ impl Peers {
         std::mem::take(&mut self.closed)
     }
 
-    /// Whether anything has arrived from any peer after `since`.
+    /// Returns whether anything has arrived from any peer after `since`.
     pub(super) fn has_received(&self, since: Time) -> bool {
         self.values().any(|peer| peer.times.received > since)
     }
 
-    /// Whether a peer other than `connection` has answered a request after `since`.
+    /// Returns whether a peer other than `connection` has answered a request after `since`.
     pub(super) fn has_answer_from_others(&self, connection: ConnectionId, since: Time) -> bool {
         self.iter().any(|(other, peer)| {
             *other != connection && peer.times.answered.is_some_and(|at| at > since)
         })
     }
 
-    /// When the network was last known to work: when the second of [`ONLINE_PEERS`] peers last sent
-    /// something; `Time(0)` with fewer peers.
+    /// Returns when the network was last known to work: the latest time since which
+    /// [`ONLINE_PEERS`] peers have sent something, or `Time(0)` with fewer peers.
     pub(super) fn last_online(&self) -> Time {
         let permanent = self.ready().filter(|(_, peer)| peer.is_permanent());
         let mut received: Vec<_> = permanent.map(|(_, peer)| peer.times.received).collect();
@@ -324,7 +324,8 @@ impl Peers {
         received.get(ONLINE_PEERS - 1).copied().unwrap_or(Time(0))
     }
 
-    /// Traffic of all connections, except query connections that this node opened.
+    /// Returns the traffic counters of all connections, except query connections that this node
+    /// opened.
     pub(super) fn traffic(&self, cx: &Context) -> Vec<PeerTraffic> {
         let reported = self.connections.iter().filter(|(_, peer)| peer.purpose.is_reported());
         let with_reputation = |(connection, peer): (&ConnectionId, &Peer)| PeerTraffic {
@@ -353,7 +354,7 @@ impl Peers {
         open.into_iter().for_each(|connection| self.disconnect(cx, connection, reason.clone()));
     }
 
-    /// The number of outbound slots in use.
+    /// Returns the number of outbound slots in use.
     pub(super) fn outbound_slots(&self) -> usize {
         self.values().filter(|peer| peer.takes_outbound_slot()).count()
     }

@@ -25,13 +25,13 @@ use std::time::Duration;
 
 /// The state of a connection.
 pub(crate) enum Phase {
-    /// Encrypted. The protocol's handshake has not completed.
+    /// The connection is encrypted, but the protocol's handshake hasn't completed.
     Handshaking,
     /// The handshake of a query connection completed.
     Querying,
     /// The handshake completed.
     Ready,
-    /// Closed by this node. The driver has not confirmed it yet.
+    /// This node has closed the connection, and the driver hasn't confirmed that yet.
     Closing(DisconnectReason),
 }
 
@@ -40,19 +40,19 @@ pub(crate) enum Phase {
 pub(crate) enum Purpose {
     /// A permanent connection. An inbound connection counts as this until its Hello has arrived.
     Peer,
-    /// To test whether an address answers.
+    /// A short connection that only tests whether an address answers.
     Feeler,
-    /// To send one query of a lookup.
+    /// A short connection on which this node sends one Kademlia query.
     OutboundQuery,
-    /// The other node queries this one.
+    /// A short connection on which the other node sends this one a Kademlia query.
     InboundQuery,
-    /// To test for a peer whether it can be dialed.
+    /// A dial-back that tests on a peer's behalf whether it is reachable.
     Check,
 }
 
 impl Purpose {
-    /// Whether events report the connection. The others are frequent and short, and no address in
-    /// the book belongs to them.
+    /// Returns whether connections with this purpose appear in events. Outbound queries and
+    /// dial-backs don't: they are frequent and short, and belong to no address in the book.
     pub(crate) fn is_reported(self) -> bool {
         !matches!(self, Self::OutboundQuery | Self::Check)
     }
@@ -71,13 +71,13 @@ pub(crate) struct Times {
     pub(super) connected: Time,
     /// When the handshake completed.
     pub(crate) ready: Option<Time>,
-    /// When anything arrived.
+    /// When any data last arrived on the connection.
     pub(crate) received: Time,
-    /// When a chunk of a long message arrived.
+    /// When a chunk of a long message last arrived.
     pub(crate) chunk: Option<Time>,
-    /// When a request was answered in time.
+    /// When the peer last answered a request in time.
     pub(super) answered: Option<Time>,
-    /// When the connection was useful to either side; at first, when it was made.
+    /// When the connection was last useful to either side; initially, when it was opened.
     pub(super) useful: Time,
     /// When the peer was last the first to send a valid block.
     pub(crate) block: Option<Time>,
@@ -89,13 +89,14 @@ pub(crate) struct Times {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Allowance {
     Within,
-    /// It is ignored.
+    /// The message exceeds the rate limit, and is ignored.
     Exceeded,
-    /// It is ignored, like many before it.
+    /// The message exceeds the rate limit like many before it, so it is ignored and the peer is
+    /// penalized.
     Spam,
 }
 
-/// What a peer may still send and request.
+/// The rate limiters and counters that bound what a peer may send and request.
 #[derive(Default)]
 struct Budgets {
     unknown_messages: u32,
@@ -107,7 +108,8 @@ struct Budgets {
     pings: TokenBucket,
     find_node: TokenBucket,
     served_bytes: TokenBucket,
-    /// New published messages, whether they were requested or not.
+    /// The rate limiter for new published messages from the peer, whether they were requested or
+    /// not.
     published: TokenBucket,
 }
 
@@ -129,7 +131,7 @@ pub(crate) struct Peer {
     pub(crate) phase: Phase,
     /// The address given by the user at which this node has found the peer, if there is one.
     pub(crate) given: Option<SocketAddr>,
-    /// The host names given by the user that led to it.
+    /// The host names given by the user that led to the peer.
     pub(crate) given_hosts: Vec<HostPeer>,
     /// Which side ended the connection on purpose, if one did.
     pub(crate) ended_by: Option<EndedBy>,
@@ -140,7 +142,7 @@ pub(crate) struct Peer {
     pub(super) kinds: Kinds,
     pub(crate) times: Times,
     pub(crate) ping: PingState,
-    /// `None` until the handshake completes.
+    /// The chain tip that the peer has reported; `None` until the handshake completes.
     pub(super) tip: Option<ReportedTip>,
     pub(crate) health: Health,
     budgets: Budgets,
@@ -149,7 +151,7 @@ pub(crate) struct Peer {
     pub(super) sent_find_node: bool,
     pub(crate) sync: PeerSync,
     pub(crate) relay: PeerRelay,
-    /// Who pushes published messages.
+    /// Whether this node and the peer push published messages to each other in full.
     pub(crate) published: PushLink,
     pub(super) backlog: LinkBacklog,
     pub(crate) probes: Probes,
@@ -202,7 +204,7 @@ impl Peer {
         matches!(self.phase, Phase::Ready)
     }
 
-    /// Whether it is a query connection whose handshake completed.
+    /// Returns whether this is a query connection whose handshake has completed.
     pub(crate) fn is_querying(&self) -> bool {
         matches!(self.phase, Phase::Querying)
     }
@@ -216,13 +218,14 @@ impl Peer {
         self.times.ready = Some(now);
     }
 
-    /// Whether this node ended the connection on purpose, or the peer no longer needed it: nothing
-    /// was lost.
+    /// Returns whether the connection was ended on purpose rather than lost: by this node, or by a
+    /// peer that no longer needed it.
     pub(crate) fn was_dismissed(&self) -> bool {
         matches!(self.ended_by, Some(EndedBy::ThisNode | EndedBy::Peer(GoodbyeReason::Idle)))
     }
 
-    /// Whether the peer gave the slot to another node, or had no slot.
+    /// Returns whether the peer ended the connection to give its slot to another node, or because
+    /// it had no slot.
     pub(crate) fn was_evicted(&self) -> bool {
         match self.ended_by {
             Some(EndedBy::Peer(GoodbyeReason::Full)) => true,
@@ -234,13 +237,13 @@ impl Peer {
         }
     }
 
-    /// Whether the connection is open and permanent.
+    /// Returns whether the connection is open and meant to last, unlike one for a query or a test.
     pub(crate) fn is_permanent(&self) -> bool {
         !self.is_closing() && self.purpose == Purpose::Peer
     }
 
-    /// Whether the connection is known to be permanent: until its Hello is read, an inbound one may
-    /// turn out to be a query.
+    /// Returns whether the connection is known to be permanent: until its Hello is read, an inbound
+    /// one may turn out to be a query.
     pub(crate) fn is_known_permanent(&self) -> bool {
         self.is_permanent() && (self.direction == Direction::Outbound || self.is_ready())
     }
@@ -249,7 +252,8 @@ impl Peer {
         self.direction == Direction::Outbound && self.is_permanent()
     }
 
-    /// Adds the time during which this node itself did not run to all deadlines of the peer.
+    /// Extends all of the peer's deadlines by `pause`, a time during which this node wasn't
+    /// running.
     pub(crate) fn extend_deadlines(&mut self, pause: Duration) {
         self.ping.extend_deadlines(pause);
         self.sync.extend_deadlines(pause);
@@ -263,13 +267,14 @@ impl Peer {
         }
     }
 
-    /// Counts a part of a message.
+    /// Counts the received bytes of a message that is still incomplete.
     pub(crate) fn count_arriving(&mut self, bytes: usize) {
         self.traffic.bytes_in += bytes as u64;
         self.arriving += bytes;
     }
 
-    /// Counts a whole message. Returns how many of its bytes weren't counted as parts.
+    /// Counts a completely received message. Returns how many of its bytes weren't already counted
+    /// as chunks.
     pub(super) fn count_received(&mut self, bytes: usize) -> usize {
         let counted = self.arriving.min(bytes);
         self.arriving -= counted;
@@ -280,7 +285,8 @@ impl Peer {
         rest
     }
 
-    /// A message arrived. Returns how many of its bytes weren't counted as parts.
+    /// Updates the peer's timestamps and counters for a received message. Returns how many of its
+    /// bytes weren't already counted as chunks.
     pub(crate) fn note_message(&mut self, cx: &Context, kind: MessageKind, bytes: usize) -> usize {
         self.times.received = cx.now;
         let is_routine = matches!(kind, MessageKind::GetMempool | MessageKind::GetHeadersUntil);
@@ -293,48 +299,49 @@ impl Peer {
         self.count_received(bytes)
     }
 
-    /// The peer is sending a long message.
+    /// Records that a chunk of a long message arrived from the peer.
     pub(crate) fn note_chunk(&mut self, now: Time) {
         (self.times.received, self.times.chunk) = (now, Some(now));
     }
 
-    /// When a part of an answer last arrived from the peer, or `since` if none has since then. A
-    /// peer is silent from this time on.
+    /// Returns when an answer, or a chunk of one, last arrived from the peer, but no earlier than
+    /// `since`.
     pub(crate) fn last_answer(&self, since: Time) -> Time {
         let parts = [self.times.chunk, self.times.answered];
         parts.into_iter().flatten().fold(since, Time::max)
     }
 
-    /// Whether a part of a long message arrived from the peer after this time.
+    /// Returns whether a chunk of a long message has arrived from the peer after `since`.
     pub(crate) fn has_sent_long(&self, since: Time) -> bool {
         self.times.chunk.is_some_and(|at| at > since)
     }
 
-    /// Whether a long message is arriving from the peer.
+    /// Returns whether a long message is currently arriving from the peer.
     pub(crate) fn is_sending(&self, now: Time) -> bool {
         self.times
             .chunk
             .is_some_and(|at| Some(at) > self.times.answered && now.since(at) < ANSWER_TIMEOUT)
     }
 
-    /// The connection was useful to either side.
+    /// Records that the connection was useful to either side, so that it doesn't count as idle.
     pub(crate) fn note_use(&mut self, now: Time) {
         self.times.useful = now;
     }
 
-    /// The peer answered a request in time.
+    /// Records that the peer answered a request in time.
     pub(crate) fn note_answer(&mut self, now: Time) {
         self.times.answered = Some(now);
         self.note_request(true);
     }
 
-    /// Whether the connection was useful within `period`, and not only when it was made.
+    /// Returns whether the connection was useful within the last `period`. Merely being opened
+    /// doesn't count.
     pub(crate) fn is_in_use(&self, now: Time, period: Duration) -> bool {
         self.times.useful > self.times.connected && now.since(self.times.useful) < period
     }
 
-    /// The peer has a block. If that is new, the connection was useful, even if others announced
-    /// the block before.
+    /// Records that the peer has a block. If that is news, the connection counts as useful, even if
+    /// others announced the block before.
     pub(crate) fn note_announced_block(&mut self, id: crate::chain::BlockId, now: Time) {
         if self.sync.note_block(id) {
             self.note_use(now);
@@ -351,7 +358,7 @@ impl Peer {
         }
     }
 
-    /// Sets the reputation that [`Self::adapt`] uses, in hundredths.
+    /// Sets the peer's reputation, in hundredths, by which [`Self::adapt`] raises its rate limits.
     pub(crate) fn set_reputation(&mut self, reputation: i32) {
         self.budgets.bonus = u32::try_from(reputation * 3 / 100).unwrap_or(0);
     }
@@ -360,7 +367,7 @@ impl Peer {
         self.budgets.bonus > 0
     }
 
-    /// The counters of the connection.
+    /// Returns the connection's traffic counters.
     pub(crate) fn traffic(&self, cx: &Context, connection: ConnectionId) -> PeerTraffic {
         let quiet_ms = u64::try_from(cx.now.since(self.times.received).as_millis()).ok();
         PeerTraffic {
@@ -371,7 +378,7 @@ impl Peer {
         }
     }
 
-    /// Emits [`Event::PeerMessages`] if it has anything new to say.
+    /// Emits [`Event::PeerMessages`] if the connection's message counts have changed.
     pub(crate) fn report_messages(&mut self, cx: &mut Context, connection: ConnectionId) {
         if !cx.config.reports_peer_messages || !self.purpose.is_reported() {
             return;
@@ -381,19 +388,20 @@ impl Peer {
         }
     }
 
-    /// A request was answered in time, or not.
+    /// Updates the peer's health with whether a request was answered in time.
     pub(crate) fn note_request(&mut self, is_answered: bool) {
         self.health.note_request(is_answered);
         self.kinds.has_news = true;
     }
 
-    /// Used percentage of the limit for unrequested messages.
+    /// Returns the percentage that the peer has used of its rate limit for unrequested messages.
     fn rate_used(&self, cx: &Context) -> u8 {
         let rate = self.adapt(&cx.config.limits.unrequested_messages());
         (self.budgets.unrequested.used(&rate, cx.now) * 100 / rate.burst) as u8
     }
 
-    /// Counts a received message.
+    /// Charges a received message to the peer's rate limit for unrequested messages, and returns
+    /// whether it is within that.
     pub(crate) fn check_rate(&mut self, cx: &Context, message: &Message) -> Allowance {
         let unrequested = match message.kind().unrequested() {
             Unrequested::Always if message.kind() == MessageKind::Ping => {
@@ -425,7 +433,8 @@ impl Peer {
         }
     }
 
-    /// Counts bytes to be sent on request; true once for each burst beyond the limit.
+    /// Charges requested bytes to the peer's rate limit. Returns `true` once for each burst by
+    /// which it exceeds the limit.
     pub(crate) fn requests_too_much(&mut self, now: Time, bytes: u64) -> bool {
         let rate = self.adapt(&SERVED);
         let enough = self.budgets.served_bytes.take(bytes, &rate, now);
@@ -435,31 +444,33 @@ impl Peer {
         !enough
     }
 
-    /// Counts a message of unknown type; true if there were too many.
+    /// Counts a message of unknown type, and returns whether the peer has sent too many.
     pub(crate) fn exceeds_unknown_messages(&mut self) -> bool {
         self.budgets.unknown_messages = self.budgets.unknown_messages.saturating_add(1);
         self.budgets.unknown_messages > UNKNOWN_MESSAGES
     }
 
-    /// Counts a ping; whether it is answered.
+    /// Charges a ping to the peer's rate limit, and returns whether to answer it.
     pub(crate) fn may_ping(&mut self, now: Time) -> bool {
         let rate = self.adapt(&PINGS);
         self.budgets.pings.take(1, &rate, now)
     }
 
-    /// Counts a new published message with this many bytes of data; whether it is accepted.
+    /// Charges a new published message with `bytes` of data to the peer's rate limit, and returns
+    /// whether to accept it.
     pub(crate) fn may_publish(&mut self, bytes: usize, now: Time) -> bool {
         let rate = self.adapt(&PUBLISHED);
         self.budgets.published.take(publish_cost(bytes), &rate, now)
     }
 
-    /// What the peer's new published messages may [cost](publish_cost) at the moment.
+    /// Returns what is left of the peer's rate limit for new published messages, in units of
+    /// [`publish_cost`].
     pub(crate) fn publish_allowance(&self, now: Time) -> u64 {
         let rate = self.adapt(&PUBLISHED);
         rate.burst - self.budgets.published.used(&rate, now)
     }
 
-    /// Counts a `FindNode`; whether it is answered.
+    /// Charges a `FindNode` query to the peer's rate limit, and returns whether to answer it.
     pub(crate) fn may_find_node(&mut self, now: Time) -> bool {
         self.sent_find_node = true;
         let rate = self.adapt(&FIND_NODE);

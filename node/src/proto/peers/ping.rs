@@ -24,11 +24,12 @@ use std::time::Duration;
 struct PendingPing {
     nonce: u64,
     at: Time,
-    /// When the connection counts as dead.
+    /// The time at which the connection counts as dead if the pong hasn't arrived.
     deadline: Time,
-    /// Bytes sent to the peer by then. The pong shows that they arrived.
+    /// The total bytes sent to the peer before the ping. The pong shows that they arrived.
     bytes_out: u64,
-    /// When the peer had last sent something. What it sends later shows that it is alive.
+    /// When the peer had last sent something, as of the ping. Anything later shows that it is
+    /// alive.
     received: Time,
 }
 
@@ -45,33 +46,34 @@ pub(crate) struct PingState {
     expected: Option<Time>,
     /// Bytes sent to the peer that are known to have arrived.
     bytes_confirmed: u64,
-    /// The peer has requested a long chain up to this height. Until it reports that, its download
-    /// may hold up the pings.
+    /// The height up to which the peer has requested a long chain. Until it reports that height,
+    /// its download may delay pings.
     pub(crate) busy_until_height: u64,
     /// Requests that the peer seems not to answer.
     unanswered: u32,
-    /// When the last of them was given up.
+    /// When the latest of the peer's unanswered requests timed out.
     given_up: Time,
-    /// When the first of them was given up.
+    /// When the first of the peer's unanswered requests timed out.
     silent_since: Time,
-    /// How many seconds the peer's clock was ahead in its last two messages that had it, the newer
+    /// How many seconds the peer's clock was ahead in its last two timestamped messages, the newer
     /// one first.
     clock_offsets: [i32; 2],
 }
 
 impl PingState {
-    /// Whether a ping has been pending for longer than `time`.
+    /// Returns whether a ping has been unanswered for longer than `time`.
     pub(crate) fn is_overdue(&self, now: Time, time: Duration) -> bool {
         self.pending.as_ref().is_some_and(|ping| now.since(ping.at) > time)
     }
 
-    /// For how long nothing has arrived although a ping is pending. `received` is when the peer
+    /// Returns how long nothing has arrived while a ping is pending. `received` is when the peer
     /// last sent something.
     pub(super) fn silence(&self, now: Time, received: Time) -> Duration {
         self.pending.as_ref().map_or(Duration::ZERO, |ping| now.since(ping.at.max(received)))
     }
 
-    /// The peer says that its clock shows `time`. Clients without a clock send zero.
+    /// Records the offset of the peer's clock, which it says shows `time`. Clients without a clock
+    /// send zero.
     pub(crate) fn note_clock(&mut self, cx: &Context, time: u64) {
         let seconds =
             if time == 0 { 0 } else { (i128::from(time) - i128::from(cx.clock())) / 1_000 };
@@ -88,7 +90,7 @@ impl PingState {
         self.silent_since = self.silent_since + pause;
     }
 
-    /// An answer arrived after its request was given up; false if no request was.
+    /// Counts a late answer against the requests that timed out. Returns `false` if there are none.
     pub(crate) fn take_unanswered(&mut self) -> bool {
         let was_expected = self.unanswered > 0;
         self.unanswered = self.unanswered.saturating_sub(1);
@@ -97,8 +99,8 @@ impl PingState {
 }
 
 impl Peer {
-    /// How long the peer has sent nothing, if its pong is overdue. The time in which the node's own
-    /// download filled its line doesn't count.
+    /// Returns how long the peer has been silent, if its pong is overdue. The time in which the
+    /// node's own download saturated its link doesn't count.
     pub(crate) fn silence(&self, now: Time, line_busy_at: Option<Time>) -> Option<Duration> {
         let silence =
             self.ping.silence(now, self.times.received.max(line_busy_at.unwrap_or_default()));
@@ -106,7 +108,7 @@ impl Peer {
         (silence >= SILENCE + usual * SILENT_TRIPS).then_some(silence)
     }
 
-    /// How many seconds its clock is ahead, if the difference is worth a warning.
+    /// Returns how many seconds the peer's clock is ahead, if the difference is worth a warning.
     pub(crate) fn clock_offset(&self) -> Option<i64> {
         // One ping alone may have waited while this node didn't run.
         let [newer, older] = self.ping.clock_offsets;
@@ -115,7 +117,8 @@ impl Peer {
     }
 }
 
-/// Which timers are set. One for all peers wakes the node less often than one for each.
+/// Whether the ping and pong timers are set. One timer for all peers wakes the node less often than
+/// one for each.
 #[derive(Default)]
 pub(super) struct PingTimers {
     pings: bool,
@@ -123,7 +126,7 @@ pub(super) struct PingTimers {
 }
 
 impl Peers {
-    /// Pings a new peer, and from then on with the others.
+    /// Pings a new peer at once, and starts the periodic pings if they aren't running.
     pub(crate) fn start_pings(&mut self, cx: &mut Context, connection: ConnectionId) {
         self.ping_now(cx, vec![connection]);
         if !std::mem::replace(&mut self.ping_timers.pings, true) {
@@ -175,9 +178,11 @@ impl Peers {
         self.broadcast(cx, to, Message::Ping { nonce, time: cx.clock() });
     }
 
-    /// A request was not answered in the longest time that an answer may take. A ping shows whether
-    /// the peer or the connection is silent: a pong without the answer, or a part of it, means that
-    /// the peer does not answer. Without a pong the connection is dead, which costs no reputation.
+    /// Handles a request that got no answer within the longest timeout, by pinging the peer to
+    /// learn whether the peer or the connection is silent.
+    ///
+    /// A pong without the answer, or a part of it, means that the peer doesn't answer. Without a
+    /// pong the connection is dead, which costs no reputation.
     pub(crate) fn on_request_timeout(&mut self, cx: &mut Context, connection: ConnectionId) {
         let Some(peer) = self.get_mut(&connection) else { return };
         if peer.ping.unanswered == 0 {
@@ -196,7 +201,8 @@ impl Peers {
         }
     }
 
-    /// A pong arrived while requests are unanswered.
+    /// Penalizes a peer that answered a ping but not its timed-out requests, unless those answers
+    /// may still be on their way.
     fn penalize_unanswered(&mut self, cx: &mut Context, connection: ConnectionId, pinged: Time) {
         let Some(peer) = self.get_mut(&connection).filter(|peer| peer.ping.unanswered > 0) else {
             return;
@@ -212,7 +218,7 @@ impl Peers {
         }
         if peer.times.chunk.is_some_and(|at| cx.now.since(at) < ANSWER_TIMEOUT) {
             // The peer sends long messages, with pauses if it also sends to others over a slow
-            // line. The answer may be among them: a later pong shows whether it was.
+            // link. The answer may be among them: a later pong shows whether it was.
             if cx.now.since(peer.ping.silent_since) >= LONGEST_MESSAGE {
                 self.close(cx, connection, CloseReason::Abrupt(DisconnectReason::FrameTimeout));
             }
@@ -249,8 +255,8 @@ impl Peers {
         self.rely_on_pings(cx, connection, height);
     }
 
-    /// A peer has pinged this node, whose tip is at `height`. If the peer has dialed it, that can
-    /// stand in for the node's own ping.
+    /// Lets the pings of an inbound peer stand in for this node's own, after one has arrived.
+    /// `height` is that of this node's tip.
     fn rely_on_pings(&mut self, cx: &mut Context, connection: ConnectionId, height: u64) {
         let Timing { ping: interval, skipped_pings, .. } = cx.config.timing;
         let Some(peer) = self.get_mut(&connection) else { return };
@@ -275,7 +281,7 @@ impl Peers {
         }
     }
 
-    /// A peer has stopped pinging, so the node goes back to pinging it.
+    /// Resumes pinging a peer whose own pings have stopped.
     pub(crate) fn on_expected_ping_timer(&mut self, cx: &mut Context, connection: ConnectionId) {
         if let Some(peer) = self.get_mut(&connection) {
             peer.ping.expected = None;
@@ -283,7 +289,8 @@ impl Peers {
         }
     }
 
-    /// `height` is that of the peer's tip, if the pong reports it.
+    /// Handles a pong: updates the peer's round-trip time and health, and its tip if the pong
+    /// reports a `height`.
     pub(crate) fn on_pong(
         &mut self,
         cx: &mut Context,
@@ -308,8 +315,8 @@ impl Peers {
         self.penalize_unanswered(cx, connection, ping.at);
     }
 
-    /// Closes connections without a pong, and schedules the next check. `line_busy_at` is when the
-    /// node's own download last filled its line.
+    /// Closes the connections whose pong is overdue, and schedules the next check. `line_busy_at`
+    /// is when the node's own download last saturated its link.
     pub(crate) fn on_pong_timer(&mut self, cx: &mut Context, line_busy_at: Option<Time>) {
         let pending = |(connection, peer): (&ConnectionId, &Peer)| {
             Some((peer.ping.pending.as_ref()?.deadline, *connection))
@@ -352,14 +359,14 @@ impl Peers {
     }
 }
 
-/// How long a pong may take. On a slow connection a ping waits behind what this node sends, and the
-/// pong behind what it requested.
+/// Returns the timeout for a peer's pong. On a slow connection a ping waits behind what this node
+/// sends, and the pong behind what it requested.
 fn allowed_pong_time(peer: &Peer, least: Duration) -> Duration {
     let unconfirmed = peer.traffic.bytes_out.saturating_sub(peer.ping.bytes_confirmed);
     let allowed = least + Duration::from_secs(unconfirmed / SLOWEST_CONNECTION).min(LONGEST_PONG);
 
-    // A download that fills the peer's line loses packets, and the ping waits until they are sent
-    // again.
+    // A download that saturates the peer's link loses packets, and the ping waits until they are
+    // sent again.
     let is_downloading =
         peer.is_catching_up() || peer.reported_height() < peer.ping.busy_until_height;
     let busy = if is_downloading { ANSWER_TIMEOUT } else { Duration::ZERO };

@@ -13,14 +13,15 @@ use crate::proto::{ConnectionId, Time};
 use crate::wire::{Message, Priority};
 use std::time::Duration;
 
-/// The least that is pushed between two probes, which keeps their cost near one percent.
+/// The minimum bytes pushed to a peer between two congestion probes, which keeps their cost near
+/// one percent.
 const PROBE_BYTES: usize = 8 << 10;
-/// The least time between two probes.
+/// The minimum time between two congestion probes to a peer.
 const PROBE_INTERVAL: Duration = Duration::from_secs(1);
-/// A probe counts with at most this round trip, or that of the idle link, so that an outage doesn't
-/// distort the estimate.
+/// The cap on a congestion probe's measured round trip, unless that of the idle link is longer, so
+/// that an outage doesn't distort the estimate.
 const LONGEST_TRIP: Duration = Duration::from_secs(2);
-/// Time from a late probe to the next one.
+/// The time from a late congestion probe to the next one.
 const PAUSE: Duration = Duration::from_secs(20);
 
 #[derive(Clone, Copy)]
@@ -49,15 +50,15 @@ impl Probes {
         self.probe.is_some_and(|probe| probe.follows_late_one || probe.deadline < now)
     }
 
-    /// The link has waited for this node's own uplink, which says nothing about the way to the
-    /// peer.
+    /// Extends the probe's deadline by the time spent waiting for this node's own uplink, which
+    /// says nothing about the path to the peer.
     pub(super) fn excuse_wait(&mut self, since: Time, now: Time) {
         if let Some(probe) = self.probe.as_mut().filter(|probe| since <= probe.deadline) {
             probe.deadline = probe.deadline + now.since(since.max(self.last_probe));
         }
     }
 
-    /// Returns the nonce of a probe if one is due.
+    /// Counts bytes pushed to the peer, and returns the nonce for a congestion probe if one is due.
     fn on_pushed(&mut self, cx: &mut Context, bytes: usize) -> Option<u64> {
         self.pushed += bytes;
         let is_due = match self.probe {
@@ -71,7 +72,7 @@ impl Probes {
         }
 
         let idle_trip = self.idle_trip.as_mut()?;
-        // The last probe may have been late because the link has become longer, not fuller.
+        // The last probe may have been late because the link's latency has grown, not its queue.
         let follows_late_one = self.probe.is_some();
         if follows_late_one {
             *idle_trip += LONGEST_QUEUE / 4;
@@ -100,22 +101,22 @@ impl Probes {
     }
 }
 
-/// Peers probably limit unrequested messages as this node does. Probes take at most a tenth of
-/// that.
+/// Returns the minimum time between congestion probes. Peers probably limit unrequested messages as
+/// this node does, and probes take at most a tenth of that limit.
 fn probe_interval(cx: &Context) -> Duration {
     PROBE_INTERVAL.max(Duration::from_secs(10 / cx.config.limits.message_rate.max(1)))
 }
 
 impl Peers {
-    /// The mean of the recent round trips.
+    /// Returns the mean of all peers' recent round-trip times.
     pub(crate) fn typical_round_trip(&self) -> Duration {
         let trips = self.values().filter_map(|peer| peer.probes.round_trip);
         let count = trips.clone().count().max(1);
         trips.sum::<Duration>() / count as u32
     }
 
-    /// Sends the probes that are due before some peers get new items. `bytes` of them are pushed,
-    /// which is none for ids.
+    /// Sends any congestion probes that are due to the peers that are about to get new items.
+    /// `bytes` is the size of the pushed items, or zero for announcements.
     pub(crate) fn probe(&mut self, cx: &mut Context, to: &[ConnectionId], bytes: usize) {
         for connection in to {
             if let Some(peer) = self.get_mut(connection)

@@ -1,10 +1,10 @@
 //! The budget for repairs: the bytes that a node spends in case something was lost, and that
 //! usually bring nothing new.
 //!
-//! Faults cause many repairs at once, just when the lines are full. So they all share one budget,
-//! and one peer can take half of it. Polls and repeated announcements wait for the budget. Checks
-//! of a tip and requests to a second holder only count against it, because the first are tiny, and
-//! the second must not be delayed.
+//! Faults cause many repairs at once, just when the links are saturated. So they all share one
+//! budget, and one peer can take half of it. Polls and repeated announcements wait for the budget.
+//! Checks of a tip and requests to a second holder only count against it, because the first are
+//! tiny, and the second must not be delayed.
 
 use super::Peers;
 use crate::proto::limits::{REPAIR_BURST, REPAIR_RATE};
@@ -12,16 +12,19 @@ use crate::proto::{ConnectionId, Time};
 use crate::shared_sort::SharedSort;
 use std::time::Duration;
 
-/// Repairs wait while their debt takes this long to pay off.
+/// The burst allowance for repair traffic, as time: repairs wait while their debt takes at least
+/// this long to pay off.
 const CREDIT: Duration = Duration::from_secs(REPAIR_BURST / REPAIR_RATE);
-/// A debt can exceed the credit, because the cost of a poll is known only afterwards. It stops
-/// growing here, so that one peer leaves at least a quarter of the node's credit to the others.
+/// The cap on the debt for repair traffic, so that one peer leaves at least a quarter of the node's
+/// credit to the others. A debt can exceed the credit, because the cost of a poll is known only
+/// afterwards.
 const LARGEST_DEBT: Duration = Duration::from_secs(CREDIT.as_secs() * 3 / 2);
-/// A peer's debt is paid off this many times more slowly than the node's.
+/// How many times more slowly a single peer's debt for repair traffic is paid off than the whole
+/// node's.
 const SHARES: u32 = 2;
 
-/// The cost of past repairs, as the time at which it is paid off. Unlike a token bucket, that also
-/// says who has waited longest.
+/// A rate limiter for repair traffic (polls and repeats), stored as the time at which its past cost
+/// is paid off. Unlike a token bucket, it also says who has waited longest.
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct RepairDebt(Time);
 
@@ -30,7 +33,7 @@ impl RepairDebt {
         self.0.since(now) < CREDIT
     }
 
-    /// Adds as much of a cost as fits, and returns that.
+    /// Adds as much of `cost` to the debt as fits under the cap, and returns the amount added.
     fn add(&mut self, cost: Duration, now: Time) -> Duration {
         let added = cost.min(LARGEST_DEBT.saturating_sub(self.0.since(now)));
         self.0 = self.0.max(now) + added;
@@ -38,22 +41,22 @@ impl RepairDebt {
     }
 }
 
-/// How long the node takes to pay for these bytes.
+/// Returns how long the rate limit on repair traffic takes to pay off `bytes`.
 fn cost(bytes: usize) -> Duration {
     Duration::from_micros(bytes as u64 * 1_000_000 / REPAIR_RATE)
 }
 
 impl Peers {
-    /// Counts the bytes of a repair. What exceeds the peer's share is not held against the other
-    /// peers.
+    /// Charges `bytes` of repair traffic to both the peer's and the node's budget. What exceeds the
+    /// peer's share isn't held against the other peers.
     pub(crate) fn charge_repair(&mut self, connection: ConnectionId, bytes: usize, now: Time) {
         let Some(peer) = self.connections.get_mut(&connection) else { return };
         let added = peer.repair_debt.add(cost(bytes) * SHARES, now);
         self.repair_debt.add(added / SHARES, now);
     }
 
-    /// Counts the bytes of a check of a tip. One peer's checks are far below its share, and
-    /// shouldn't cost it its place in the order.
+    /// Charges a check of a peer's tip to the node's repair budget only. One peer's checks are far
+    /// below its share, and shouldn't cost it its place in the order.
     pub(crate) fn charge_tip_check(&mut self, bytes: usize, now: Time) {
         self.repair_debt.add(cost(bytes), now);
     }
@@ -62,13 +65,14 @@ impl Peers {
         self.repair_debt.has_credit(now)
     }
 
-    /// Whether a peer has some of its share left, and its link isn't congested.
+    /// Returns whether a peer has budget left for repair traffic, and its link isn't congested.
     pub(crate) fn may_repair(&self, connection: ConnectionId, now: Time) -> bool {
         let Some(peer) = self.get(&connection) else { return false };
         peer.is_ready() && peer.repair_debt.has_credit(now) && !peer.is_congested(now)
     }
 
-    /// The peers that may have repairs, starting with the one whose debt is paid off first.
+    /// Returns the peers that have budget left for repair traffic, starting with the one whose debt
+    /// is paid off first.
     pub(crate) fn in_repair_order(&self, now: Time) -> Vec<ConnectionId> {
         let mut order: Vec<_> = self
             .connections

@@ -19,7 +19,7 @@ use std::time::Duration;
 const HIGHEST: i32 = 10_000;
 pub(super) const LOWEST: i32 = -10_000;
 const HALF_LIFE: Duration = Duration::from_secs(600);
-/// Units of a stored reputation in a hundredth.
+/// The number of internal fixed-point units in one hundredth of a reputation point.
 const FINE: i64 = 1_000_000;
 /// Node ids kept with a reputation. Beyond this the one nearest to 0 is dropped.
 const MAX_ENTRIES: usize = 10_000;
@@ -29,8 +29,8 @@ const TRANSACTION_EARNINGS: i32 = 200;
 const EARNING_PERIOD: Duration = Duration::from_secs(3_600);
 
 impl Misbehavior {
-    /// Change of the reputation, in hundredths. [`LOWEST`] is fatal: it bans immediately, even with
-    /// a high reputation.
+    /// Returns the change in reputation for this misbehavior, in hundredths. [`LOWEST`] is fatal:
+    /// it bans immediately, even with a high reputation.
     pub(crate) const fn points(self) -> i32 {
         match self {
             Self::NotFound | Self::LateAnswer => -100,
@@ -45,20 +45,21 @@ impl Misbehavior {
         }
     }
 
-    /// Whether it bans immediately.
+    /// Returns whether this misbehavior gets a peer banned immediately.
     pub(crate) const fn is_fatal(self) -> bool {
         self.points() == LOWEST
     }
 
-    /// Whether the connection must end whatever the sender's reputation, because the rest of the
-    /// stream cannot be trusted.
+    /// Returns whether the connection must end whatever the sender's reputation, because the rest
+    /// of the stream can't be trusted.
     pub(crate) const fn ends_connection(self) -> bool {
         matches!(self, Self::MalformedFrame | Self::UnexpectedMessage | Self::UnknownMessages)
     }
 }
 
 impl Contribution {
-    /// Change of the reputation, in hundredths; for transactions, of each.
+    /// Returns the reputation earned by this contribution, in hundredths: for one block, or for
+    /// each transaction.
     pub(crate) const fn points(self) -> i32 {
         match self {
             Self::Block => 200,
@@ -66,8 +67,8 @@ impl Contribution {
         }
     }
 
-    /// The most that a peer earns with it in an hour, in hundredths; `None` if there is no such
-    /// limit.
+    /// Returns the most reputation that a peer can earn in an hour with this kind of contribution,
+    /// in hundredths, or `None` if there is no limit.
     pub const fn hourly_limit(self) -> Option<i32> {
         match self {
             Self::Block => None,
@@ -77,23 +78,23 @@ impl Contribution {
 }
 
 struct Score {
-    /// In units of [`FINE`]: the value at `began` that decays to the present one.
+    /// The reputation at `began`, scaled by [`FINE`], from which the current value decays.
     initial: i64,
-    /// When a half-life began. A change doesn't begin a new one, because the decay is slowest at
-    /// that point.
+    /// When the reputation's current half-life began. A change doesn't begin a new one, because the
+    /// decay is slowest at that point.
     began: Time,
-    /// Earned with transactions in the current period, and when the period began.
+    /// The reputation earned with transactions in the current period, and when that period began.
     earned: (i32, Time),
 }
 
 impl Score {
-    /// In units of [`FINE`]. Less than a hundredth is nothing.
+    /// Returns the decayed reputation, scaled by [`FINE`]. Less than a hundredth counts as zero.
     fn exact(&self, now: Time) -> i64 {
         let value = decay(self.initial, now.since(self.began));
         if value.abs() < FINE { 0 } else { value }
     }
 
-    /// In hundredths, rounded away from 0 as [`decayed`] does.
+    /// Returns the decayed reputation in hundredths, rounded away from 0 as [`decayed`] does.
     fn value(&self, now: Time) -> i32 {
         let exact = self.exact(now);
         (exact.signum() * ((exact.abs() + FINE - 1) / FINE)) as i32
@@ -117,8 +118,11 @@ pub(super) struct Reputations {
     entries: SmallMap<NodeId, Score>,
 }
 
-/// The reputation that is left of `value` (in hundredths) after `passed` without a change. It
+/// Returns what is left of a reputation `value` (in hundredths) after `passed` without a change. It
 /// halves every ten minutes, linearly in between.
+///
+/// A node reports reputations only when they change, so observers such as the dashboard use this to
+/// compute the current value.
 pub fn decayed(value: i32, passed: Duration) -> i32 {
     decay(value.into(), passed) as i32
 }
@@ -138,7 +142,7 @@ impl Reputations {
         self.entries.get(peer).map_or(0, |entry| entry.value(now))
     }
 
-    /// Returns the new value.
+    /// Adds `delta` to a peer's reputation, and returns the new value.
     fn change(&mut self, peer: &NodeId, delta: i32, now: Time) -> i32 {
         if self.entries.len() >= MAX_ENTRIES && !self.entries.contains_key(peer) {
             // An entry with earnings in the current period goes last, or the peer could earn them
@@ -161,7 +165,8 @@ impl Reputations {
         entry.value(now)
     }
 
-    /// Grants as much of `wanted` as the peer may still earn with transactions.
+    /// Returns as much of the `wanted` reputation as the peer may still earn with transactions in
+    /// this period, and counts it as earned.
     fn earn(&mut self, peer: &NodeId, wanted: i32, now: Time) -> i32 {
         self.change(peer, 0, now);
         let Some(entry) = self.entries.get_mut(peer) else { return 0 };
@@ -173,7 +178,8 @@ impl Reputations {
         granted
     }
 
-    /// After a ban a peer starts at 0, or the next misbehavior would ban it again.
+    /// Resets a peer's reputation to 0, as is needed after a ban, or the next misbehavior would ban
+    /// it again.
     pub(super) fn forget(&mut self, peer: &NodeId) {
         self.entries.remove(peer);
     }
@@ -245,7 +251,7 @@ impl Peers {
         }
     }
 
-    /// Lets a peer start again at 0, as it would after a ban.
+    /// Resets a peer's reputation to 0, as the end of a ban would.
     pub(crate) fn reset_reputation(&mut self, id: &NodeId) {
         self.reputations.forget(id);
         for peer in self.connections.values_mut().filter(|peer| peer.id == *id) {

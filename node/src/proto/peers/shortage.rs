@@ -18,7 +18,8 @@ pub(super) struct Shortage {
 }
 
 impl Peers {
-    /// The connection with a peer was lost.
+    /// Remembers a peer whose connection was lost, to count later whether it returns or is
+    /// replaced.
     pub(crate) fn note_lost(&mut self, cx: &Context, peer: NodeId) {
         let lost = &mut self.shortage.lost;
         if cx.stopping || lost.contains(&peer) {
@@ -30,7 +31,8 @@ impl Peers {
         lost.push_back(peer);
     }
 
-    /// A handshake completed: a lost peer is back, or another one replaces it.
+    /// Counts a newly connected peer as the return or the replacement of a lost one, if any was
+    /// lost.
     pub(crate) fn note_found(&mut self, cx: &mut Context, peer: NodeId) {
         let lost = &mut self.shortage.lost;
         if let Some(index) = lost.iter().position(|id| *id == peer) {

@@ -15,15 +15,16 @@ use rand::{Rng, SeedableRng};
 use std::net::IpAddr;
 use std::sync::Arc;
 
-/// Separates the seed of the slots' secret from the node's.
+/// The offset added to the node's random seed to derive the secret that ranks networks for
+/// eviction.
 const SALT: u64 = 0x51_07_5a_17;
 
 pub(super) struct Slots {
     /// Secret that ranks networks for evictions.
     salt: u64,
-    /// Whether peers hold most inbound slots. Then one can lose its slot with time.
+    /// Whether peers hold most inbound slots, in which case idle ones are evicted.
     is_scarce: bool,
-    /// The last [`Output::Admit`].
+    /// The admission rules that were last sent to the listener with [`Output::Admit`].
     admission: Admission,
     /// The banned IP addresses, in order.
     banned: Arc<[IpAddr]>,
@@ -37,15 +38,15 @@ impl Slots {
 }
 
 impl Peers {
-    /// Open inbound connections, without queries.
+    /// Returns the open inbound connections, excluding query connections.
     fn inbound(&self) -> impl Iterator<Item = (&ConnectionId, &Peer)> {
         self.iter().filter(|(_, peer)| {
             peer.direction == Direction::Inbound && !peer.is_closing() && !peer.is_querying()
         })
     }
 
-    /// Peers with an inbound slot. A connection gets one when its handshake completes, or a few
-    /// silent ones could take them all.
+    /// Returns the peers that hold an inbound slot. A connection gets one only when its handshake
+    /// completes, or a few silent ones could take them all.
     fn slot_holders(&self) -> impl Iterator<Item = (&ConnectionId, &Peer)> {
         self.inbound().filter(|(_, peer)| peer.is_ready())
     }
@@ -113,7 +114,7 @@ impl Peers {
         false
     }
 
-    /// Whether peers hold most inbound slots.
+    /// Returns whether peers hold most inbound slots.
     pub(crate) fn has_scarce_slots(&self) -> bool {
         self.slots.is_scarce
     }
@@ -146,8 +147,8 @@ impl Peers {
         self.update_admission(cx);
     }
 
-    /// Whether at least half of the connections are in use. Those that this node dialed decide,
-    /// because others cannot influence them; a node without any goes by the inbound ones.
+    /// Returns whether at least half of the connections have been useful recently. Outbound ones
+    /// decide, because others can't influence them; a node without any goes by the inbound ones.
     fn are_connections_used(&self, cx: &Context) -> bool {
         let half_of = |direction: Direction| {
             let permanent = || {
@@ -183,8 +184,8 @@ impl Peers {
         }
     }
 
-    /// The handshake of an inbound query connection completed. It needs no slot, but there are
-    /// limits for each node, each subnet and all together.
+    /// Accepts an inbound query connection after its handshake, or disconnects it if there are too
+    /// many. It needs no slot, but there are limits per node, per subnet and in total.
     pub(crate) fn accept_query(&mut self, cx: &mut Context, connection: ConnectionId) {
         let Some(peer) = self.get(&connection) else { return };
         let (id, network) = (peer.id, subnet(peer.address.ip()));
@@ -202,8 +203,8 @@ impl Peers {
         }
     }
 
-    /// Whether fewer than `limit` matching inbound queries remain. If necessary, disconnects one
-    /// that has its answer or sent no query in time.
+    /// Returns whether fewer than `limit` matching inbound query connections remain, after
+    /// evicting, if necessary, one that has its answer or sent no query in time.
     fn make_room_for_query(
         &mut self,
         cx: &mut Context,

@@ -22,20 +22,21 @@ impl Peer {
         self.tip.map_or(0, |tip| tip.height)
     }
 
-    /// Whether the peer has asked not to be sent transactions while it was far behind, and hasn't
-    /// made up for that yet.
+    /// Returns whether the peer asked not to be sent transactions while it was far behind, and
+    /// hasn't caught up yet.
     pub(crate) fn is_catching_up(&self) -> bool {
         self.reported_height() < self.relay.held_until_height
     }
 
-    /// Whether the peer has last said or shown that its tip is at this height.
+    /// Returns whether the peer's last reported tip is at `height`.
     pub(super) fn is_known_at(&self, height: u64) -> bool {
         self.tip.is_some_and(|tip| tip.height == height)
     }
 }
 
 impl Peers {
-    /// A peer has asked not to be sent transactions, while this node's tip is at `height`.
+    /// Handles a peer's request to stop pushing transactions. If the peer is far behind this node's
+    /// `height`, it gets none at all until it catches up.
     pub(crate) fn on_announce_only(
         &mut self,
         cx: &mut Context,
@@ -61,7 +62,8 @@ impl Peers {
         }
     }
 
-    /// A peer has reported the height of its tip, or has answered a ping without it.
+    /// Records the tip `height` that a peer reported, or marks its known height as a lower bound if
+    /// its pong had none.
     pub(crate) fn on_reported_tip(
         &mut self,
         cx: &mut Context,
@@ -96,8 +98,8 @@ impl Peers {
         };
         let Some(known) = self.tip(connection) else { return };
 
-        // A pong can overtake an announcement, so only a peer whose pongs say nothing goes down by
-        // one.
+        // A pong can overtake an announcement, so an announcement lowers the height only for a peer
+        // whose pongs don't report it.
         if height > known.height || is_announcement && known.is_lower_bound {
             self.set_tip(cx, connection, ReportedTip { height, ..known });
         }

@@ -7,32 +7,32 @@ use crate::proto::peers::Peers;
 use crate::proto::{Command, Event, Output};
 use std::sync::Arc;
 
-/// The main chain has switched to another branch.
+/// A reorganization: the switch of the main chain to another branch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize)]
 pub struct ChainReorg {
-    /// Blocks that are no longer on the main chain.
+    /// The number of blocks that the reorg removed from the main chain.
     pub depth: u64,
     /// Height of the last common block.
     pub fork_height: u64,
-    /// The tip before.
+    /// The tip before the reorg.
     pub old_tip: BlockId,
-    /// The tip after.
+    /// The tip after the reorg.
     pub new_tip: BlockId,
 }
 
 impl ProtocolContext<'_> {
-    /// The node's ledger: its tip, all headers, and the state at the tip.
+    /// Returns the node's ledger: its tip, all headers, and the state at the tip.
     pub fn ledger(&self) -> &Ledger {
         self.ledger
     }
 
-    /// A recent block. The bodies of older ones are only in the store, which a protocol cannot wait
-    /// for.
+    /// Returns a recent block by its id. The bodies of older ones are only in the store, which a
+    /// protocol can't wait for.
     pub fn block(&self, id: &BlockId) -> Option<Arc<Block>> {
         self.ledger.body(id)
     }
 
-    /// The balance of an account at the tip, in the smallest unit.
+    /// Returns the balance of an account at the tip, in the smallest unit.
     pub fn balance(&self, account: &AccountId) -> u64 {
         self.ledger.state().get(account).map_or(0, |account| account.balance)
     }
@@ -83,7 +83,7 @@ impl Protocols {
         std::mem::take(&mut self.requests)
     }
 
-    /// Passes an output on to the protocols, if it is an event about the chain.
+    /// Passes the output at `position` to the custom protocols, if it is an event about the chain.
     pub(crate) fn on_output(
         &mut self,
         cx: &mut Context,

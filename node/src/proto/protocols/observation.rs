@@ -19,10 +19,11 @@ impl ProtocolContext<'_> {
     }
 
     /// Sets a named value of this node, such as "leader" or "round". The dashboard shows it, and
-    /// expectations and reports use it. All protocols of a node have the same names.
+    /// expectations and reports use it. All protocols of a node share one namespace.
     ///
     /// # Errors
-    /// The name or the value is beyond a limit, and nothing is set.
+    /// Fails without setting anything if the name, the value or the number of values exceeds a
+    /// limit.
     pub fn set_value(
         &mut self,
         name: &str,
@@ -66,8 +67,8 @@ impl ProtocolContext<'_> {
     }
 }
 
-/// A text of limited length. The end of a longer one is replaced by a hash, so that different texts
-/// stay different.
+/// Truncates `text` to `limit` bytes, replacing its end with a hash so that different texts stay
+/// different.
 pub(super) fn shortened(text: &str, limit: usize) -> String {
     if text.len() <= limit {
         return text.to_owned();

@@ -1,4 +1,5 @@
-//! Keeps the rumors that this node has published, so that a peer who was away still gets them.
+//! Keeps the chat messages (rumors) that this node has published, so that a peer who was away still
+//! gets them.
 
 use crate::chain::{Hash256, NodeId};
 use crate::proto::limits::FORMER_READERS;
@@ -14,16 +15,17 @@ struct Rumor {
     published: Time,
 }
 
-/// A peer that has just connected.
+/// A newly connected peer that may be offered this node's recent chat messages.
 #[derive(Clone, Copy)]
 pub(in crate::proto) struct Reader {
     pub id: NodeId,
-    /// The user has told the node to dial its address.
+    /// Whether the user told the node to dial this peer's address.
     pub is_given: bool,
 }
 
 pub(super) struct OwnRumors {
-    /// The last [`OFFERED`] rumors, oldest first. Other messages don't displace them.
+    /// The last [`OFFERED`] chat messages that this node published, oldest first. Other messages
+    /// don't displace them.
     rumors: VecDeque<Rumor>,
     /// When the node first met each of its former peers. Only a node on a public network needs to
     /// know.
@@ -56,9 +58,9 @@ impl OwnRumors {
         }
     }
 
-    /// The rumors to offer to a new peer, oldest first.
+    /// Returns the ids of this node's chat messages to offer to a new peer, oldest first.
     ///
-    /// An offer reveals who wrote a rumor. So on a public network, a stranger gets none, however
+    /// An offer reveals who wrote a message. So on a public network, a stranger gets none, however
     /// often it connects afterwards.
     pub(super) fn offer(&self, scope: AddressScope, reader: Reader, now: Time) -> Vec<Hash256> {
         let known_since = match self.met.get(&reader.id) {

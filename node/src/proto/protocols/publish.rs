@@ -29,25 +29,27 @@ const MESSAGES: Rate =
 /// who gets its own ones in full.
 const INITIAL_MESSAGES: usize = 8;
 
-/// A node pushes the messages of others while its uplink could send each one this many times. Two
-/// pushes in three are duplicates, and on a fuller uplink, they would delay the needed copies by
-/// more than a request takes.
+/// The spare capacity needed to push other nodes' messages in full: the uplink must be able to send
+/// each one this many times. Two pushes in three are duplicates, and on a fuller uplink, they would
+/// delay the needed copies by more than a request takes.
 const PUSH_HEADROOM: u32 = 8;
-/// By how much [`PublishRelay::load`] may run ahead before pushes stop.
+/// How far [`PublishRelay::load`] may run ahead of the current time before the node stops pushing
+/// other nodes' messages.
 const LOAD_BURST: Duration = Duration::from_secs(1);
-/// Messages with more bytes are pushed only while no link is congested, because a few duplicates
-/// fill a slow one.
+/// The size in bytes above which a published message is pushed only while no link is congested,
+/// because a few duplicates saturate a slow one.
 const CHEAP_PUSH: usize = 8 << 10;
 
 pub(super) struct PublishRelay {
-    /// The peers that support custom protocols, each with the messages that it may still send.
+    /// The peers that support custom protocols, each with the rate limiter for its protocol
+    /// messages.
     neighbors: SmallMap<ConnectionId, TokenBucket>,
-    /// The messages that neighbors can request.
+    /// A cache of recent published messages, which peers can request by id.
     recent: RecentMap<Hash256, Message>,
     own_rumors: OwnRumors,
     pub(super) gossip: Gossip,
-    /// When an uplink that is [`PUSH_HEADROOM`] times slower would have sent the recent messages
-    /// once.
+    /// The recent load of published messages, as the time at which an uplink [`PUSH_HEADROOM`]
+    /// times slower would have sent each of them once.
     load: Time,
 }
 
@@ -66,18 +68,19 @@ impl Default for PublishRelay {
     }
 }
 
-/// Whether a message can have this name and data.
+/// Returns whether a protocol message's name and data are within the size limits.
 pub(super) fn fits(kind: &str, data: &[u8]) -> bool {
     kind.len() <= MAX_TEXT && data.len() <= MAX_DATA
 }
 
-/// The nonce for a message that is to be published; `None` if its data or a name is too long. It is
-/// random, so that equal messages have different ids, even after a restart.
+/// Returns the nonce for a message that is about to be published, or `None` if its data or a name
+/// is too long. The nonce is random, so that equal messages have different ids, even after a
+/// restart.
 pub(super) fn nonce(cx: &mut Context, topic: &str, kind: &str, data: &Bytes) -> Option<u64> {
     (fits(kind, data) && topic.len() <= MAX_TEXT).then(|| cx.rng.next_u64())
 }
 
-/// The id of a published message: a hash of its content.
+/// Returns the id of a published message, which is a hash of its content.
 pub(crate) fn publication_id(
     origin: &NodeId,
     nonce: u64,
@@ -99,13 +102,14 @@ impl PublishRelay {
             .filter_map(|connection| Some((*connection, peers.get(connection)?.id)))
     }
 
-    /// The connection with a peer.
+    /// Returns the connection to `peer`, if it is connected and supports custom protocols.
     pub(super) fn connection(&self, peers: &Peers, peer: &NodeId) -> Option<ConnectionId> {
         self.neighbors(peers).find(|(_, id)| id == peer).map(|(connection, _)| connection)
     }
 
-    /// Adds a peer. Of more than [`Relay::mesh`](crate::proto::Relay) peers, a random choice gets
-    /// messages in full.
+    /// Registers a peer that supports custom protocols. If there are more than
+    /// [`Relay::mesh`](crate::proto::Relay), a random selection of them gets published messages in
+    /// full.
     pub(super) fn add_neighbor(
         &mut self,
         cx: &mut Context,
@@ -127,7 +131,7 @@ impl PublishRelay {
         self.neighbors.insert(connection, TokenBucket::default());
     }
 
-    /// Announces this node's recent rumors to a new peer, which fetches those that it lacks.
+    /// Announces this node's recent chat messages to a new peer, which fetches those that it lacks.
     pub(super) fn offer_rumors(
         &self,
         cx: &mut Context,
@@ -141,7 +145,7 @@ impl PublishRelay {
         }
     }
 
-    /// A message that neighbors can still request.
+    /// Returns a published message by its id, if it is still cached for peers to request.
     fn kept(&self, id: &Hash256) -> Option<&Message> {
         self.recent.get(id).or_else(|| self.own_rumors.get(id))
     }
@@ -164,8 +168,9 @@ impl PublishRelay {
         Some(peer.id)
     }
 
-    /// Returns the sender of a message, or `None` if the message is not to be handled: the sender
-    /// does not support custom protocols, or sends too much.
+    /// Charges a protocol message to its sender's rate limit. Returns the sender, or `None` if the
+    /// message must be ignored because the sender doesn't support custom protocols or exceeds the
+    /// limit.
     pub(super) fn check_rate(
         &mut self,
         cx: &mut Context,
@@ -284,8 +289,8 @@ impl PublishRelay {
         self.deliver(cx, peers, deliveries);
     }
 
-    /// Counts a new message. Returns whether the recent ones are too many to be pushed over a
-    /// limited uplink.
+    /// Adds a new published message to the uplink's load. Returns whether the load was already too
+    /// high for pushing messages in full.
     fn add_load(&mut self, cx: &Context, bytes: usize) -> bool {
         let is_busy = self.load.since(cx.now) > LOAD_BURST;
         let load = self.load.max(cx.now) + cx.config.upload_time(bytes) * PUSH_HEADROOM;
@@ -337,8 +342,8 @@ impl PublishRelay {
         self.gossip.fetcher.request(cx, peers, from);
     }
 
-    /// An outbox has dropped a message. The published messages in it are announced or requested
-    /// again.
+    /// Handles a message that an outbox dropped, by announcing or requesting the published messages
+    /// in it again.
     pub(super) fn on_dropped(
         &mut self,
         cx: &mut Context,
@@ -360,8 +365,8 @@ impl PublishRelay {
         self.gossip.repeat(to, &ids);
     }
 
-    /// Sends each message once, however often it is requested. A request for nothing invites this
-    /// node to push.
+    /// Answers a peer's request for published messages, sending each once even if it is listed
+    /// twice. An empty request invites this node to push.
     pub(super) fn on_request(
         &mut self,
         cx: &mut Context,
@@ -398,7 +403,7 @@ impl PublishRelay {
     }
 }
 
-/// A neighbor gets only the ids of messages from now on.
+/// Stops pushing published messages to a peer, which then gets only their ids.
 pub(super) fn stop_pushing(peers: &mut Peers, connection: ConnectionId) {
     if let Some(peer) = peers.get_mut(&connection) {
         peer.published.announce_only = true;
@@ -409,7 +414,8 @@ fn is_small(message: &Message) -> bool {
     matches!(message, Message::Publish { data, .. } if data.len() <= PUSHED_DATA)
 }
 
-/// An older peer takes seconds to fetch a message, and so needs even large ones pushed.
+/// Returns whether a peer runs an older version that takes seconds to fetch a message, and so needs
+/// even large ones pushed.
 fn is_older(peer: &Peer) -> bool {
     !peer.capabilities.has(Capabilities::PROMPT_FETCHES)
 }

@@ -21,21 +21,22 @@ use std::time::Duration;
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Delivery {
-    /// The peer. If it isn't connected, it still gets the message if it connects in time.
+    /// The peer to deliver the message to. If it isn't connected, it still gets the message if it
+    /// connects in time.
     pub to: NodeId,
     /// The name of the protocol. A peer that doesn't run it sends no receipt. With an empty name,
     /// the peer's node only confirms the message.
     pub protocol: String,
     /// The name of the message within the protocol.
     pub kind: String,
-    /// At most [`MAX_DATA`](crate::wire::limits::MAX_DATA) bytes.
+    /// The message's payload, of at most [`MAX_DATA`](crate::wire::limits::MAX_DATA) bytes.
     pub data: Vec<u8>,
     /// How long to wait for the receipt. The message is sent up to three times, at equal intervals.
     pub timeout: Duration,
 }
 
 impl Delivery {
-    /// A message with the usual timeout of 9 s.
+    /// Creates a delivery with the default timeout of 9 s.
     pub fn new(
         to: NodeId,
         protocol: impl Into<String>,
@@ -52,23 +53,24 @@ impl Delivery {
     }
 }
 
-/// What became of a [`Delivery`].
+/// The outcome of a [`Delivery`].
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct DeliveryResult {
-    /// How often the message was sent. A try doesn't count while the peer isn't connected.
+    /// How many times the message was sent. An attempt doesn't count while the peer isn't
+    /// connected.
     pub sent: u32,
     /// The time from the first try to the receipt, or `None` if none arrived. The peer may then
     /// still have received the message.
     pub confirmed_after: Option<Duration>,
 }
 
-/// Who waits for a receipt.
+/// The protocol or user request that is waiting for a message's delivery receipt.
 #[derive(Clone, Copy)]
 pub(super) enum Waiter {
-    /// The protocol at this position.
+    /// The custom protocol with the given index is waiting for the receipt.
     Protocol(usize),
-    /// The user's request with this number.
+    /// The user's request with the given id is waiting for the receipt.
     Request(u64),
 }
 
@@ -86,7 +88,7 @@ struct Pending {
     to: NodeId,
     message: Message,
     since: Time,
-    /// The time for a receipt after each try.
+    /// How long to wait for the receipt after each attempt to send the message.
     patience: Duration,
     tries: u32,
     sent: u32,
@@ -105,12 +107,12 @@ impl Default for Receipts {
 }
 
 impl Receipts {
-    /// Whether another message may wait for a receipt.
+    /// Returns whether there is room to track another message that awaits a receipt.
     pub(super) fn have_room(&self) -> bool {
         self.pending.len() < UNCONFIRMED_MESSAGES
     }
 
-    /// Sends a message, and returns its number.
+    /// Sends a message that the peer must confirm with a receipt, and returns its receipt number.
     pub(super) fn send(
         &mut self,
         cx: &mut Context,
@@ -133,7 +135,8 @@ impl Receipts {
         number
     }
 
-    /// Sends a message again, unless it was confirmed. Gives it up after the last try.
+    /// Sends an unconfirmed message again. After the last attempt, gives up and returns the failed
+    /// delivery.
     pub(super) fn retry(
         &mut self,
         cx: &mut Context,
@@ -155,7 +158,8 @@ impl Receipts {
         None
     }
 
-    /// A peer has confirmed a message. That counts only if it was sent to this peer.
+    /// Handles a receipt, and returns the completed delivery. A receipt counts only if it comes
+    /// from the message's recipient.
     pub(super) fn on_receipt(&mut self, from: &NodeId, number: u64, now: Time) -> Option<Settled> {
         let pending = self.pending.get(&number).filter(|pending| pending.to == *from)?;
         self.settle(number, Some(now.since(pending.since)))
@@ -166,7 +170,8 @@ impl Receipts {
         Some(Settled { waiter, number, to, result: DeliveryResult { sent, confirmed_after } })
     }
 
-    /// Returns whether a received message is new.
+    /// Remembers a received message by its sender and receipt number, and returns whether it is
+    /// new.
     pub(super) fn is_new(&mut self, from: NodeId, number: u64) -> bool {
         let is_new = self.confirmed.get(&(from, number)).is_none();
         self.confirmed.insert((from, number), ());

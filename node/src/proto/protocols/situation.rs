@@ -11,18 +11,21 @@ use std::sync::Arc;
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Situation {
-    /// What people call the node.
+    /// The node's human-readable name.
     pub name: String,
-    /// In the same order on all nodes. This node need not be among them.
+    /// The members of the cluster, in the same order on all nodes. This node need not be among
+    /// them.
     pub members: Arc<[NodeId]>,
-    /// All protocols of the node get the same.
+    /// The parameters for the node's custom protocols, which all get the same ones.
     pub params: Map<String, Value>,
-    /// Parameters that count unless `params` has one of the same name.
+    /// Default protocol parameters shared between nodes, which apply unless `params` has one of the
+    /// same name.
     shared_params: Arc<Map<String, Value>>,
 }
 
 impl Situation {
-    /// The situation of a node, for [`Config::situation`](crate::proto::Config::situation).
+    /// Creates the name, cluster membership and parameters that a node's protocols are given, for
+    /// [`Config::situation`](crate::proto::Config::situation).
     pub fn new(name: String, members: Arc<[NodeId]>, params: Map<String, Value>) -> Self {
         Self { name, members, params, shared_params: Arc::default() }
     }
@@ -45,27 +48,27 @@ impl Situation {
 }
 
 impl ProtocolContext<'_> {
-    /// The name of this node, such as `n3`; by default its short id.
+    /// Returns the name of this node, such as `n3`; by default its short id.
     pub fn name(&self) -> String {
         self.situation().map_or_else(|| self.id().short(), |situation| situation.name.clone())
     }
 
-    /// The members of the cluster, whether they run or not, in the same order on all nodes. They do
-    /// not change during a run, so a node that was added is not among them. A node without a
-    /// [`Situation`] is the only member.
+    /// Returns the members of the cluster, whether they are running or not, in the same order on
+    /// all nodes. They don't change during a run, so a node that was added is not among them. A
+    /// node without a [`Situation`] is the only member.
     pub fn members(&self) -> &[NodeId] {
         self.situation().map_or(std::slice::from_ref(&self.cx.id), |situation| &situation.members)
     }
 
-    /// All parameters of this node, by their names.
+    /// Returns all of this node's protocol parameters with their names.
     pub fn params(&self) -> impl Iterator<Item = (&str, &Value)> {
         self.situation().into_iter().flat_map(Situation::all_params)
     }
 
-    /// A parameter of this node; `None` if it is not set.
+    /// Returns one of this node's protocol parameters, or `None` if it isn't set.
     ///
     /// # Errors
-    /// It has another type.
+    /// Fails if the parameter can't be deserialized as `T`.
     pub fn param<'de, T: Deserialize<'de>>(
         &'de self,
         name: &str,
@@ -73,8 +76,8 @@ impl ProtocolContext<'_> {
         self.situation().and_then(|situation| situation.param(name)).map(T::deserialize).transpose()
     }
 
-    /// The time by this node's own clock, which a fault can skew. [`Self::now`] and timers are not
-    /// affected by that.
+    /// Returns the time by this node's own clock, which a fault can skew. [`Self::now`] and timers
+    /// aren't affected by skew.
     pub fn clock(&self) -> Time {
         Time(self.cx.now.0.saturating_add_signed(self.cx.clock_skew.saturating_mul(1_000)))
     }

@@ -23,11 +23,11 @@ pub enum StorageError {
     Full,
 }
 
-/// The data of one protocol.
+/// The key-value data that one protocol has stored.
 #[derive(Default)]
 struct Entries {
     values: BTreeMap<String, Vec<u8>>,
-    /// Of all keys and values.
+    /// The total size of all stored keys and values, in bytes.
     bytes: usize,
 }
 
@@ -44,7 +44,7 @@ impl Entries {
 
 #[derive(Default)]
 pub(super) struct StableStorage {
-    /// By the name of the protocol.
+    /// Each protocol's stored data, by protocol name.
     entries: SmallMap<String, Entries>,
     changes: ProtocolChanges,
 }
@@ -92,12 +92,12 @@ impl ProtocolContext<'_> {
         }
     }
 
-    /// The value that was last [stored](Self::store) with a key.
+    /// Returns the value that was last [stored](Self::store) under `key`.
     pub fn stored(&self, key: &str) -> Option<&[u8]> {
         self.stable.entries.get(self.protocol)?.values.get(key).map(Vec::as_slice)
     }
 
-    /// All stored values, sorted by their keys.
+    /// Returns all of the protocol's stored keys and values, sorted by key.
     pub fn all_stored(&self) -> impl Iterator<Item = (&str, &[u8])> {
         let values =
             self.stable.entries.get(self.protocol).into_iter().flat_map(|entries| &entries.values);
@@ -112,7 +112,7 @@ impl Protocols {
         }
     }
 
-    /// Removes and returns what has changed since the last call.
+    /// Takes the changes that protocols have made to their stored data since the last call.
     pub(crate) fn take_changes(&mut self) -> ProtocolChanges {
         std::mem::take(&mut self.stable.changes)
     }

@@ -7,29 +7,30 @@ use crate::proto::Event;
 use crate::proto::limits::MAX_TRACED_DATA;
 use serde::{Deserialize, Serialize};
 
-/// What has happened to a message of a protocol; see
+/// A trace event in the life of a protocol's message; see
 /// [`ProtocolFactories::traced`](super::ProtocolFactories::traced).
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "step", rename_all = "kebab-case")]
 #[non_exhaustive]
 pub enum MessageStep {
-    /// The message has left its protocol. One that a node sends to itself is only received.
+    /// A protocol has sent a message. One that a node sends to itself is only reported as received.
     Sent {
-        /// Identifies it among those of this run of the node.
+        /// The number that identifies the message among those sent since the node started.
         number: u64,
-        /// `None` if it is published.
+        /// The message's recipient, or `None` if it is published to all nodes.
         to: Option<NodeId>,
         /// The protocol, kind and data of the message.
         #[serde(flatten)]
         content: MessageContent,
-        /// What the protocol was handling, if that was a message or a timer.
+        /// The message or timer that the protocol was handling when it sent this one, if any.
         cause: Option<MessageCause>,
     },
     /// The message has reached its protocol.
     Received {
         /// The sender, or the origin of a published message.
         from: NodeId,
-        /// The number of a published message. Other messages do not carry theirs.
+        /// The sender's number for the message, if it was published. Other messages don't carry
+        /// theirs.
         publication: Option<u64>,
         /// The protocol, kind and data of the message.
         #[serde(flatten)]
@@ -58,17 +59,17 @@ pub enum MessageStep {
     },
 }
 
-/// What a message says.
+/// The protocol, kind and data of a traced message.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct MessageContent {
-    /// The name of its protocol.
+    /// The name of the protocol that the message belongs to.
     pub protocol: String,
-    /// Its name within the protocol.
+    /// The name of the message type within its protocol.
     pub kind: String,
-    /// Its data as text, or else as hex digits. It ends with `…` if it is cut.
+    /// The message's data as text, or else as hex digits. It ends with `…` if it was truncated.
     pub data: String,
-    /// The length of the whole data.
+    /// The length of the message's data in bytes, before truncation.
     pub bytes: usize,
 }
 
@@ -79,9 +80,9 @@ pub struct MessageContent {
 pub enum MessageCause {
     /// A message arrived.
     Message {
-        /// Its sender.
+        /// The sender of the message that the protocol was handling.
         from: NodeId,
-        /// Its name within the protocol.
+        /// The type name of the message that the protocol was handling.
         kind: String,
     },
     /// The timer with this name fired.
@@ -93,19 +94,19 @@ pub enum MessageCause {
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
 pub enum MessageLoss {
-    /// By chance, or because too much waits for the link.
+    /// The link dropped the message, through random loss or because too much was queued.
     #[error("the link dropped it")]
     Dropped,
     /// A fault has cut the link.
     #[error("the link was cut")]
     Cut,
-    /// The receiver is no peer.
+    /// The recipient isn't connected to the sender.
     #[error("the nodes were not connected")]
     NoPeer,
 }
 
 impl MessageContent {
-    /// The content of a message, with the start of its data.
+    /// Creates the traced content of a message, keeping only the start of long data.
     pub fn new(protocol: &str, kind: &str, data: &[u8]) -> Self {
         let (mut text, is_cut) = match std::str::from_utf8(data) {
             Ok(text) => (
@@ -123,8 +124,8 @@ impl MessageContent {
 }
 
 impl MessageStep {
-    /// What a driver reports of a traced datagram, of which its link delivers this many copies. It
-    /// has nothing to say about one copy.
+    /// Returns the event that reports a traced datagram as lost or duplicated, given how many
+    /// `copies` its link delivers. Returns `None` for exactly one copy, or if it isn't traced.
     pub(crate) fn of_datagram(number: Option<u64>, copies: usize, is_cut: bool) -> Option<Event> {
         let (number, reason) =
             (number?, if is_cut { MessageLoss::Cut } else { MessageLoss::Dropped });
@@ -141,17 +142,19 @@ impl From<MessageStep> for Event {
     }
 }
 
-/// What the context of a traced protocol keeps.
+/// The tracing state for one call into a protocol whose messages are traced.
 pub(super) struct Tracer<'a> {
-    /// The number of the node's last message.
+    /// The trace number of the last message that the node sent.
     pub last_number: &'a mut u64,
     pub cause: Option<MessageCause>,
-    /// Whether the protocol has decided anything since it was called.
+    /// Whether the protocol has set a value, or reported, claimed or finalized anything, or failed,
+    /// during this call.
     pub has_decided: bool,
 }
 
 impl ProtocolContext<'_> {
-    /// Reports a message to a peer, and returns its number if it is traced.
+    /// Emits the trace event for a message sent to a peer, and returns its number, or `None` if the
+    /// protocol isn't traced.
     pub(super) fn trace_sent(&mut self, to: NodeId, kind: &str, data: &[u8]) -> Option<u64> {
         let tracer = self.tracer.as_mut()?;
         *tracer.last_number += 1;
@@ -179,8 +182,8 @@ impl ProtocolContext<'_> {
         }
     }
 
-    /// Reports the timer that has led to a decision. No arrow would explain that, while most timers
-    /// are too dull to report.
+    /// Emits a trace event for the timer, if any, that led the protocol to an observable decision.
+    /// No message would explain that decision, while most timers are too dull to report.
     pub(super) fn trace_decision(&mut self) {
         let Some(tracer) = &mut self.tracer else { return };
         if let Some(MessageCause::Timer(name)) = &tracer.cause
@@ -191,7 +194,8 @@ impl ProtocolContext<'_> {
         tracer.has_decided = true;
     }
 
-    /// Notes a timer that the protocol is about to handle.
+    /// Records the timer that the protocol is about to handle as the cause of any messages that it
+    /// sends.
     pub(super) fn trace_timer(&mut self, protocol: &dyn Protocol, timer: u64) {
         if let Some(tracer) = &mut self.tracer {
             tracer.cause = Some(MessageCause::Timer(
@@ -200,7 +204,7 @@ impl ProtocolContext<'_> {
         }
     }
 
-    /// Reports a message that the protocol is about to handle.
+    /// Emits the trace event for a received message that the protocol is about to handle.
     pub(super) fn trace_received(
         &mut self,
         from: NodeId,

@@ -24,7 +24,8 @@ use crate::wire::Message;
 #[derive(Default)]
 pub(super) struct Batch {
     transactions: Vec<(TxId, Origin)>,
-    /// In the mixed mode, it may leave from this time on.
+    /// The earliest time at which the next batch of transactions may be sent, in the mixed relay
+    /// mode.
     earliest: Time,
 }
 
@@ -164,7 +165,8 @@ impl Relay {
         }
     }
 
-    /// An outbox has dropped a message. Its transactions are announced or requested again.
+    /// Handles a message that an outbox dropped, by announcing or requesting its transactions
+    /// again.
     pub(crate) fn on_dropped(
         &mut self,
         cx: &mut Context,

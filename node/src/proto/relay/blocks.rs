@@ -2,17 +2,18 @@
 //!
 //! A new tip goes to each peer that is not known to have it, in one of three forms. The *first*
 //! peers are the `fan_out` ones with the best reputation. Unless the user has chosen that number,
-//! the others also get any form that is *tiny*. The first row that applies decides:
+//! the others also get any form that is *tiny*. The first rule that applies decides:
 //!
-//! | Block | Peer | Form |
-//! |---|---|---|
-//! | any | It is catching up | the header |
-//! | So large that the uplink is the limit | any | the header, in its turn; see `turns` |
-//! | Large enough for the compact form, and both sides use that | one of the first | the compact block, or the header if it is padded |
-//! | Small enough to be sent without a request | one of the first | the whole block |
-//! | Tiny | any | the whole block |
-//! | Tiny in the compact form, and both sides use that | any | the compact block |
-//! | any other | any | the header |
+//! 1. A peer that is catching up gets the header.
+//! 2. If the block is so large that the uplink is the limit, each peer gets the header, in its
+//!    turn; see `turns`.
+//! 3. If it is large enough for the compact form, and both sides use that, one of the first peers
+//!    gets the compact block, or the header if the block is padded.
+//! 4. If it is small enough to be sent without a request, one of the first peers gets the whole
+//!    block.
+//! 5. If it is tiny, any peer gets the whole block.
+//! 6. If it is tiny in the compact form, and both sides use that, any peer gets the compact block.
+//! 7. Otherwise, the peer gets the header.
 //!
 //! If this node has mined the block with a proof of space, a peer that confirms such proofs always
 //! gets the header, as a proof. It is never one of the first.
@@ -40,7 +41,8 @@ enum Form {
 }
 
 impl Form {
-    /// Applies the table at the top of this file to a peer that doesn't have to wait for its turn.
+    /// Chooses whether a peer gets a new block whole, compact or as a header, by the rules in the
+    /// module documentation. `is_first` says whether the peer is within the fan-out.
     fn choose(cx: &Context, block: &Block, peer: &Peer, is_first: bool) -> Self {
         let size = block.size() + cx.block_padding;
         let both_use_compact =
@@ -67,7 +69,7 @@ impl Form {
     }
 }
 
-/// The peers that get a new block, by its form.
+/// The peers that get a new block, grouped by the form in which they get it.
 #[derive(Default)]
 struct Receivers {
     whole: Vec<ConnectionId>,
@@ -76,7 +78,8 @@ struct Receivers {
 }
 
 impl Receivers {
-    /// Takes the peers in the order of their reputation.
+    /// Groups the `ranked` peers, best reputation first, by the form in which each gets a new
+    /// block.
     fn choose(cx: &Context, peers: &Peers, block: &Block, ranked: &[ConnectionId]) -> Self {
         let mut receivers = Self::default();
         let mut first = 0;
@@ -138,7 +141,8 @@ fn gets_proof(cx: &Context, header: &Header, peer: &Peer) -> bool {
     is_own_proof && peer.capabilities.has(Capabilities::ACCEPTANCE) && !peer.is_catching_up()
 }
 
-/// Notes that these peers are told of a block.
+/// Records that a block is being announced to `receivers`, so that they count as having it, and
+/// reports it as relayed.
 pub(super) fn note_announced(
     cx: &mut Context,
     peers: &mut Peers,
@@ -153,7 +157,7 @@ pub(super) fn note_announced(
     cx.report_relayed(Hash256(id.0), receivers);
 }
 
-/// The peers that are not known to have a block, the one with the best reputation first.
+/// Returns the peers that aren't known to have a block, best reputation first.
 fn rank_peers_without(id: &BlockId, peers: &Peers, now: Time) -> Vec<ConnectionId> {
     let lacking = peers.ready().filter(|(_, peer)| !peer.sync.knows_block(id));
     let mut ranked: Vec<_> = lacking
@@ -164,7 +168,7 @@ fn rank_peers_without(id: &BlockId, peers: &Peers, now: Time) -> Vec<ConnectionI
 }
 
 impl Relay {
-    /// Announces a new tip.
+    /// Announces a new tip to all peers that aren't known to have it.
     pub(crate) fn announce_block(
         &mut self,
         cx: &mut Context,
@@ -204,8 +208,8 @@ impl Relay {
         }
     }
 
-    /// A peer reports that a block of this node is on its main chain. It does so again after a
-    /// reorg, and counts once.
+    /// Handles a peer's report that a block of this node is on its main chain. A report that is
+    /// repeated after a reorg counts only once.
     pub(crate) fn on_block_accepted(
         &mut self,
         cx: &mut Context,
@@ -220,8 +224,8 @@ impl Relay {
         }
     }
 
-    /// Sends a block in the compact form. Peers request it so only for new blocks, which are in
-    /// memory.
+    /// Answers a request for a compact block, falling back to the whole block. Peers request that
+    /// form only for new blocks, which are in memory.
     pub(crate) fn on_get_compact_block(
         &mut self,
         cx: &mut Context,
@@ -273,40 +277,41 @@ pub(crate) struct PartialBlock {
     transactions: Vec<Option<Transaction>>,
 }
 
-/// Whether nodes exchange a new block in the compact form. Padding stands for transactions that no
-/// receiver has, so such a block is announced, and sent whole on request.
+/// Returns whether nodes exchange a new block in compact form. Padding stands for transactions that
+/// no receiver has, so a padded block is announced, and sent whole on request.
 fn is_sent_compact(cx: &Context, block: &Block) -> bool {
     block.size() > COMPACT_BLOCK_BYTES && cx.block_padding == 0
 }
 
-/// About how many bytes the compact form of a block has.
+/// Returns the approximate size of a block's compact form in bytes.
 fn compact_size(block: &Block) -> usize {
     Header::SIZE + block.transactions.len() * size_of::<u32>()
 }
 
-/// The bytes that a peer gets if it requests a new block.
+/// Returns how many bytes a peer gets if it requests a new block, whole or compact.
 pub(super) fn requested_size(cx: &Context, block: &Block) -> usize {
     let is_compact = cx.config.relay.compact_blocks && is_sent_compact(cx, block);
     if is_compact { compact_size(block) } else { block.size() + cx.block_padding }
 }
 
-/// The compact form of a block: instead of its transactions, it contains a short id of each. The
-/// receiver takes them from its mempool.
+/// Builds the compact form of a block, which has a short id in place of each transaction. The
+/// receiver takes the transactions from its mempool.
 pub(crate) fn compact_block(block: &Block, key: u64, answer: bool) -> Message {
     let ids = block.transactions.iter().map(|transaction| short_id(transaction, key)).collect();
     Message::CompactBlock { answer, header: block.header, key, ids }
 }
 
-/// A hash of the last 8 bytes of the signature, which depend on the whole transaction. In a mempool
-/// of 100,000 transactions, one in 40,000 has the same short id as another one.
+/// Returns a transaction's short id for compact blocks: a hash of the last 8 bytes of its
+/// signature, which depend on the whole transaction. In a mempool of 100,000 transactions, one in
+/// 40,000 has the same short id as another one.
 fn short_id(transaction: &Transaction, key: u64) -> u32 {
     let end = transaction.signature.0.last_chunk().copied().unwrap_or_default();
     ((u64::from_le_bytes(end) ^ key).wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 32) as u32
 }
 
 impl PartialBlock {
-    /// Takes the transactions with these short ids from the mempool. If several have the same one,
-    /// it counts as missing.
+    /// Starts rebuilding a compact block from the mempool's transactions with the given short ids.
+    /// A short id that matches several counts as missing.
     pub(crate) fn new(header: Header, key: u64, ids: &[u32], mempool: &Mempool) -> Self {
         // How many transactions have each short id, and the last of them.
         let mut found: SmallMap<u32, (usize, Option<&Transaction>)> =
@@ -324,7 +329,7 @@ impl PartialBlock {
         Self { header, transactions: ids.iter().map(only).collect() }
     }
 
-    /// Indexes of the missing transactions.
+    /// Returns the indexes of the block's missing transactions.
     pub(crate) fn missing(&self) -> Vec<u32> {
         (0..)
             .zip(&self.transactions)
@@ -339,7 +344,8 @@ impl PartialBlock {
         missing.zip(transactions).for_each(|(place, transaction)| *place = Some(*transaction));
     }
 
-    /// The block, if it is complete. A transaction may be the wrong one with the same short id.
+    /// Returns the rebuilt block if it is complete and matches its header. A transaction may be the
+    /// wrong one with the same short id.
     pub(crate) fn into_block(self) -> Option<Block> {
         let transactions = self.transactions.into_iter().collect::<Option<_>>()?;
         Some(Block { header: self.header, transactions }).filter(Block::body_matches)

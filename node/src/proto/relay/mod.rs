@@ -1,8 +1,10 @@
-//! Relay: announces blocks and transactions to peers, and serves what they request.
+//! Block and transaction relay: gossips new blocks and transactions to peers, takes in the
+//! transactions that they send, and serves what they request.
 //!
-//! Both spread by gossip. A small new block is sent in full or as a compact block (as in BIP 152),
-//! and a large one is announced by its header. A transaction is pushed in full over a few links and
-//! announced by its id over the others, as `gossip` describes.
+//! Block gossip is all here: a small new block is sent in full or as a compact block (as in BIP
+//! 152), and a large one is announced by its header. For transactions, this module checks and sends
+//! them, while the algorithm in `gossip` chooses which peers get each one in full and which only
+//! its id. Incoming blocks, whether new or old, go to `sync`, which downloads and validates them.
 //!
 //! | File | Topic |
 //! |---|---|
@@ -45,20 +47,23 @@ pub(crate) struct Relay {
     pub(super) gossip: Gossip,
     /// Transactions whose signatures are being checked, by request.
     checks: BTreeMap<u64, Check>,
-    /// Number of transactions in `checks`.
+    /// The total number of transactions whose signatures are being checked.
     checking: usize,
-    /// The oldest first.
+    /// Transactions that the mempool rejected for a reason that may pass, oldest first.
     rejections: VecDeque<Rejection>,
     polls: Polls,
     pub(super) turns: Turns,
-    /// Blocks that are being read from the store, by request: the peer that requested them.
+    /// The pending reads of blocks from the store, by request id, each with the peer that asked for
+    /// the blocks.
     loads: SmallMap<u64, ConnectionId>,
     /// Whether the timer for announcing the tip of a catch-up is set.
     is_sharing_due: bool,
-    /// Which peers have accepted which blocks of this node: their ids combined.
+    /// The pairs of peer and own block whose acceptance has been reported, each as the XOR of the
+    /// two ids.
     accepted: RecentIds,
     batch: Batch,
-    /// The best transactions of the mempool, and until when they answer `GetMempool`.
+    /// The cached answer to `GetMempool`: its expiry time, and the ids of the mempool's best
+    /// transactions.
     best: (Time, Vec<TxId>),
     /// Whether transactions were offered while the node was catching up.
     pub(crate) missed_transactions: bool,
@@ -82,7 +87,8 @@ impl Relay {
         }
     }
 
-    /// The answer to `GetMempool`. It is selected once a second, however many peers ask.
+    /// Returns up to `limit` of the mempool's best transaction ids, to answer `GetMempool`. The
+    /// list is cached for a second, however many peers ask.
     pub(crate) fn best_ids(&mut self, now: Time, mempool: &mut Mempool, limit: usize) -> Vec<TxId> {
         if self.best.0 <= now {
             self.best = (now + MEMPOOL_ANSWER, mempool.best_ids(MAX_IDS));
@@ -90,7 +96,7 @@ impl Relay {
         self.best.1.iter().take(limit).copied().collect()
     }
 
-    /// Sizes against their limits: name, size, limit.
+    /// Returns the name, current size and limit of each of the relay's bounded collections.
     pub(crate) fn sizes(&self, peers: &Peers) -> [(&'static str, usize, usize); 3] {
         let waiting =
             peers.values().map(|peer| peer.relay.uploads.waiting.len()).max().unwrap_or(0);

@@ -24,18 +24,19 @@ use crate::wire::limits::MAX_IDS;
 use crate::wire::{Capabilities, Message};
 use std::time::Duration;
 
-/// An uplink counts as behind if it needs this long for its backlog. The send queue alone never
-/// fills it that far.
+/// The upload backlog, in sending time, above which the node answers mempool polls with an empty
+/// list. The send queue alone never fills the uplink that far.
 const LONGEST_BACKLOG: Duration = Duration::from_millis(250);
 
 #[derive(Default)]
 pub(super) struct Polls {
-    /// When a peer last had its turn. Only its answer delays the next one, so that no peer can keep
-    /// the others from being polled.
+    /// When the last routine mempool poll was sent. Only its answer delays the next one, so that no
+    /// peer can keep the others from being polled.
     last_turn: Time,
-    /// When the next peer has its turn.
+    /// When the next routine mempool poll is due.
     next_turn: Time,
-    /// From when on the answers of peers reflect the last block; `None` until a poll is owed.
+    /// The time from which peers' answers to mempool polls reflect the last block; `None` until an
+    /// extra poll is needed.
     fresh_from: Option<Time>,
 }
 
@@ -51,7 +52,7 @@ impl Polls {
 }
 
 impl Relay {
-    /// Polls the peer that is due, if there is one.
+    /// Polls the mempool of the peer that is due, if there is one.
     pub(crate) fn poll_due(&mut self, cx: &mut Context, peers: &mut Peers) {
         let polls = &self.polls;
         if cx.now < polls.next_turn && polls.fresh_from.is_none()
@@ -84,7 +85,8 @@ impl Relay {
         peers.send_routine(cx, connection, Message::GetMempool { limit: MAX_IDS as u32 });
     }
 
-    /// There is a new block, after which peers list other transactions.
+    /// Schedules the pending extra mempool polls after a new block, since peers will then list
+    /// other transactions.
     pub(super) fn poll_after_block(&mut self, cx: &mut Context, peers: &Peers) {
         if self.polls.fresh_from.is_none_or(|from| from <= cx.now)
             && peers.values().any(|peer| peer.relay.owed_polls > 0)
@@ -94,9 +96,9 @@ impl Relay {
         }
     }
 
-    /// Answers a poll. The list is empty while the uplink is behind, because all peers would fetch
-    /// the same transactions here, and keep new ones from leaving. They get them from each other,
-    /// or at a later poll.
+    /// Answers a peer's mempool poll. The list is empty while the uplink is backlogged, because all
+    /// peers would fetch the same transactions here, and keep new ones from leaving. They get them
+    /// from each other, or at a later poll.
     pub(crate) fn on_get_mempool(
         &mut self,
         cx: &mut Context,
@@ -110,7 +112,7 @@ impl Relay {
         peers.serve(cx, from, Message::Announce { ids });
     }
 
-    /// Whether a peer answers polls, and its link has room for one.
+    /// Returns whether a peer supports mempool polls, and its link has room for one.
     fn can_poll(&self, peers: &Peers, connection: ConnectionId, now: Time) -> bool {
         let answers = |peer: &Peer| {
             peer.capabilities.has(Capabilities::RANGES)
@@ -121,7 +123,8 @@ impl Relay {
             && !self.gossip.fetcher.is_busy_with(connection)
     }
 
-    /// A peer that was polled has announced `ids`, of which the node lacks `unknown`.
+    /// Handles the answer to a mempool poll, which lists `ids` of which the node lacks `unknown`.
+    /// The known ones count against the repair budget, and delay the next poll.
     pub(super) fn on_listing(
         &mut self,
         now: Time,
@@ -134,8 +137,8 @@ impl Relay {
         let wasted = ids.len() - unknown;
         peers.charge_repair(from, wasted * size_of::<TxId>(), now);
 
-        // Nothing marks the answer, and news can arrive before it. But that is short, while the
-        // answer resembles the node's own.
+        // Nothing marks a message as the answer, and ordinary announcements can arrive before it.
+        // But those are short, while the answer is about as long as this node's own would be.
         let Some(peer) = peers.get_mut(&from) else { return };
         if 2 * ids.len() >= mempool.best_len(MAX_IDS) {
             peer.relay.listing_until = now;
@@ -147,7 +150,7 @@ impl Relay {
     }
 }
 
-/// A peer also lists its mempool when it connects.
+/// Returns when a peer last listed its mempool: at the last poll, or else when it connected.
 fn last_listing(peer: &Peer) -> Time {
     peer.relay.polled.max(peer.times.ready.unwrap_or_default())
 }

@@ -15,9 +15,9 @@ pub(super) struct Rejection {
 }
 
 enum Need {
-    /// Any block may make room.
+    /// The transaction needs room in the mempool, which any block may make.
     Room,
-    /// Another balance or nonce of the payer than this.
+    /// The transaction needs its payer's balance or nonce to change from the given state.
     OtherAccount(AccountId, Account),
 }
 
@@ -46,8 +46,8 @@ impl Relay {
         }
     }
 
-    /// The main chain has changed. Transactions that may be valid now can arrive again, and their
-    /// senders are polled.
+    /// Lets rejected transactions be fetched again if a change of the main chain may have made them
+    /// acceptable, and schedules polls of their senders.
     pub(crate) fn reconsider(
         &mut self,
         cx: &mut Context,

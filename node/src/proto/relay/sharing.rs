@@ -15,7 +15,8 @@ use crate::wire::{Message, Priority};
 use std::time::Duration;
 
 impl Relay {
-    /// The tip has advanced during a catch-up.
+    /// Schedules an announcement of the tip to other syncing peers, after it has advanced during a
+    /// catch-up.
     pub(crate) fn share_soon(&mut self, cx: &mut Context) {
         if std::mem::replace(&mut self.is_sharing_due, true) {
             return;
@@ -59,7 +60,8 @@ impl Relay {
     }
 }
 
-/// That includes one that is a little ahead, because it may choose this node as its guide.
+/// Returns whether a peer is catching up too. That includes one that is a little ahead, because it
+/// may choose to download from this node.
 fn is_newcomer(cx: &Context, peer: &Peer, ledger: &Ledger) -> bool {
     let far_behind = ledger.best_header().height.saturating_sub(cx.config.sync.initial_download);
     peer.is_ready() && peer.reported_height() < far_behind.max(ledger.height())

@@ -19,14 +19,14 @@ use std::collections::BTreeSet;
 
 /// Transactions whose signatures are being checked.
 pub(super) struct Check {
-    /// `None` if they were submitted to this node.
+    /// The peer that sent the transactions, or `None` if they were submitted to this node.
     sender: Option<Sender>,
     ids: Vec<TxId>,
     was_requested: bool,
 }
 
 impl Relay {
-    /// A peer announces transactions. Fetches the unknown ones.
+    /// Handles a peer's announcement of transactions, and fetches the unknown ones.
     pub(crate) fn on_announce(
         &mut self,
         cx: &mut Context,
@@ -75,7 +75,8 @@ impl Relay {
         self.gossip.fetcher.request(cx, peers, connection);
     }
 
-    /// A peer offers transactions while the node is catching up.
+    /// Puts off the transactions that a peer offers while the node is catching up, and asks the
+    /// peer to stop pushing them.
     pub(crate) fn postpone_transactions(
         &mut self,
         cx: &mut Context,
@@ -90,8 +91,8 @@ impl Relay {
         self.gossip.pushers.suspend(cx, peers, connection);
     }
 
-    /// The node has caught up. It requests the transactions that it has missed from the healthiest
-    /// peer, and shows its `tip` to those that hold back new ones.
+    /// Resumes transaction relay after a catch-up: polls the healthiest peer for missed
+    /// transactions, and sends the `tip` to peers that are holding back new ones.
     pub(crate) fn resume_transactions(
         &mut self,
         cx: &mut Context,
@@ -124,7 +125,8 @@ impl Relay {
         ids: &[TxId],
     ) {
         if let Some(peer) = peers.get_mut(&connection) {
-            // It has missed them or invites this node, so it gets later ones in full.
+            // The peer has missed these transactions or is inviting this node to push, so it gets
+            // later ones in full.
             peer.relay.push.announce_only = false;
         }
         let (mut requested, mut found, mut missing) = (BTreeSet::new(), Vec::new(), Vec::new());
@@ -200,8 +202,8 @@ impl Relay {
         cx.out.push(Output::CheckTransactions { request, transactions });
     }
 
-    /// Signatures were checked: valid transactions go into the mempool and are announced. Returns
-    /// whether the mempool changed.
+    /// Handles the results of signature checks: adds valid transactions to the mempool and
+    /// announces them. Returns whether the mempool changed.
     pub(crate) fn on_checked(
         &mut self,
         cx: &mut Context,
@@ -247,7 +249,8 @@ impl Relay {
         !accepted.is_empty()
     }
 
-    /// Only accepted transactions count, so that a peer can't raise its share by sending junk.
+    /// Credits a peer for being the first to deliver a transaction, when ranking pushers. Only
+    /// accepted transactions count, so that a peer can't raise its share by sending junk.
     fn credit_sender(
         &mut self,
         cx: &mut Context,

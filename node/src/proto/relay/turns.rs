@@ -5,13 +5,14 @@
 //! on. So the number of holders doubles with each upload.
 //!
 //! An *offer* is an ordinary announcement of the header. The node never waits for a peer to finish,
-//! but predicts from its configured bandwidth when the uplink needs the next request:
+//! but predicts from its configured bandwidth when the uplink needs the next request. When the next
+//! offer leaves depends on what peers have requested since the last one:
 //!
-//! | Since the last offer, peers have requested | The next one leaves |
-//! |---|---|
-//! | nothing, because they have other sources | after a round trip, or after the time of one upload if that is shorter |
-//! | the tip | a round trip before that upload ends |
-//! | headers or older blocks, so more requests will follow | once the uplink has been idle for [`PAUSE_UPLOADS`] |
+//! - Nothing, because they have other sources: after a round trip, or after the time of one upload
+//!   if that is shorter.
+//! - The tip: a round trip before that upload ends.
+//! - Headers or older blocks, so more requests will follow: once the uplink has been idle for
+//!   [`PAUSE_UPLOADS`].
 //!
 //! However busy the uplink is, an offer leaves after [`BUSY_UPLOADS`] for each block that its
 //! receiver lacks. That bounds the delay which others can cause. It also lets a crowd that has
@@ -28,32 +29,35 @@ use crate::shared_sort::SharedSort;
 use rand::seq::SliceRandom;
 use std::time::Duration;
 
-/// For a smaller block, the requests would cost more time than the turns save.
+/// The size in bytes above which a block is offered to one peer at a time. For a smaller block, the
+/// requests would cost more time than taking turns saves.
 const LARGE_BYTES: usize = 16 << 10;
-/// Peers take turns only if the uplink needs this long for all of them. That's a few round trips,
-/// which the turns add.
+/// The minimum time that uploading a block to all peers must take for them to get it in turns.
+/// That's a few round trips, which the turns add.
 const SHORTEST_ROUND: Duration = Duration::from_millis(250);
-/// What a request may take beyond a round trip, because it and the offer wait for a chunk of
-/// another message.
+/// The time allowed beyond a round trip for a request to follow a block's announcement, since each
+/// may wait for a chunk of another message.
 const REQUEST_SLACK: Duration = Duration::from_millis(50);
 
-/// Peers that download several blocks pause between their requests, but not for as long as this
-/// many uploads of the tip take.
+/// How long the uplink must be idle after serving older blocks before the tip is offered to the
+/// next peer, as a multiple of the tip's upload time. Peers that download several blocks pause
+/// between requests, but not for that long.
 const PAUSE_UPLOADS: u32 = 2;
-/// While the uplink stays busy, offers add at most a third to its load.
+/// The longest wait before the tip is offered to the next peer, in upload times for each block that
+/// the peer lacks. While the uplink stays busy, offers thus add at most a third to its load.
 const BUSY_UPLOADS: u32 = 3;
 
-/// The block that peers wait for.
+/// A large new block that is being offered to one peer at a time.
 #[derive(Clone, Copy)]
 struct Tip {
     id: BlockId,
     header: Header,
-    /// How long the uplink takes for one copy.
+    /// How long the uplink takes to send one copy of the block.
     upload: Duration,
 }
 
 impl Tip {
-    /// How many blocks a peer probably requests after an offer.
+    /// Returns how many blocks a peer will probably request once it is offered this tip.
     fn blocks_lacked_by(&self, peer: &Peer) -> u64 {
         self.header.height.saturating_sub(peer.reported_height()).clamp(1, INITIAL_DOWNLOAD)
     }
@@ -62,14 +66,15 @@ impl Tip {
 #[derive(Default)]
 pub(crate) struct Turns {
     tip: Option<Box<Tip>>,
-    /// In the order of their turns.
+    /// The peers that are waiting to be offered the new tip, in the order of their turns.
     waiting: Vec<ConnectionId>,
     last_offer: Time,
-    /// When a request should have followed that offer.
+    /// The time by which the peer that was last offered the tip should have requested it.
     request_due: Time,
     /// When the uplink will have sent all requested blocks.
     busy_until: Time,
-    /// When it will have answered the last request for anything before the tip.
+    /// When the uplink will have answered the last request for headers or for a block older than
+    /// the tip.
     older_until: Time,
 }
 
@@ -110,7 +115,7 @@ impl Turns {
             Some(Box::new(Tip { id, header: block.header, upload: cx.config.upload_time(bytes) }));
     }
 
-    /// A requested block is sent to any peer.
+    /// Records the upload of a requested block, to predict when the uplink will be free.
     pub(super) fn note_upload(&mut self, cx: &Context, block: &Header, bytes: usize) {
         self.busy_until = self.busy_until.max(cx.now) + cx.config.upload_time(bytes);
         if self.tip.as_ref().is_some_and(|tip| block.height < tip.header.height) {
@@ -118,7 +123,7 @@ impl Turns {
         }
     }
 
-    /// Requested headers are sent to any peer, which is going to request their blocks.
+    /// Records that headers were served to a peer, whose requests for their blocks will follow.
     pub(crate) fn note_headers(&mut self, now: Time) {
         self.older_until = self.busy_until.max(now);
     }
@@ -138,13 +143,14 @@ impl Turns {
         }
     }
 
-    /// Makes the next offer, or sets the timer for it.
+    /// Offers the large new tip to the next waiting peer if that is due, or else sets the timer for
+    /// it.
     pub(crate) fn offer_if_due(&mut self, cx: &mut Context, peers: &mut Peers) {
         let Some(&tip) = self.tip.as_deref() else { return };
         let lacks_tip = |peer: &Peer| peer.is_ready() && !peer.sync.knows_block(&tip.id);
         self.waiting.retain(|connection| peers.get(connection).is_some_and(lacks_tip));
 
-        // Those that have kept up go first, because one that is far behind may have to wait for
+        // Peers that have kept up go first, because one that is far behind may have to wait for
         // long.
         let waiting = self
             .waiting
@@ -170,7 +176,7 @@ impl Turns {
         announce_header(cx, peers, tip.header, vec![connection]);
     }
 
-    /// Applies the rules at the top of this file.
+    /// Returns when the tip should be offered to `peer`, by the rules in the module documentation.
     fn next_offer(&self, now: Time, tip: &Tip, peer: &Peer) -> Time {
         let needs_request = now + self.busy_until.since(now).saturating_sub(round_trip(peer));
         let free = needs_request.max(self.older_until + tip.upload * PAUSE_UPLOADS);
@@ -181,7 +187,8 @@ impl Turns {
     }
 }
 
-/// Whether it pays to send a block of this size to this many peers in turns.
+/// Returns whether the uplink is the bottleneck, so that it pays to send a block of `bytes` to the
+/// `receivers` one at a time.
 fn is_uplink_the_limit(cx: &Context, bytes: usize, receivers: usize) -> bool {
     let Some(total) = cx.config.bandwidth.total else { return false };
     let is_shared = receivers > 1

@@ -37,7 +37,7 @@ impl Relay {
         self.upload(cx, peers, ledger, connection, &[]);
     }
 
-    /// Blocks were read from the store for a peer.
+    /// Continues serving a peer's block requests after the store has loaded blocks for it.
     pub(crate) fn on_loaded(
         &mut self,
         cx: &mut Context,
@@ -118,7 +118,8 @@ enum Location {
     Nowhere,
 }
 
-/// Only validated blocks are served, because receivers ban the sender of an invalid one.
+/// Finds where a requested block can be served from. Only validated blocks are served, because
+/// receivers ban the sender of an invalid one.
 fn locate(ledger: &Ledger, loaded: &Loaded, id: &BlockId) -> Location {
     if !ledger.is_valid(id) {
         return Location::Nowhere;
@@ -133,7 +134,8 @@ fn locate(ledger: &Ledger, loaded: &Loaded, id: &BlockId) -> Location {
     }
 }
 
-/// Answers the first request, unless its block is larger than expected and has to wait.
+/// Sends the block for a peer's oldest request, unless it is larger than expected and has to wait
+/// for room.
 fn send_if_room(
     cx: &mut Context,
     peers: &mut Peers,
@@ -178,7 +180,7 @@ fn decline_surplus(cx: &mut Context, peers: &mut Peers, connection: ConnectionId
 fn most_waiting(peer: &Peer) -> usize {
     let room = peer.relay.uploads.room();
     if !peer.capabilities.has(Capabilities::QUEUED_BLOCKS) {
-        // It confirms nothing, so all that waits goes straight into the outbox.
+        // An older peer confirms nothing, so all that waits goes straight into the outbox.
         room.clamp(LOADS_PER_PEER, QUEUED_REQUESTS)
     } else if room == 0 {
         KEPT_REQUESTS

@@ -7,15 +7,16 @@ use crate::wire::Message;
 use std::any::Any;
 use std::sync::Arc;
 
-/// What a driver runs: a [`State`], or a wrapper that changes its inputs and outputs to make it
-/// misbehave.
+/// The interface through which a driver runs a node: a [`State`], or a wrapper that changes its
+/// inputs and outputs to make it misbehave.
 pub trait NodeBehavior: Send {
     /// Starts the node: dials the first addresses and starts mining. Call it once, before any
     /// input.
     fn start(&mut self, now: Time, out: &mut Vec<Output>);
     /// Handles one input and appends the resulting outputs. Never blocks.
     fn handle(&mut self, now: Time, input: Input, out: &mut Vec<Output>);
-    /// Carries out an order. A wrapper passes on those that aren't meant for it.
+    /// Carries out an out-of-band order from the program that runs the node. A wrapper passes on
+    /// those that aren't meant for it.
     #[doc(hidden)]
     fn obey(&mut self, _now: Time, _order: Order, _out: &mut Vec<Output>) {}
     /// Counts bytes of a message that isn't complete yet. An [`Input::ReceivedChunk`] follows. If a
@@ -33,32 +34,34 @@ pub trait NodeBehavior: Send {
     ///
     /// The node may set a timer, so a driver reads [`next_deadline`](Self::next_deadline) again
     /// afterwards. If a wrapper doesn't pass this on, its node assumes that nothing waits, and
-    /// notices a full line only by its late pongs.
+    /// notices a saturated link only by its late pongs.
     fn on_backlog(&mut self, _now: Time, _connection: ConnectionId, _backlog: Backlog) {}
-    /// The time at which the node needs [`Input::Deadline`]; [`Time::MAX`] for never.
+    /// Returns the time at which the node next needs [`Input::Deadline`], or [`Time::MAX`] for
+    /// never.
     fn next_deadline(&self) -> Time;
-    /// The state machine, or the wrapped one.
+    /// Returns the node's state machine, which may be inside a wrapper.
     fn state(&self) -> &State;
-    /// The same when the node has stopped. With it, a simulation starts the node again without
-    /// reading its whole chain.
+    /// Consumes a stopped node and returns its state machine, if possible. That lets a simulation
+    /// restart the node without reading its whole chain.
     fn into_state(self: Box<Self>) -> Option<State> {
         None
     }
 }
 
-/// What the program that runs a node can tell it, besides a [`Command`](crate::proto::Command).
-/// Drivers keep the two in sequence.
+/// An instruction that only the program running a node can give it, unlike a
+/// [`Command`](crate::proto::Command). Drivers keep the two in sequence.
 #[doc(hidden)]
 #[derive(Debug)]
 pub enum Order {
     /// Forget a peer's penalties, and lift any ban that they have led to. A ban by the user stays.
     Pardon(NodeId),
-    /// Leave all peers, and neither dial nor accept any; or return. Unlike a cut link, it leaves no
-    /// timeouts or back-offs to wait for.
+    /// Go offline (`true`), leaving all peers and neither dialing nor accepting any, or come back
+    /// (`false`). Unlike a cut link, this leaves no timeouts or backoffs to wait for.
     Offline(bool),
-    /// For the wrapper that knows this type.
+    /// An opaque order for whichever behavior wrapper recognizes its type.
     Wrapper(Box<dyn Any + Send>),
 }
 
-/// Wraps a [`State`], or returns it as it is.
+/// A function that turns a [`State`] into the behavior that a driver runs, by wrapping it or
+/// returning it as it is.
 pub type BehaviorWrapper = Arc<dyn Fn(State) -> Box<dyn NodeBehavior> + Send + Sync>;

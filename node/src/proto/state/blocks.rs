@@ -40,7 +40,7 @@ impl State {
         }
     }
 
-    /// The node starts from a downloaded state.
+    /// Updates all components after the node has jumped to a downloaded state snapshot.
     fn on_snapshot(&mut self, reorg: Option<&Reorg>) {
         self.report_reorg(reorg);
         self.report.on_snapshot(&mut self.cx, &self.sync.ledger);
@@ -72,7 +72,8 @@ impl State {
         }
     }
 
-    /// Waits for unfinished reorgs, because the store would remove their dropped blocks too.
+    /// Prunes old blocks as configured, unless a reorg is still being processed, because the store
+    /// would remove its dropped blocks too.
     fn prune_history(&mut self) {
         if !self.payments.reorgs.old_tips().is_empty() {
             return;
@@ -84,8 +85,8 @@ impl State {
         }
     }
 
-    /// The main chain has changed: reports that, updates the payments, stores the blocks, tells the
-    /// peers, and mines on the new tip.
+    /// Handles a change of the main chain: reports it, updates the payments, stores the blocks,
+    /// tells the peers, and mines on the new tip.
     pub(super) fn on_new_tip(&mut self, connected: &[Arc<Block>], reorg: Option<&Reorg>) {
         // While it downloads a long chain, nobody follows single transfers.
         let is_recent = !self.sync.is_behind(self.cx.now, REPORTED_BLOCKS);
@@ -206,7 +207,7 @@ impl State {
     }
 
     pub(super) fn on_mined(&mut self, block: &Arc<Block>) {
-        // Otherwise the tip has changed since.
+        // A block on any other parent is stale, because the tip has changed since.
         let (ledger, parent) = (&self.sync.ledger, &block.header.parent);
         if *parent == ledger.tip().id || self.miner.is_requested(ledger, parent) {
             self.add_own_block(block);

@@ -93,8 +93,8 @@ impl State {
         }
     }
 
-    /// A node that has lost its only address is the first of its network again, and waits for
-    /// nobody.
+    /// Updates the node after the user has removed an address. A node that has lost its only
+    /// address is the first of its network again, and waits for nobody before it mines.
     fn on_forgotten(&mut self) {
         self.report.knows_others &= self.discovery.knows_others();
         self.run_miner(Miner::start);

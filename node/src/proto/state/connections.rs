@@ -131,8 +131,8 @@ impl State {
         discovery.dial_due(cx, peers);
     }
 
-    /// Runs what may change the address at which others reach this node. Peers have to check a new
-    /// one.
+    /// Runs `change`, and schedules a reachability check if it altered the address at which others
+    /// reach this node.
     pub(super) fn change_address(
         &mut self,
         change: impl FnOnce(&mut Discovery, &mut Context, &mut Peers),
@@ -144,7 +144,7 @@ impl State {
         }
     }
 
-    /// This node's Hello.
+    /// Builds the Hello that this node sends in a connection's handshake.
     fn hello(&mut self, connection: ConnectionId, purpose: Purpose) -> Hello {
         let cx = &mut self.cx;
         let (port, traversal) = self.traversal.offer(cx, &self.peers, &self.discovery, connection);
@@ -179,7 +179,7 @@ impl State {
         }
     }
 
-    /// This node's Hello for a dialer that it has accepted.
+    /// Builds the Hello with which this node answers an accepted dialer.
     fn answer_to(&mut self, connection: ConnectionId, theirs: &Hello) -> Hello {
         let mut hello = self.hello(connection, Purpose::Peer);
         if realm::is_visitor(&self.cx, theirs) {
@@ -189,7 +189,8 @@ impl State {
         hello
     }
 
-    /// Before the handshake completes, only its own messages are allowed, each from its own side.
+    /// Handles a message that arrives before the handshake has completed. Only the handshake's own
+    /// messages are allowed, each from the proper side.
     pub(super) fn on_handshake_message(&mut self, connection: ConnectionId, message: &Message) {
         let Self { cx, peers, discovery, .. } = self;
         let Some(peer) = peers.get(&connection) else { return };
@@ -262,7 +263,7 @@ impl State {
         }
     }
 
-    /// A handshake completed: there is a new peer.
+    /// Sets up a new peer in all components after its handshake has completed.
     fn on_ready(&mut self, connection: ConnectionId, hello: &Hello, version: u16) {
         let Self { cx, peers, discovery, .. } = self;
         let Some(peer) = peers.get_mut(&connection) else { return };

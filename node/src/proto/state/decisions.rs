@@ -14,8 +14,7 @@ use std::collections::VecDeque;
 
 #[derive(Default)]
 pub(super) struct Decisions {
-    /// Blocks that are to become final, or only to be fetched, in the order in which they were
-    /// named.
+    /// The blocks that protocols want finalized or fetched, in the order in which they were named.
     candidates: VecDeque<(BlockId, Decision)>,
     request: Option<BlockRequest>,
 }
@@ -23,12 +22,13 @@ pub(super) struct Decisions {
 #[derive(Clone, Copy)]
 enum BlockRequest {
     Mining(Parent),
-    /// The block is found.
+    /// The requested block has been mined, and is being validated.
     Validating(BlockId),
 }
 
 impl Decisions {
-    /// A restored ledger may want a final block back.
+    /// Creates the pending protocol decisions, starting with any final block that a restored ledger
+    /// wants back.
     pub(super) fn new(ledger: &Ledger) -> Self {
         Self {
             candidates: ledger.wanted().iter().map(|id| (*id, Decision::Finalize)).collect(),
@@ -62,7 +62,7 @@ impl State {
         self.follow_decisions();
     }
 
-    /// Carries out the decisions that no longer have to wait.
+    /// Carries out the protocols' pending decisions about blocks that no longer have to wait.
     pub(super) fn follow_decisions(&mut self) {
         if self.decisions.candidates.is_empty() && self.decisions.request.is_none()
             || self.cx.stopping
@@ -74,7 +74,8 @@ impl State {
         self.sync.set_wanted(&mut self.cx, &mut self.peers, wanted);
     }
 
-    /// Returns the blocks that the other candidates wait for.
+    /// Finalizes, reports or refuses the blocks named by protocols that are ready for it, and
+    /// returns the blocks that the remaining decisions are waiting for.
     fn follow_candidates(&mut self) -> Vec<BlockId> {
         let mut wanted = Vec::new();
         while let Some(&(id, decision)) = self.decisions.candidates.get(wanted.len()) {
@@ -122,7 +123,8 @@ impl State {
         self.sync.on_finalized(&mut self.cx, &mut self.peers);
     }
 
-    /// Returns the block that the request waits for, if it does.
+    /// Advances a protocol's request to build a block, and returns the block that it is still
+    /// waiting for, if any.
     fn follow_request(&mut self) -> Option<BlockId> {
         let (request, ledger) = (self.decisions.request?, &self.sync.ledger);
         let id = match request {

@@ -248,8 +248,8 @@ impl State {
     }
 }
 
-/// Up to `limit` headers of the main chain after a locator, ending with `last` if that is among
-/// them. No others are copied, because the peer's budget pays only for those that are sent.
+/// Returns up to `limit` headers of the main chain after a locator, ending with `last` if that is
+/// among them. No others are copied, because the peer's budget pays only for those that are sent.
 fn headers_until(
     ledger: &Ledger,
     locator: &[BlockId],
@@ -267,7 +267,7 @@ fn headers_until(
     ledger.headers_after(locator, count as usize)
 }
 
-/// Whether a message announces blocks or transactions, or contains them without a request.
+/// Returns whether a message announces blocks or transactions, or contains them without a request.
 fn is_announcement(message: &Message) -> bool {
     matches!(
         message,

@@ -71,7 +71,7 @@ pub struct State {
     report: Report,
     /// When [`State::maintain`] last did something.
     maintained: Time,
-    /// Bans from an earlier run, until the node starts.
+    /// The bans saved by an earlier run, which are restored when the node starts.
     saved_bans: Vec<SavedBan>,
 }
 
@@ -101,28 +101,28 @@ impl State {
         }
     }
 
-    /// The node's id.
+    /// Returns the node's id.
     pub fn id(&self) -> NodeId {
         self.cx.id
     }
 
-    /// The node's ledger.
+    /// Returns the node's ledger.
     pub fn ledger(&self) -> &Ledger {
         &self.sync.ledger
     }
 
-    /// The node's mempool.
+    /// Returns the node's mempool.
     pub fn mempool(&self) -> &Mempool {
         &self.mempool
     }
 
-    /// How fast the node mines; `None` if it does not.
+    /// Returns how fast the node mines, or `None` if it doesn't.
     pub fn mining(&self) -> Option<Mining> {
         self.cx.config.mining
     }
 
-    /// How fast the node mines, or mined before it was stopped. For a node that has never mined, it
-    /// is the default.
+    /// Returns how fast the node mines, or mined before it was stopped. For a node that has never
+    /// mined, this is the default speed.
     #[doc(hidden)]
     pub fn last_mining(&self) -> Mining {
         self.mining()
@@ -130,30 +130,30 @@ impl State {
             .unwrap_or(Mining { tries_per_second: Mining::DEFAULT_TRIES })
     }
 
-    /// The node ids of all peers whose handshake completed, in order.
+    /// Returns the node ids of all peers whose handshake has completed, sorted.
     pub fn ready_peers(&self) -> Vec<NodeId> {
         let mut ids: Vec<_> = self.peers.ready().map(|(_, peer)| peer.id).collect();
         ids.shared_sort();
         ids
     }
 
-    /// The connections with those peers.
+    /// Returns the connections to all peers whose handshake has completed.
     pub fn ready_connections(&self) -> Vec<ConnectionId> {
         self.peers.ready().map(|(connection, _)| *connection).collect()
     }
 
-    /// A peer's reputation at `now`, in hundredths: -10,000 to 10,000.
+    /// Returns a peer's reputation at `now`, in hundredths: -10,000 to 10,000.
     pub fn reputation(&self, peer: &NodeId, now: Time) -> i32 {
         self.peers.reputation(peer, now)
     }
 
-    /// How many blocks, up to `count`, can be mined at once with [`Command::MineBlock`] without
-    /// raising the difficulty noticeably. More at once would delay the blocks after them.
+    /// Returns how many blocks, up to `count`, can be mined at once with [`Command::MineBlock`]
+    /// without raising the difficulty noticeably. More at once would delay the blocks after them.
     pub fn blocks_at_once(&self, count: u32, now: Time) -> u32 {
         self.miner.requests_at_once(&self.sync.ledger, self.clock(now), count)
     }
 
-    /// Whether a [`Command::MineBlock`] still waits for its block to be found.
+    /// Returns whether a [`Command::MineBlock`] is still waiting for its block to be found.
     #[doc(hidden)]
     pub fn has_block_request(&self) -> bool {
         self.miner.requested.waiting() > 0
@@ -166,8 +166,8 @@ impl State {
         self.miner.requested.on_withheld(id);
     }
 
-    /// What the node's own clock shows at the time `now`, in Unix milliseconds. It dates and checks
-    /// blocks by that.
+    /// Returns what the node's own, possibly skewed clock shows at `now`, in Unix milliseconds. The
+    /// node dates and checks blocks by this clock.
     pub fn clock(&self, now: Time) -> u64 {
         now.as_millis().saturating_add_signed(self.cx.clock_skew)
     }
@@ -177,7 +177,7 @@ impl State {
         &self.miner.requested
     }
 
-    /// Whether the node keeps its changes from the store, because that has failed.
+    /// Returns whether the node is holding back its writes until it retries the failed store.
     #[cfg_attr(not(feature = "tcp"), allow(dead_code, reason = "for the driver on sockets"))]
     pub(crate) fn waits_for_store_retry(&self) -> bool {
         self.storage.waits_for_retry
@@ -188,44 +188,45 @@ impl State {
         self.sync.is_catching_up()
     }
 
-    /// Whether the node has validated blocks that it will pass to the store in a moment.
+    /// Returns whether the node has validated blocks that it will pass to the store in a moment.
     #[cfg_attr(not(feature = "tcp"), allow(dead_code, reason = "for the driver on sockets"))]
     pub(crate) fn is_collecting_blocks(&self) -> bool {
         self.storage.is_collecting()
     }
 
-    /// The address at which others can dial this node, if it is known.
+    /// Returns the address at which others can dial this node, if it is known.
     pub fn own_address(&self) -> Option<SocketAddr> {
         self.discovery.own_address(&self.cx)
     }
 
-    /// Whether others can dial this node, as far as its peers have tested that.
+    /// Returns whether others can dial this node, as far as its peers have tested that.
     pub fn reachability(&self) -> Reachability {
         self.traversal.reachability()
     }
 
-    /// The address book: where nodes listen, their ids, and when they were last seen.
+    /// Returns the known addresses from the address book, each with its node id and when it was
+    /// last seen.
     pub fn addresses(&self) -> impl Iterator<Item = (SocketAddr, NodeId, Time)> + '_ {
         self.discovery.book.known().map(|known| (known.address, known.node, known.seen))
     }
 
-    /// All entries of the address book, also those that were never seen alive, as they are at the
-    /// time `now`.
+    /// Returns all entries of the address book as of `now`, including those that were never seen
+    /// alive.
     pub fn address_book(&self, now: Time) -> Vec<super::BookEntry> {
         list_addresses(&self.discovery, &self.peers, now, usize::MAX)
     }
 
-    /// The peers that the node was given by their host names.
+    /// Returns the peers that the node was given by their host names.
     pub fn given_hosts(&self) -> impl Iterator<Item = &super::HostPeer> {
         self.discovery.given_hosts()
     }
 
-    /// The result of the last [`Command::LookUp`].
+    /// Returns the result of the last [`Command::LookUp`].
     pub fn looked_up(&self) -> Option<LookedUp> {
         self.discovery.kademlia.result
     }
 
-    /// Number of nodes in the routing table.
+    /// Returns the number of nodes in the Kademlia routing table.
     pub fn routing_table_len(&self) -> usize {
         self.discovery.kademlia.table.len()
     }
@@ -237,17 +238,18 @@ impl State {
         self.saved_bans.clone_from(&saved.bans);
     }
 
-    /// Counts these bytes as sent with each block, because a simulation adds them.
+    /// Sets the extra bytes that count as sent with each block, because a simulation pads blocks.
     pub(crate) fn set_block_padding(&mut self, bytes: usize) {
         self.cx.block_padding = bytes;
     }
 
-    /// Shares verified node records with other nodes on the same chain.
+    /// Makes the node use a cache of verified node records that it shares with other nodes on the
+    /// same chain.
     pub(crate) fn share_records(&mut self, records: &Arc<VerifiedRecords>) {
         self.discovery.kademlia.verified = Arc::clone(records);
     }
 
-    /// The ledger, if the store has all of its validated blocks.
+    /// Consumes the node and returns its ledger, if the store has all of its validated blocks.
     pub(crate) fn into_stored_ledger(self) -> Option<Ledger> {
         self.storage.is_complete().then_some(self.sync.ledger)
     }
@@ -268,8 +270,8 @@ impl State {
         std::mem::swap(&mut self.cx.out, out);
     }
 
-    /// After this node itself did not run for a while (a suspended machine, a stopped process),
-    /// every deadline seems missed. Postpones them, so that no peer is penalized for that.
+    /// Postpones all deadlines if this node hasn't run for a while (a suspended machine, a stopped
+    /// process). They would all seem missed, and peers would be penalized for that.
     fn postpone_after_pause(&mut self) {
         if let Some(pause) = self.cx.timers.postpone_after_pause(self.cx.now, OWN_PAUSE) {
             self.peers.iter_mut().for_each(|(_, peer)| peer.extend_deadlines(pause));
@@ -441,7 +443,7 @@ impl State {
             Timer::Stall => {
                 self.report.on_stall_timer(cx, &self.sync.ledger, self.sync.is_active())
             }
-            // It follows every input.
+            // Maintenance follows every input, so this timer only has to wake the node.
             Timer::Maintenance => {}
         }
     }
@@ -471,8 +473,8 @@ impl State {
         }
     }
 
-    /// Does what is due at most once a second. It follows an input, because in a quiet network
-    /// nothing changes.
+    /// Runs periodic maintenance, at most once a second. It follows an input rather than a timer,
+    /// because in a quiet network nothing changes.
     fn maintain(&mut self) {
         if self.cx.now.since(self.maintained) < MAINTENANCE || self.cx.stopping {
             return;
@@ -502,8 +504,8 @@ impl State {
         }
     }
 
-    /// The first limit that is exceeded, as an error message. For tests and scenarios: without a
-    /// defect it is always `None`, whatever the peers do.
+    /// Returns an error message for the first internal size limit that is exceeded. This is for
+    /// tests and scenarios: without a bug it is always `None`, whatever the peers do.
     pub fn exceeded_limit(&self) -> Option<String> {
         let (max_outbound, max_inbound) = self.cx.config.connection_limits();
         // Closing connections count too, and one more of each kind may just be refused.

@@ -14,19 +14,19 @@ impl State {
         self.payments.restore(stored, self.cx.now);
     }
 
-    /// The payments that the node follows, by payer and nonce: those of its users, those that a
-    /// reorg took out of the chain, and some in the mempool.
+    /// Returns the payments that the node tracks, ordered by payer and nonce: those of its users,
+    /// those that a reorg took out of the chain, and some in the mempool.
     pub fn payments(&self) -> impl Iterator<Item = (TxId, &Payment)> {
         self.payments.iter()
     }
 
-    /// The nonce for the next payment of an account, which replaces neither a transaction in the
-    /// mempool nor a kept payment.
+    /// Returns the nonce for an account's next payment, which replaces neither a transaction in the
+    /// mempool nor a payment that the node keeps for a user.
     pub fn next_nonce(&self, account: &AccountId) -> u64 {
         self.payments.next_nonce(&self.mempool, account)
     }
 
-    /// The lowest fee that replaces a transfer and all others with its nonce that the node knows;
+    /// Returns the lowest fee that replaces a transfer and all other known ones with its nonce, or
     /// `None` if a block has used the nonce.
     pub fn replacement_fee(&self, transfer: &Transfer) -> Option<u64> {
         let is_unspent = transfer.nonce
@@ -52,7 +52,8 @@ impl State {
         }
     }
 
-    /// Blocks from before the snapshot have arrived. They can hold the nonce of a followed payment.
+    /// Stores downloaded blocks from before the snapshot, and checks whether they have used the
+    /// nonce of a tracked payment.
     pub(super) fn on_history(&mut self, blocks: &[Arc<Block>]) {
         let returned =
             self.payments.on_old_blocks(&mut self.cx, &self.sync.ledger, &mut self.mempool, blocks);
@@ -60,7 +61,8 @@ impl State {
         self.on_returned(&returned);
     }
 
-    /// Transactions came back to the mempool.
+    /// Announces the transactions that have returned to the mempool, and tells the miner about
+    /// them.
     pub(super) fn on_returned(&mut self, ids: &[TxId]) {
         if !ids.is_empty() {
             self.relay.announce_returned(&mut self.cx, &mut self.peers, &self.mempool, ids);
@@ -68,7 +70,8 @@ impl State {
         }
     }
 
-    /// Removes old transactions. Kept payments return at once.
+    /// Removes expired transactions from the mempool. Payments that the node keeps for its users
+    /// return at once.
     pub(super) fn expire_mempool(&mut self) {
         self.mempool.expire(self.cx.now.as_millis());
         self.review_payments();

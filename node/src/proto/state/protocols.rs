@@ -21,8 +21,8 @@ impl State {
         self.protocols.restore(data);
     }
 
-    /// Ends an input, whose outputs begin at `first`. The protocols run last, so that they see the
-    /// chain and the mempool in a consistent state.
+    /// Runs the custom protocols at the end of an input, whose outputs begin at `first`. They run
+    /// last, so that they see the chain and the mempool in a consistent state.
     pub(super) fn serve_protocols(&mut self, first: usize) {
         self.follow_chain_with_protocols(first);
         let changes = self.protocols.take_changes();

@@ -7,8 +7,8 @@ use crate::proto::{ConnectionId, Time};
 use crate::wire::Message;
 
 impl State {
-    /// Starts the repairs that are due. Polls and announcements get their turn together, so that
-    /// neither can starve the other.
+    /// Starts the mempool polls and repeated announcements that are due to repair gossip losses.
+    /// Both get their turn together, so that neither can starve the other.
     pub(super) fn repair(&mut self) {
         self.fetch_missed_transactions();
         self.repeat_announcements();
@@ -17,7 +17,7 @@ impl State {
         }
     }
 
-    /// Polls a peer if one is due, unless the node leaves transactions for later.
+    /// Polls a peer's mempool if one is due, unless the node is catching up.
     fn fetch_missed_transactions(&mut self) {
         let Self { cx, peers, relay, sync, .. } = self;
         if sync.is_catching_up() {
@@ -50,14 +50,14 @@ impl State {
         }
     }
 
-    /// Sets the timer for the next whole second, so that any number of calls set it once.
+    /// Sets the repair timer for the next whole second, so that any number of calls set it once.
     fn set_repair_timer(&mut self) {
         let interval = MAINTENANCE.as_micros() as u64;
         self.cx.timers.set(Time((self.cx.now.0 / interval + 1) * interval), Timer::Repair);
     }
 
-    /// An outbox has dropped a message. Whatever it announced, contained or requested gets another
-    /// chance.
+    /// Handles a message that an outbox dropped, giving whatever it announced, contained or
+    /// requested another chance.
     pub(super) fn note_dropped(&mut self, connection: ConnectionId, message: &Message) {
         let Self { cx, peers, relay, protocols, mempool, .. } = self;
         let Some(peer) = peers.get_mut(&connection).filter(|peer| peer.is_ready()) else { return };

@@ -17,36 +17,39 @@ use crate::proto::{ChangedBody, ConnectionId, Contribution, DropReason, Event, M
 use std::slice;
 use std::sync::Arc;
 
-/// How a body relates to the requests to its sender.
+/// Whether a received block body was requested from its sender, came late, or came unsolicited.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Delivery {
-    /// The node was waiting for it from this peer.
+    /// The node was waiting for the body from this peer.
     Expected,
-    /// It comes as an answer, but the node has given up the request, or never made it.
+    /// The body came as an answer, but the node has given up the request, or never made it.
     Late,
     Announced,
 }
 
-/// What a body is to the node. The first case that applies decides.
+/// The classification of a received block body, which decides how it is handled. The first case
+/// that applies decides.
 enum BodyCase {
-    /// The node has it already, or knows that the block is invalid.
+    /// The node already has the body, or knows that the block is invalid.
     Duplicate,
-    /// A step in the search for a block that a protocol names. Its parent is requested next.
+    /// The body is a step in the search for a block that a protocol names. Its parent is requested
+    /// next.
     Sought,
-    /// It is on a branch without the final block.
+    /// The block is on a branch that lacks this node's final block.
     Rival,
     /// An answer with an unknown header, which the node isn't waiting for.
     Unrequested,
-    /// Its header is unknown, and its branch has too little work to be stored.
+    /// The block's header is unknown, and its branch has too little work to be stored.
     LowWork,
-    /// It does not match its header, which belongs to a valid block. For other blocks, the
+    /// The body doesn't match its header, which belongs to a valid block. For other blocks,
     /// validation checks that.
     Forged,
     Useful,
 }
 
 impl Synchronizer {
-    /// A body arrived: requested, or the announcement of a small new block.
+    /// Handles a block from a peer: the answer to a request, or the announcement of a small new
+    /// block.
     pub(crate) fn on_block(
         &mut self,
         cx: &mut Context,
@@ -108,8 +111,8 @@ impl Synchronizer {
         }
     }
 
-    /// The sizes of expected bodies determine how many are requested next, and when. Other bodies
-    /// don't count, or a peer could pause the downloads forever.
+    /// Updates the expected body size and the download rate limit for a requested body. Unrequested
+    /// bodies don't count, or a peer could pause the downloads forever.
     fn note_size(&mut self, cx: &mut Context, id: &BlockId, size: usize) {
         let earlier = self.body_size.unwrap_or(0);
         self.body_size = Some(size.max(earlier - earlier / 8));
@@ -122,7 +125,8 @@ impl Synchronizer {
         }
     }
 
-    /// Notes that the sender has a block, and that it answers requests.
+    /// Records that the sender of a body has that block and, if it was requested, that it answers
+    /// requests.
     fn note_delivery(
         &self,
         cx: &Context,
@@ -240,7 +244,7 @@ impl Synchronizer {
         self.continue_after_block(cx, peers);
     }
 
-    /// Keeps the sender of a body until its verdict.
+    /// Remembers the sender of a body until it is validated, to reward or penalize it.
     fn remember_sender(&mut self, height: u64, id: BlockId, sender: Sender) {
         if self.senders.len() >= BODY_SOURCES {
             // The lowest block belongs to a branch that will not be validated.
@@ -249,7 +253,8 @@ impl Synchronizer {
         self.senders.insert((height, id), sender);
     }
 
-    /// A block was validated. [`Synchronizer::continue_after_block`] has to follow.
+    /// Applies a block's validation verdict to the ledger, and rewards or penalizes its sender. The
+    /// caller must then call [`Synchronizer::continue_after_block`].
     pub(crate) fn on_validated(
         &mut self,
         cx: &mut Context,
@@ -311,8 +316,8 @@ impl Synchronizer {
         }
     }
 
-    /// The other bodies of a forger are probably wrong too. Requesting each only when its turn
-    /// comes would take long.
+    /// Discards all unvalidated bodies from a peer that forged one. They are probably wrong too,
+    /// and requesting each again only when its turn comes would take long.
     fn forget_bodies_of(&mut self, forger: Sender) {
         self.senders.retain(|(_, id), sender| {
             let is_suspect = sender.id == forger.id;

@@ -24,17 +24,17 @@ use std::time::Duration;
 pub(super) struct BodyRequest {
     pub(super) from: ConnectionId,
     pub(super) at: Time,
-    /// Since when the peer has had nothing else to send before.
+    /// The time since which the peer has had no earlier answer to send before this body.
     due_since: Time,
-    /// After this time without a part of an answer the body is requested from another peer, if one
-    /// has the block.
+    /// How long the peer may stay silent before the body is requested from another peer, if one has
+    /// the block.
     timeout: Duration,
     /// The size of the peer's window at the time of the request.
     window: usize,
     /// Whether a missing answer counts against the peer. Only a few requests do, or one outage with
     /// a large window would ban it.
     is_binding: bool,
-    /// Whether a compact block arrived. The peer cannot send another one.
+    /// Whether the peer has sent the block in compact form, which it may do only once per request.
     pub(super) has_compact: bool,
     /// The compact block, while transactions are missing.
     pub(super) partial: Option<Box<PartialBlock>>,
@@ -66,7 +66,7 @@ impl Synchronizer {
         );
     }
 
-    /// A body is due from a peer. If the peer is silent for the timeout, the body is requested from
+    /// Registers a body as expected from a peer, with a timeout after which it is requested from
     /// another one.
     pub(super) fn expect_body(
         &mut self,
@@ -120,8 +120,8 @@ impl Synchronizer {
         cx.timers.set(self.paused_until, Timer::Downloads);
     }
 
-    /// A body of `bytes` arrived from a peer, or none will. Returns whether it was requested from
-    /// this peer and expected.
+    /// Ends the request for a body that arrived with `bytes`, or won't arrive, and updates the
+    /// peer's download statistics. Returns whether the body was expected from this peer.
     pub(super) fn end_request(
         &mut self,
         cx: &Context,
@@ -159,8 +159,8 @@ impl Synchronizer {
         expected
     }
 
-    /// A peer does not have a block. Returns false if the block was not requested from it.
-    /// [`Synchronizer::schedule`] has to follow.
+    /// Handles a peer's `NotFound` for a block. Returns `false` if the block wasn't requested from
+    /// it. The caller must then call [`Synchronizer::schedule`].
     pub(crate) fn on_not_found(
         &mut self,
         cx: &mut Context,
@@ -219,8 +219,8 @@ impl Synchronizer {
         true
     }
 
-    /// A body is late. Asks another peer that has it. If there is none, waits longer, and in the
-    /// end gives the request up.
+    /// Handles the timeout of a body request by asking another peer that has the block. If there is
+    /// none, waits longer, and in the end gives the request up.
     pub(crate) fn on_body_timer(
         &mut self,
         cx: &mut Context,
@@ -275,7 +275,7 @@ impl Synchronizer {
             request.timeout = (timeout * 2).min(longest);
             return cx.timers.set(waiting_since + request.timeout, Timer::Body(id, connection));
         }
-        // Peers drop blocks that wait for too long on a slow line.
+        // Peers drop blocks that wait for too long on a slow link.
         let is_at_fault = request.is_binding && !peer.has_sent_long(at);
         self.give_up(cx, peers, id, connection, waited);
         if waited >= ANSWER_TIMEOUT && !is_slow && is_at_fault {
@@ -287,7 +287,8 @@ impl Synchronizer {
         self.schedule(cx, peers);
     }
 
-    /// A body is requested from another peer from now on.
+    /// Abandons the request for a late body so that another peer is asked, and shrinks the late
+    /// peer's download window.
     fn give_up(
         &mut self,
         cx: &mut Context,
@@ -350,7 +351,7 @@ impl Synchronizer {
             });
             let Some((connection, at, mut patience)) = next else { return };
             if cx.now >= at + patience && !self.is_held_up() {
-                // If all lines are slower than before, the other peers are late too.
+                // If all links are slower than before, the other peers are late too.
                 patience = patience.max(self.shortest_wait(cx.now, connection) * STALL_FACTOR);
             }
             if cx.now < at + patience {
@@ -376,14 +377,16 @@ impl Synchronizer {
         }
     }
 
-    /// Whether more blocks are missing, but none may be requested before the next one arrives. Then
-    /// the prompt peers are idle, and only the late ones still have requests.
+    /// Returns whether the download is blocked: more blocks are missing, but none may be requested
+    /// before the next one arrives. The prompt peers are then idle, and only the late ones still
+    /// have requests.
     fn is_held_up(&self) -> bool {
         let is_full = self.ledger.best_header().height > self.ledger.height() + BODY_WINDOW as u64;
         is_full && !self.ledger.wants_bodies(BODY_WINDOW)
     }
 
-    /// For how long each of the other peers has sent none of its requested bodies, at least.
+    /// Returns the shortest time that any peer other than `connection` has kept its oldest body
+    /// request waiting.
     fn shortest_wait(&self, now: Time, connection: ConnectionId) -> Duration {
         let mut oldest = SmallMap::new();
         for request in self.requests.values().filter(|request| request.from != connection) {
@@ -393,7 +396,8 @@ impl Synchronizer {
         oldest.into_values().max().map_or(Duration::ZERO, |at| now.since(at))
     }
 
-    /// A peer had time to send an overdue block and did not.
+    /// Handles a peer that still hasn't sent an announced block long after its request was given
+    /// up, counting that as an unanswered request.
     pub(crate) fn on_overdue_timer(
         &self,
         cx: &mut Context,

@@ -4,12 +4,12 @@
 //! is requested from one peer at a time:
 //!
 //! 1. The peer must have a free slot, may have the block, and has not refused it lately. The node's
-//!    line must have room for it; see `line`.
+//!    downlink must have room for it; see `downlink`.
 //! 2. A block that is validated soon goes to a peer that withheld its last one only if no other
 //!    peer may have it.
 //! 3. Of these peers, the one with the most room in its window, weighted by its health, gets the
-//!    request, which spreads the load. Of equal ones, the fastest does if the line has no room for
-//!    all, and otherwise the oldest connection.
+//!    request, which spreads the load. Of equal ones, the fastest does if the downlink has no room
+//!    for all, and otherwise the oldest connection.
 //!
 //! While the node has a guide, it asks no other peer for the best branch; see `convoy`.
 
@@ -25,7 +25,7 @@ use crate::small_map::SmallMap;
 use crate::small_set::SmallSet;
 use std::cmp::Reverse;
 
-/// A body, and the peer that is to send it.
+/// A block body to request, and the peer to request it from.
 struct Assignment {
     connection: ConnectionId,
     id: BlockId,
@@ -54,11 +54,13 @@ impl FreeSlots {
 
 /// The peers that may have blocks of a branch.
 struct Holders {
-    /// Up to which height each may have them.
+    /// For each peer, the height up to which it may have the branch's blocks.
     heights: SmallMap<ConnectionId, u64>,
-    /// `None` if the line can serve all of them at once.
+    /// The limit on the peers that send the branch at once; `None` if the downlink can serve all of
+    /// them.
     sources: Option<Sources>,
-    /// The only one that is asked, while the node follows it.
+    /// The only peer that is asked for the branch, while the node downloads through another syncing
+    /// node.
     guide: Option<ConnectionId>,
     /// Blocks up to this height are validated soon: after at most two windows from each peer.
     urgent_height: u64,
@@ -134,7 +136,8 @@ impl Synchronizer {
         assignments
     }
 
-    /// Each branch has its own sources, so that peers that withhold one don't hold up the others.
+    /// Returns the peers that may have the blocks of `branch`. Each branch has its own limit on
+    /// concurrent senders, so that peers that withhold one don't hold up the others.
     fn holders(&self, peers: &Peers, branch: &Branch<'_>, now: Time) -> Holders {
         let held = held_height(&self.ledger, branch, self.distrust, now);
         let heights = peers.ready().map(|(connection, peer)| (*connection, held(peer)));
@@ -158,7 +161,7 @@ impl Synchronizer {
         Holders { heights, sources, guide, urgent_height }
     }
 
-    /// Applies the rules at the top of this file.
+    /// Chooses the peer to ask for a body, by the rules in the module documentation.
     fn best_source_of_body(
         &self,
         peers: &Peers,
@@ -203,14 +206,15 @@ impl Synchronizer {
     }
 }
 
-/// Whether a peer has sent its last requested body in time.
+/// Returns whether a peer sent its last requested body in time.
 fn is_reliable(peers: &Peers, connection: &ConnectionId) -> bool {
     peers.get(connection).is_some_and(|peer| !peer.sync.withholding)
 }
 
-/// Up to which height a peer may have the blocks of a branch. A peer that claims more work than its
-/// known headers have may have all blocks up to its claimed height, unless it is distrusted. Any
-/// peer may have a branch that a protocol names.
+/// Returns a function that gives the height up to which a peer may have the blocks of `branch`.
+///
+/// A peer that claims more work than its known headers have may have all blocks up to its claimed
+/// height, unless it is distrusted. Any peer may have a branch that a protocol names.
 pub(super) fn held_height(
     ledger: &Ledger,
     branch: &Branch<'_>,

@@ -1,14 +1,15 @@
-//! Whether the node is catching up, and whether it ever has.
+//! Whether the node is catching up (in initial block download), and whether it ever has.
 //!
 //! A node *catches up* from the moment that it is more than `initial_download` blocks behind, until
-//! it has nearly reached the tip. It then gives its whole line to the download: it leaves payments
-//! for later, asks no more peers than the line can serve, and doesn't blame them for the delays
-//! that it causes itself.
+//! it has nearly reached the tip. It then gives its whole downlink to the download: it leaves
+//! payments for later, asks no more peers than the downlink can serve, and doesn't blame them for
+//! the delays that it causes itself.
 //!
-//! | The node | Knows that it is behind from |
-//! |---|---|
-//! | has never caught up with a peer | what its peers report, because the proof alone can fill a slow line for a minute |
-//! | has caught up before | proven headers, as long as their blocks arrive |
+//! How the node knows that it is behind depends on its past:
+//!
+//! - If it has never caught up with a peer, from what its peers report, because the proof alone can
+//!   fill a slow link for a minute.
+//! - If it has caught up before, from proven headers, as long as their blocks arrive.
 //!
 //! What peers report never keeps a node from mining.
 
@@ -27,8 +28,8 @@ impl Synchronizer {
         self.line.is_some()
     }
 
-    /// When a part of the download last arrived, if the node is catching up. Whatever else it waits
-    /// for may be stuck behind that.
+    /// Returns when download data last arrived, if the node is catching up. Whatever else it waits
+    /// for may be stuck behind that data.
     pub(crate) fn line_busy_at(&self, peers: &Peers) -> Option<Time> {
         if !self.is_catching_up() {
             return None;
@@ -36,7 +37,7 @@ impl Synchronizer {
         peers.ready().map(|(_, peer)| peer.last_answer(Time(0))).max()
     }
 
-    /// Begins or ends a catch-up.
+    /// Enters or leaves the catch-up state, depending on how far the node is behind.
     pub(super) fn update_catch_up(&mut self, cx: &Context, peers: &Peers) {
         let lag = cx.config.sync.initial_download;
         let lag = if self.is_catching_up() { lag.min(STEADY_LAG) } else { lag };
@@ -60,8 +61,8 @@ impl Synchronizer {
         header.time.saturating_add(recent) < cx.clock()
     }
 
-    /// Whether the chain comes from a peer that is still catching up itself. Reaching that peer's
-    /// tip doesn't end the download.
+    /// Returns whether the chain comes from a peer that is still catching up itself. Reaching that
+    /// peer's tip doesn't end the download.
     pub(super) fn follows_newcomer(&self, cx: &Context, peers: &Peers) -> bool {
         let possible_blocks = cx.clock().saturating_sub(self.ledger.tip().time)
             / self.ledger.spec().block_time_ms.max(1);
@@ -76,7 +77,7 @@ impl Synchronizer {
         sources.any(|(_, peer)| peer.sync.has_shared_within(SHARING_TIMEOUT, cx.now))
     }
 
-    /// Whether an old block was validated lately, or a large one is on its way.
+    /// Returns whether an old block was validated recently, or a large one is arriving.
     pub(super) fn receives_blocks(&self, now: Time, peers: &Peers) -> bool {
         let sends_block = |peer: &Peer| !peer.sync.bodies.is_empty() && peer.is_sending(now);
         now < self.catching_up_until() || peers.values().any(sends_block)
@@ -93,8 +94,8 @@ impl Synchronizer {
         ahead * 2 > peers.ready().count()
     }
 
-    /// The height that all peers report at least, if the node has never caught up with one and all
-    /// have more work.
+    /// Returns the lowest height that any peer reports, provided that the node has never caught up
+    /// with one and all of them claim more work.
     pub(super) fn height_of_all_peers(&self, cx: &Context, peers: &Peers) -> Option<u64> {
         if !self.believes_reports(cx, peers) || !peers.ready().all(|(_, peer)| self.is_ahead(peer))
         {
@@ -103,31 +104,34 @@ impl Synchronizer {
         peers.ready().map(|(_, peer)| peer.reported_height()).min()
     }
 
-    /// The first node of a network has nobody to catch up with, and anyone can connect to it.
+    /// Returns whether the node trusts the heights that peers report: only before it has first
+    /// caught up, and if it has bootstrap addresses or an outbound peer. The first node of a
+    /// network has nobody to catch up with, and anyone can connect to it.
     fn believes_reports(&self, cx: &Context, peers: &Peers) -> bool {
         let has_dialed = || peers.ready().any(|(_, peer)| peer.direction == Direction::Outbound);
         !self.has_caught_up && (!cx.config.bootstrap.is_empty() || has_dialed())
     }
 
-    /// Whether a peer had more work at its handshake than the node has now, on a chain that the
-    /// node doesn't refuse.
+    /// Returns whether a peer claimed more work in its handshake than the node has now, on a chain
+    /// that the node doesn't refuse.
     fn is_ahead(&self, peer: &Peer) -> bool {
         let is_refused = matches!(peer.sync.refusal(), Some(Refusal::FromTheFuture { .. }))
             || peer.sync.side != Side::Same;
         self.ledger.is_outweighed_by(peer.sync.work_at_handshake) && !is_refused
     }
 
-    /// The node is in sync. Having as little as another new node doesn't count as catching up.
+    /// Records, once the node is in sync, whether it has caught up with a peer. Having as little as
+    /// another new node doesn't count.
     pub(super) fn note_synced(&mut self, peers: &Peers) {
         if !self.has_caught_up && self.ledger.height() > 0 {
             self.has_caught_up = peers.ready().any(|(_, peer)| !self.is_ahead(peer));
         }
     }
 
-    /// Whether the peers that offer the best branch send none of its blocks, while the node keeps
-    /// up with at least as many others.
+    /// Returns whether the peers that offer the best branch send none of its blocks, while the node
+    /// keeps up with at least as many others.
     pub(super) fn is_best_branch_withheld(&self, now: Time, peers: &Peers) -> bool {
-        // Peers that have dropped old blocks say so, and that is reported.
+        // Peers that have pruned old blocks say so, and that is reported.
         if now < self.catching_up_until() || self.gap.is_some() {
             return false;
         }
@@ -149,8 +153,8 @@ impl Synchronizer {
         (1..=level).contains(&withholding)
     }
 
-    /// The only peer that offers a block keeps its request for a long time, so its silence counts
-    /// too.
+    /// Returns whether a peer is withholding requested bodies. Long silence counts too, because the
+    /// only peer that offers a block keeps its request for a long time.
     fn withholds(&self, now: Time, connection: ConnectionId, peer: &Peer) -> bool {
         let is_ignored = |request: &BodyRequest| {
             request.from == connection

@@ -19,12 +19,14 @@ fn is_unproven(peer: &Peer) -> bool {
     peer.direction == Direction::Inbound && peer.sync.credibility != Credibility::Proved
 }
 
-/// Until when the node distrusts unproven peers.
+/// The time until which the node doesn't wait for the chains claimed by unproven peers (inbound
+/// ones that have sent no new header).
 #[derive(Clone, Copy, Default)]
 pub(super) struct Distrust(Time);
 
 impl Distrust {
-    /// A peer left a request for headers unanswered, or its answer did not prove its claim.
+    /// Starts a period of distrust in all unproven peers if one of them has left a request for
+    /// headers unanswered, or failed to prove its claim.
     pub(super) fn note_failure(&mut self, peer: &Peer, now: Time) {
         if is_unproven(peer) {
             self.0 = now + CLAIM_TIMEOUT;
@@ -37,18 +39,18 @@ impl Distrust {
 }
 
 impl Synchronizer {
-    /// Whether a peer claims more work than its known headers have.
+    /// Returns whether a peer claims more work than its known headers have.
     pub(super) fn claims_more_work(peer: &Peer, ledger: &Ledger) -> bool {
         peer.sync.work > peer.sync.best_known.and_then(|best| ledger.work(&best)).unwrap_or(0)
     }
 
-    /// Whether a peer claims a chain with more work than the tip, and has not proved it.
+    /// Returns whether a peer claims a chain with more work than the tip, and hasn't proved it.
     pub(super) fn claims_better_chain(peer: &Peer, ledger: &Ledger) -> bool {
         ledger.is_outweighed_by(peer.sync.work) && Self::claims_more_work(peer, ledger)
     }
 
-    /// Whether a peer is another node of the network: it has sent a new header, or it listens and
-    /// all that it claims is proven.
+    /// Returns whether a peer is a real node of the network: it has sent a new header, or it
+    /// listens and all that it claims is proven.
     pub(crate) fn is_member(&self, peer: &Peer) -> bool {
         // A node behind a router listens too, although it names no port.
         let listens = peer.direction == Direction::Outbound
@@ -61,10 +63,10 @@ impl Synchronizer {
         }
     }
 
-    /// Whether the node still waits for proof that a peer has a better chain.
+    /// Returns whether the node is still waiting for proof that a peer has a better chain.
     pub(super) fn awaits_proof(&self, cx: &Context, peers: &Peers) -> bool {
         let claims = |peer: &Peer| Self::claims_better_chain(peer, &self.ledger);
-        // On a slow line, the proof takes longer to arrive.
+        // On a slow link, the proof takes longer to arrive.
         let is_sending =
             |peer: &Peer| peer.sync.headers_request.is_some() && peer.is_sending(cx.now);
         let until = |peer: &Peer| {
@@ -77,8 +79,8 @@ impl Synchronizer {
         peers.ready().any(|(_, peer)| claims(peer) && cx.now < until(peer) && !is_ignored(peer))
     }
 
-    /// A peer proved that it has blocks that were unknown. If `more` follow, the node waits for
-    /// them.
+    /// Records that a peer proved it has blocks that were unknown. If `more` follow, the node
+    /// extends its wait for them.
     pub(super) fn note_proof(&mut self, cx: &Context, more: bool) {
         self.checks_claims = true;
         if more {
@@ -86,7 +88,8 @@ impl Synchronizer {
         }
     }
 
-    /// A peer has a block whose header is known, so it has its ancestors and at least its work.
+    /// Records that a peer has a block with a known header, and therefore its ancestors and at
+    /// least its work.
     pub(super) fn note_peer_chain(
         &self,
         cx: &mut Context,
@@ -123,8 +126,8 @@ impl Synchronizer {
         }
     }
 
-    /// Headers also prove the chains of other peers that have them: they need not send the same
-    /// ones.
+    /// Credits the peers whose claimed tips are now among the known headers, so that they needn't
+    /// send the same headers.
     pub(super) fn note_proven_tips(&self, cx: &mut Context, peers: &mut Peers) {
         let is_proven =
             |id: &BlockId| self.ledger.header(id).is_some() && !self.ledger.is_invalid(id);
@@ -140,8 +143,8 @@ impl Synchronizer {
         }
     }
 
-    /// A peer sends no further headers. From now on only those that are known from it count,
-    /// whatever it has claimed.
+    /// Lowers a peer's claimed work and height to what it has proved, once it sends no further
+    /// headers.
     pub(super) fn end_claim(
         &mut self,
         cx: &mut Context,

@@ -20,7 +20,8 @@ use crate::wire::limits::MAX_IDS;
 use std::slice;
 use std::sync::Arc;
 
-/// What a compact block is to the node. The first case that applies decides.
+/// The classification of a received compact block, which decides how it is handled. The first case
+/// that applies decides.
 enum CompactCase {
     /// The node waits for this block from its sender.
     Expected,
@@ -28,13 +29,14 @@ enum CompactCase {
     Unrequested,
     /// The node has the body, or has requested it from another peer. Only the header counts.
     Duplicate,
-    /// The sender owes as many bodies as it may. Only the header counts.
+    /// The sender already has the maximum of pending body requests, so only the header is used.
     SenderBusy,
     New,
 }
 
 impl Synchronizer {
-    /// A compact block arrived: requested, or the announcement of a new block.
+    /// Handles a compact block from a peer: the answer to a request, or the announcement of a new
+    /// block.
     pub(crate) fn on_compact_block(
         &mut self,
         cx: &mut Context,
@@ -136,7 +138,7 @@ impl Synchronizer {
         }
     }
 
-    /// The missing transactions of a compact block arrived.
+    /// Completes a compact block with the missing transactions that its sender has supplied.
     pub(crate) fn on_block_transactions(
         &mut self,
         cx: &mut Context,

@@ -17,28 +17,36 @@ use crate::proto::peers::{Peer, Peers};
 use crate::proto::{ConnectionId, Time};
 use std::time::Duration;
 
-/// For how long the node measures its sources, and the least number of blocks in that measurement.
+/// The minimum time for which the node measures its download rate before it tries downloading
+/// through another syncing node.
 const SAMPLE: Duration = Duration::from_secs(2);
+/// The minimum number of blocks in a measurement of the download rate.
 const SAMPLE_BLOCKS: u32 = 2;
-/// For how long it measures a guide at least. The first blocks take seconds to pass through a long
-/// convoy.
+/// The minimum trial period for a guide, another syncing node that this one downloads through. The
+/// first blocks take seconds to pass through a long chain of such nodes.
 const TRIAL: Duration = Duration::from_secs(6);
-/// A download that ends sooner isn't worth a trial.
+/// The minimum remaining download time for which it is worth trying to download through another
+/// syncing node.
 const SHORTEST_DOWNLOAD: Duration = Duration::from_secs(20);
-/// The rate that a guide has to reach, in percent of that of the sources.
+/// The download rate that a guide (another syncing node) must reach, in percent of the rate from
+/// the original sources.
 const REQUIRED_PERCENT: u128 = 85;
-/// Time after which the node measures its sources again, because the crowd may have left.
+/// How long the node downloads through another syncing node before it measures the original sources
+/// again, because the crowd may have left.
 const TERM: Duration = Duration::from_secs(120);
-/// The pause after a guide was too slow, which grows by this factor with each further one.
+/// The initial backoff after downloading through another syncing node proved too slow.
 const FIRST_PAUSE: Duration = Duration::from_secs(4);
+/// The factor by which the backoff grows with each further guide that proves too slow.
 const PAUSE_FACTOR: u32 = 4;
 
-/// The requested bodies that have arrived after a first one.
+/// A running measurement of the download rate, which counts the requested bodies that arrive after
+/// a first one.
 #[derive(Clone, Copy)]
 struct Tally {
     since: Time,
     blocks: u32,
-    /// Those from the guide, or without one, from the peers that aren't newcomers.
+    /// The bytes of bodies received from the guide or, without one, from the peers that aren't
+    /// catching up themselves.
     bytes: usize,
 }
 
@@ -54,7 +62,7 @@ impl Tally {
 
 struct Guide {
     connection: ConnectionId,
-    /// Bodies that other peers have yet to send. The trial begins after them.
+    /// The number of bodies that other peers have yet to send. The guide's trial begins after them.
     left_over: usize,
     required_rate: u128,
     trial: Duration,
@@ -65,7 +73,8 @@ struct Guide {
 pub(super) struct Convoy {
     tally: Option<Tally>,
     guide: Option<Guide>,
-    /// The rate of the last guide, until it is compared with the sources.
+    /// The download rate, in bytes per second, of the last rejected guide, until it has been
+    /// compared with that of the original sources.
     rejected_rate: Option<u128>,
     pause: Duration,
     next_try: Time,
@@ -76,7 +85,7 @@ impl Convoy {
         self.guide.as_ref().map(|guide| guide.connection)
     }
 
-    /// A requested body has arrived.
+    /// Adds a requested body that has arrived to the measurement of the download rate.
     pub(super) fn count(&mut self, from: ConnectionId, peer: &Peer, bytes: usize, now: Time) {
         if let Some(guide) =
             self.guide.as_mut().filter(|guide| guide.connection != from && guide.left_over > 0)
@@ -209,8 +218,8 @@ fn is_slow(peer: &Peer) -> bool {
     peer.sync.withholding || is_crowded(peer)
 }
 
-/// Whether a peer's answers wait in a queue. Otherwise a larger window speeds them up, and a guide
-/// can't.
+/// Returns whether a peer's answers wait in a queue, as when many nodes download from it. Otherwise
+/// a larger window speeds them up, and a guide can't.
 fn is_crowded(peer: &Peer) -> bool {
     let Some(trip) = peer.probes.idle_trip else { return false };
     peer.sync.body_time > trip + (trip + WINDOW_SLACK) / 2

@@ -1,5 +1,5 @@
-//! Notices that the peers have dropped the blocks that come next, says so, and looks for a snapshot
-//! after them if the user allows it.
+//! Notices that the peers have pruned the blocks that come next, reports that, and looks for a
+//! snapshot after them if the user allows it.
 
 use super::Synchronizer;
 use crate::chain::BlockId;
@@ -9,18 +9,19 @@ use crate::proto::limits::{DROPPED_TIMEOUT, SNAPSHOT_RETRY};
 use crate::proto::peers::Peers;
 use crate::proto::{Failure, SyncMode, Time};
 
-/// The block that is validated next, of which a peer has said that it does not have it.
+/// The next block to validate, which a peer has said that it doesn't have, probably because it was
+/// pruned.
 #[derive(Clone, Copy)]
 pub(super) struct Gap {
     id: BlockId,
     height: u64,
-    /// When the node acts, unless the block has arrived.
+    /// When the node reports the block as unavailable, unless it has arrived.
     due: Time,
 }
 
 impl Synchronizer {
-    /// The first block of the best branch, if its body is missing and it is old enough for peers to
-    /// drop it.
+    /// Returns the first block of the best branch with its height, if its body is missing and it is
+    /// old enough for peers to prune it.
     fn next_old_block(&self) -> Option<(BlockId, u64)> {
         let branch = self.ledger.best_branch()?;
         branch
@@ -29,7 +30,8 @@ impl Synchronizer {
             .filter(|(_, height)| branch.tip().height - height >= SNAPSHOT_DEPTH)
     }
 
-    /// A peer does not have a block.
+    /// Starts the timeout for a possibly pruned block, if the one that a peer lacks is the next old
+    /// block that the node needs.
     pub(super) fn note_gap(&mut self, id: BlockId, now: Time) {
         if self.gap.is_none() {
             let next = self.next_old_block().filter(|(next, _)| *next == id);
@@ -37,7 +39,8 @@ impl Synchronizer {
         }
     }
 
-    /// Reports a gap that no peer fills, and its end.
+    /// Reports a sync failure if no peer supplies the next block in time, and clears it once that
+    /// is resolved.
     pub(super) fn check_gap(&mut self, cx: &mut Context, peers: &Peers) {
         let Some(gap @ Gap { id, height, due }) = self.gap else { return };
         if self.next_old_block() != Some((id, height)) {

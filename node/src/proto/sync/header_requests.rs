@@ -3,7 +3,8 @@
 //! The node waits for one peer at a time, so that it does not get the same headers from all. It
 //! asks those that claim a better chain, and then those that are due for another reason. A peer
 //! that falls silent keeps its request until the timeout, but the node no longer waits for it, and
-//! asks the next one. While the node's own download fills its line, no peer counts as silent.
+//! asks the next one. While the node's own download saturates its downlink, no peer counts as
+//! silent.
 
 use super::Synchronizer;
 use super::tip_checks::take_check;
@@ -20,19 +21,19 @@ use crate::wire::limits::MAX_HEADERS;
 use std::cmp::Reverse;
 use std::time::Duration;
 
-/// What a peer that sends an answer was asked for.
+/// The kind of request that a peer's answer with headers belongs to.
 pub(super) enum Asked {
     Nothing,
-    /// Whether it has left its rival branch.
+    /// A probe that asked whether the peer has left its branch without this node's final block.
     Probe,
-    /// Whether it has a block after the one that should be its tip.
+    /// A tip check, which asked whether the peer has a block after the one that should be its tip.
     Check,
     Headers,
 }
 
-/// Why an answer is not complete yet.
+/// Why the answer to a request for headers isn't complete yet.
 enum Delay {
-    /// Parts of it arrive. The node checks again at this time.
+    /// Parts of the answer are arriving. The node checks again at the given time.
     Arriving(Time),
     /// Nothing arrives, but the timeout has not passed.
     Silent,
@@ -41,7 +42,7 @@ enum Delay {
     /// The timeout has passed, but no other peer has answered either. This node's own connection
     /// may be slow: headers can take long where pongs still pass.
     SlowLine,
-    /// The timeout has passed, and nothing excuses that.
+    /// The request has timed out, and nothing excuses the peer.
     Unanswered,
 }
 
@@ -151,8 +152,8 @@ impl Synchronizer {
         peers.send(cx, connection, message);
     }
 
-    /// An answer has arrived, which ends the peer's request. It may also belong to one that the
-    /// node has given up.
+    /// Ends a peer's request for headers when an answer arrives, and returns what kind of request
+    /// it answers. That may be one that the node has given up.
     pub(super) fn end_headers_request(
         &mut self,
         peer: &mut Peer,
@@ -171,7 +172,8 @@ impl Synchronizer {
         if peer.sync.side == Side::Probed { Asked::Probe } else { Asked::Headers }
     }
 
-    /// A request for headers was not answered in time.
+    /// Handles a late answer to a request for headers, by waiting longer, asking another peer too,
+    /// or giving up.
     pub(crate) fn on_headers_timer(
         &mut self,
         cx: &mut Context,
@@ -216,8 +218,8 @@ impl Synchronizer {
         }
     }
 
-    /// The headers of a peer are late. They may still arrive, and meanwhile they are requested from
-    /// another peer.
+    /// Requests headers from another peer while those of the `late` one, which may still arrive,
+    /// are overdue.
     fn ask_another_peer(&mut self, cx: &mut Context, peers: &mut Peers, late: ConnectionId) {
         if let Some(peer) = peers.get(&late) {
             self.distrust.note_failure(peer, cx.now);
@@ -231,7 +233,7 @@ fn is_pending(peer: &Peer) -> bool {
     peer.sync.headers_request.is_some()
 }
 
-/// Whether a block is known, and neither on the main chain nor on the best branch.
+/// Returns whether a block is known, and is neither on the main chain nor on the best branch.
 fn is_on_other_branch(ledger: &Ledger, id: &BlockId) -> bool {
     let Some(header) = ledger.header(id) else { return false };
     let is_on_best_branch =
@@ -239,8 +241,8 @@ fn is_on_other_branch(ledger: &Ledger, id: &BlockId) -> bool {
     ledger.at_height(header.height) != Some(*id) && !is_on_best_branch
 }
 
-/// The tip, or the last header but one if more are known. A peer that has no more then sends the
-/// last one, which proves its chain.
+/// Returns the block after which to request headers: the tip, or the last header but one if more
+/// are known. A peer that has no more then sends the last one, which proves its chain.
 fn end_of_known_headers(ledger: &Ledger) -> BlockId {
     let best = ledger.best_header().id;
     match ledger.header(&best) {
@@ -249,7 +251,8 @@ fn end_of_known_headers(ledger: &Ledger) -> BlockId {
     }
 }
 
-/// `None` if the request is not pending any more.
+/// Works out why the answer to a request for headers is late, or returns `None` if the request is
+/// no longer pending.
 fn judge_delay(
     cx: &Context,
     peers: &Peers,
@@ -281,18 +284,19 @@ fn judge_delay(
     Some(delay)
 }
 
-/// Returns the new deadline.
+/// Doubles the timeout of a request for headers, up to the limit, and returns the new deadline.
 fn double_timeout(request: &mut HeadersRequest) -> Time {
     request.timeout = (request.timeout * 2).min(LONGEST_ANSWER_TIMEOUT);
     request.at + request.timeout
 }
 
-/// If a peer sends no part of the requested headers for this time, another one is asked as well.
+/// Returns how long a peer may send no part of the requested headers before another one is asked as
+/// well.
 fn headers_patience(cx: &Context, peers: &Peers, connection: ConnectionId) -> Duration {
     let Some(peer) = peers.get(&connection) else { return HEADERS_PATIENCE };
     let trips = peer.ping.rtt.map_or(HEADERS_PATIENCE, |trip| trip * HEADERS_TRIPS);
 
-    // A long answer fills the line, loses packets, and pauses until they are sent again.
+    // A long answer saturates the link, loses packets, and pauses until they are sent again.
     let has_begun =
         peer.sync.headers_request.as_ref().is_some_and(|request| peer.has_sent_long(request.at));
     let least = if has_begun { HEADERS_PATIENCE } else { Duration::ZERO };

@@ -13,7 +13,8 @@
 //! | They go on with a chain that the node refuses | None is stored; see `refused` |
 //! | One is on a branch without the final block | None is stored; see `rivals` |
 //! | Their chain has too little work | None is stored yet; see `low_work` |
-//! | The parent of the first is unknown | After an announcement, the node asks for the chain. For an answer, the peer is penalized, unless the node has dropped what it asked after |
+//! | An announcement with an unknown parent | The node asks for the chain |
+//! | An answer with an unknown parent | A penalty, unless the node dropped what it asked after |
 //! | Otherwise | They are stored, up to the first that the ledger refuses |
 //!
 //! An answer also shows whether the peer has more headers. If it has none, its claim to more work
@@ -51,30 +52,31 @@ impl HeaderBatch<'_> {
         self.headers.iter().skip(1).zip(&self.ids).all(|(header, parent)| header.parent == *parent)
     }
 
-    /// Whether it is an answer of as many headers as fit into a message, which means that the peer
+    /// Returns whether the headers are an answer that fills its message, which means that the peer
     /// has more.
     pub(super) fn is_full_answer(&self) -> bool {
         self.occasion == Occasion::Answer && self.headers.len() >= MAX_HEADERS
     }
 }
 
-/// The headers at the start of a batch that the ledger has now.
+/// The result of adding a message's headers to the ledger: how many it accepted, counted from the
+/// first.
 #[derive(Clone, Copy)]
 struct Accepted {
     count: usize,
-    /// Whether the ledger lacked one of them before. Only such a header proves anything about its
-    /// sender.
+    /// Whether any of the accepted headers was new to the ledger. Only such a header proves
+    /// anything about its sender.
     has_new: bool,
 }
 
-/// How an answer ends.
+/// What the end of an answer with headers shows about the peer's chain.
 #[derive(Clone, Copy)]
 enum Ending {
-    /// With this header, after which the peer has more.
+    /// The answer ends with the given header, after which the peer has more.
     More(BlockId),
-    /// With the last header that the peer has.
+    /// The answer ends with the given header, which is the peer's tip.
     Tip(BlockId),
-    /// It is empty, or the ledger has refused one of its headers.
+    /// The answer is empty, or the ledger has refused one of its headers.
     DeadEnd,
 }
 
@@ -88,8 +90,8 @@ impl Ending {
         }
     }
 
-    /// The peer's state after this answer, by the table at [`HeaderFlow`]. `best_before` was its
-    /// best known block until then.
+    /// Returns the state of the peer's header download after this answer, by the table at
+    /// [`HeaderFlow`]. `best_before` was its best known block until then.
     fn next_flow(
         self,
         flow: HeaderFlow,
@@ -107,7 +109,7 @@ impl Ending {
 }
 
 impl Synchronizer {
-    /// Headers arrived: the answer to a request, or the announcement of a block.
+    /// Handles headers from a peer: the answer to a request, or the announcement of a block.
     pub(crate) fn on_headers(
         &mut self,
         cx: &mut Context,
@@ -195,6 +197,9 @@ impl Synchronizer {
         self.schedule(cx, peers);
     }
 
+    /// Handles an answer whose headers connect to no known block, penalizing the peer unless the
+    /// node has dropped the block that it asked after.
+    ///
     /// A correct answer connects to a block of its locator. But the locator may have named another
     /// peer's headers, which the node has dropped since because that peer has left, or the end of a
     /// refused chain, which has moved on since.
@@ -212,8 +217,8 @@ impl Synchronizer {
         }
     }
 
-    /// Adds headers to the ledger, up to the first that it refuses. `None` if they do not connect
-    /// to a known one.
+    /// Adds headers to the ledger, up to the first that it refuses. Returns `None` if they don't
+    /// connect to a known one.
     fn insert_headers(
         &mut self,
         cx: &mut Context,
@@ -289,7 +294,8 @@ impl Synchronizer {
         }
     }
 
-    /// A peer announced or sent a block whose parent is unknown.
+    /// Marks a peer to be asked for headers, because it has announced or sent a block whose parent
+    /// is unknown.
     pub(super) fn on_unknown_chain(
         &mut self,
         cx: &mut Context,
@@ -306,7 +312,8 @@ impl Synchronizer {
         self.request_best_headers(cx, peers);
     }
 
-    /// The ledger rejected the first of these consecutive headers.
+    /// Handles the `error` with which the ledger rejected the first of a peer's consecutive
+    /// `headers`.
     pub(super) fn on_header_error(
         &mut self,
         cx: &mut Context,

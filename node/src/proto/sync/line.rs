@@ -1,10 +1,10 @@
-//! The node's own line, which all its peers share: how fast it is, and how many of them it can
+//! The node's downlink, which all its peers share: how fast it is, and how many of them it can
 //! serve at once.
 //!
 //! Each peer is asked for what it sends within a few seconds. That isn't enough of a limit on a
-//! slow line. A dozen peers would each get a trickle, their packets would crowd each other out, and
-//! all would look stalled. So a node that catches up downloads from only as many peers, its
-//! *sources*, as get the slowest acceptable rate each. If the peers are slow and not the line,
+//! slow downlink. A dozen peers would each get a trickle, their packets would crowd each other out,
+//! and all would look stalled. So a node that catches up downloads from only as many peers, its
+//! *sources*, as get the slowest acceptable rate each. If the peers are slow and not the downlink,
 //! every new source raises the total, and makes room for another one.
 
 use super::Synchronizer;
@@ -17,7 +17,8 @@ use std::time::Duration;
 
 const SECOND: Duration = Duration::from_secs(1);
 
-/// What has arrived from all peers while the node waited for answers.
+/// An estimate of the node's total download bandwidth, from what has arrived from all peers while
+/// it waited for answers.
 pub(super) struct Line {
     throughput: Throughput,
     /// When the node last made a request while no other was pending.
@@ -35,8 +36,8 @@ impl Synchronizer {
         self.headers_from.is_some() || !self.requests.is_empty() || self.state_download.is_some()
     }
 
-    /// A request is about to be made. The time in which the node waited for nothing says nothing
-    /// about its line.
+    /// Restarts the bandwidth measurement's clock before a request, if no other is pending. Time
+    /// spent waiting for nothing says nothing about the downlink.
     pub(super) fn begin_waiting(&mut self, now: Time) {
         if !self.awaits_answers()
             && let Some(line) = &mut self.line
@@ -45,7 +46,7 @@ impl Synchronizer {
         }
     }
 
-    /// Bytes have arrived from any peer.
+    /// Adds `bytes` received from any peer to the estimate of the download bandwidth.
     pub(crate) fn measure_line(&mut self, now: Time, bytes: usize) {
         if self.line.is_some()
             && self.awaits_answers()
@@ -55,7 +56,7 @@ impl Synchronizer {
         }
     }
 
-    /// How many peers may send at once.
+    /// Returns how many peers may send blocks at once, given the measured download bandwidth.
     pub(super) fn most_sources(&self) -> usize {
         match self.line.as_ref().and_then(|line| line.throughput.bytes_in(SECOND)) {
             Some(rate) => rate.div_ceil(SLOWEST_CONNECTION as usize).max(FEWEST_SOURCES),
@@ -64,7 +65,7 @@ impl Synchronizer {
     }
 }
 
-/// The peers that send the blocks of one branch, while more of them offer it than the line can
+/// The peers that send the blocks of one branch, while more of them offer it than the downlink can
 /// serve.
 ///
 /// A source gets new requests only once it has answered all earlier ones. Then a better peer can
@@ -72,8 +73,9 @@ impl Synchronizer {
 pub(super) struct Sources {
     limit: usize,
     body_size: usize,
-    /// The peers that are sending or about to, and the bytes that they are asked for.
+    /// The number of peers that are sending blocks or headers, or are about to.
     count: usize,
+    /// The expected total bytes of the bodies requested from the sending peers.
     bytes: usize,
     /// The peers that get requests in this round.
     chosen: SmallSet<ConnectionId>,
@@ -93,7 +95,7 @@ impl Sources {
             chosen: SmallSet::new(),
         };
 
-        // A peer that sends nothing takes no room on the line.
+        // A peer that sends nothing takes no room on the downlink.
         for peer in offering.filter(|peer| !peer.sync.withholding) {
             sources.count +=
                 usize::from(!peer.sync.bodies.is_empty() || peer.sync.headers_request.is_some());
@@ -107,14 +109,14 @@ impl Sources {
         self.chosen.contains(&connection) || has_room && peer.sync.bodies.is_empty()
     }
 
-    /// A body is requested from a peer.
+    /// Counts a body that is requested from a peer, which thereby becomes a source.
     pub(super) fn add(&mut self, connection: ConnectionId) {
         self.count += usize::from(self.chosen.insert(connection));
         self.bytes = self.bytes.saturating_add(self.body_size);
     }
 
-    /// Bytes per second that a peer is expected to send. An untried one is preferred only to those
-    /// that are too slow.
+    /// Returns the bytes per second that a peer is expected to send. An untried one is preferred
+    /// only to those that are too slow.
     pub(super) fn speed(peer: &Peer) -> usize {
         peer.sync.throughput.bytes_in(SECOND).unwrap_or(SLOWEST_CONNECTION as usize)
     }

@@ -23,26 +23,26 @@ use crate::proto::peers::Peers;
 use crate::proto::{Direction, Misbehavior};
 use std::collections::VecDeque;
 
-/// What the work of a message's headers allows.
+/// The verdict on whether a message's headers have enough work to be stored.
 pub(super) enum Weight {
-    /// They may be stored, as far as their work goes.
+    /// The headers have enough work to be stored.
     Enough,
-    /// One of them lacks the work that it states.
+    /// One of the headers lacks the proof of work that it claims.
     Forged,
     /// An answer whose chain had too little work before it, or still has.
     LowSoFar(LowWorkChain),
     /// One announced header with too little work. Its sender may have only begun to synchronize.
     LowTip,
-    /// Several such headers. No honest peer announces more than one.
+    /// Several announced headers with too little work. No honest peer announces more than one.
     LowUnrequested,
 }
 
-/// The work that a chain needs for its headers to be stored.
+/// Returns the work that a chain needs for its headers to be stored.
 pub(super) fn least_work(ledger: &Ledger) -> u128 {
     ledger.work_behind_tip(LOW_WORK_SLACK)
 }
 
-/// Whether the branch of a header has too little work for the header to be stored.
+/// Returns whether a header's branch has too little work for the header to be stored.
 pub(super) fn has_low_work(ledger: &Ledger, header: &Header) -> bool {
     let before = ledger.work(&header.parent);
     before.is_some_and(|before| {
@@ -54,8 +54,8 @@ fn work_of(headers: &[Header]) -> u128 {
     headers.iter().fold(0, |sum, header| sum.saturating_add(u128::from(header.difficulty)))
 }
 
-/// Weighs consecutive headers. An answer ends the chain of low work that was followed for the peer,
-/// unless it continues that chain.
+/// Decides whether consecutive headers have enough work to be stored. An answer ends the low-work
+/// chain that was being followed for the peer, unless it continues that chain.
 pub(super) fn judge_weight(
     ledger: &Ledger,
     peer: &mut PeerSync,
@@ -115,11 +115,12 @@ pub(super) fn judge_weight(
     }
 }
 
-/// Whether a chain has run on for longer than an honest one would without gaining enough work.
+/// Returns whether a chain has run on for longer than an honest one would without gaining enough
+/// work.
 ///
 /// This node may have mined a few very heavy blocks on its own, which only a long chain outweighs.
 /// A peer that it has dialed may therefore go on while its blocks aren't much cheaper than the
-/// chain's first ones. The own chain's work still limits their number.
+/// chain's first ones. The work of this node's chain still limits their number.
 pub(super) fn is_too_long(
     ledger: &Ledger,
     fork: &BlockId,

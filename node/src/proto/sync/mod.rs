@@ -1,5 +1,9 @@
-//! Synchronization: downloads headers first, then bodies from every peer that has them, and
-//! validates the blocks in order.
+//! Chain sync: downloads headers first, then bodies from every peer that has them, and validates
+//! the blocks in order.
+//!
+//! Every block from a peer comes in here, whether it was just mined or is part of the initial block
+//! download. The other direction is in `relay`, which announces blocks to peers and serves their
+//! requests, and also handles all transactions. New blocks of this node come from `miner`.
 //!
 //! Each peer may offer its own branch. All branches are downloaded at the same time, each from the
 //! peers that offer it, so a peer that withholds the bodies of its headers delays only its own
@@ -20,15 +24,16 @@
 //! | `claims` | notes what peers claim and prove, and limits the wait for proof |
 //! | `tip_checks` | finds chains whose announcements the node has missed |
 //! | `catch_up` | decides whether the node is catching up, and whether it ever has |
-//! | `line` | measures the node's own line, and limits the peers that send at once |
+//! | `downlink` | measures the node's download bandwidth, and limits the peers that send at once |
 //! | `convoy` | downloads through another newcomer while the source is crowded |
 //! | `low_work` | follows chains of low work without storing them |
 //! | `body_sources` | chooses the peers to ask for bodies |
 //! | `body_requests` | requests bodies, and waits for them |
 //! | `bodies` | adds bodies to the ledger, and handles their verdicts |
 //! | `compact` | completes compact blocks |
-//! | `snapshot` | starts from a downloaded state, and downloads the blocks before it |
-//! | `dropped` | notices that no peer has the next block any more |
+//! | `snapshot` | starts from a downloaded state |
+//! | `history` | backfills the blocks before a snapshot, and those that the store has lost |
+//! | `pruned` | notices that all peers have pruned the next block |
 //! | `wanted` | finds blocks that a protocol names |
 //! | `rivals` | ignores branches without the final block |
 //! | `obstacles` | remembers why a peer's chain cannot be followed, and asks again |
@@ -86,26 +91,28 @@ pub(crate) struct Synchronizer {
     /// so that the peers are not searched after every message.
     has_offers: bool,
     requests: BTreeMap<BlockId, BodyRequest>,
-    /// Peers that did not send a body, and since when.
+    /// For each requested block body, the peers that failed to send it, and when.
     refusals: BTreeMap<BlockId, SmallMap<ConnectionId, Time>>,
     /// The senders of bodies that are not validated yet, by the height and id of the block.
     senders: BTreeMap<(u64, BlockId), Sender>,
-    /// The pending [`Output::Load`] for the ledger.
+    /// The request id of the pending [`Output::Load`] for the ledger, if any.
     pub(crate) loading: Option<u64>,
     /// The block that a user has last submitted. Its branch is kept like one that a peer offers,
     /// because more may follow.
     pub(crate) last_submitted: Option<BlockId>,
     /// When [`Synchronizer::schedule`] last ran.
     scheduled_at: Time,
-    /// When the block that is validated next may be late.
+    /// When [`Timer::Stalled`] next checks whether the download of the next block to validate is
+    /// late.
     next_check: Option<Time>,
-    /// The size of the largest recent body. It limits the number of requests.
+    /// The size of the largest recent block body, which limits how many are requested at a time.
     body_size: Option<usize>,
-    /// Bodies that peers have sent in the current synchronization.
+    /// The number of bodies that peers have sent in the current synchronization.
     downloaded: u64,
     /// Whether the user paused the synchronization.
     is_paused: bool,
-    /// Until when no blocks are requested, because the limit of the bandwidth is reached.
+    /// The time until which no blocks are requested, because the download rate limit has been
+    /// reached.
     paused_until: Time,
     /// Whether the node looks for a snapshot to continue from.
     uses_snapshot: bool,
@@ -113,26 +120,27 @@ pub(crate) struct Synchronizer {
     /// Blocks from before the snapshot that have to be stored.
     history: Vec<Arc<Block>>,
     reported: Option<(SyncPhase, Time)>,
-    /// The reported number of blocks before the snapshot that are missing.
+    /// The last reported number of missing blocks before the snapshot.
     reported_history: u64,
     gap: Option<Gap>,
     search: Search,
     /// When the last [`Event::Downloads`](super::Event::Downloads) was emitted.
     reported_downloads: Option<Time>,
-    /// Until when the node waits for proof of what its peers claim.
+    /// The deadline for peers to prove the chains that they claim to have.
     claims_until: Time,
-    /// Whether a peer has proved something since the node began to wait. Only then does the wait
-    /// end early, or begin again after a time without peers.
+    /// Whether a peer has proved something since the node began to wait for proof of claimed
+    /// chains. Only then does the wait end early, or begin again after a time without peers.
     checks_claims: bool,
     distrust: Distrust,
     /// When an old block was last validated.
     last_progress: Time,
     /// Whether the node has been in sync with a peer since it started.
     has_caught_up: bool,
-    /// The node's own line, while it is catching up.
+    /// The measurement of the node's download bandwidth, which is present only while it is catching
+    /// up.
     line: Option<Line>,
     convoy: Convoy,
-    /// Whether a peer may have a refused chain.
+    /// Whether any peer may be on a chain that this node refuses to follow for now.
     has_obstacles: bool,
     future_headers: LogThrottle,
     rival_warnings: LogThrottle,
@@ -198,8 +206,9 @@ impl Synchronizer {
         self.report(cx, peers);
     }
 
-    /// A block has arrived or was validated. During a catch-up, hundreds do at the same moment, and
-    /// the verdict that is still to come makes the requests for all of them.
+    /// Starts the next validation and requests after a block has arrived or been validated. During
+    /// a catch-up, hundreds do at the same moment, so the requests are left to the verdict that is
+    /// still to come.
     pub(crate) fn continue_after_block(&mut self, cx: &mut Context, peers: &mut Peers) {
         self.advance(cx);
 
@@ -210,14 +219,16 @@ impl Synchronizer {
         }
     }
 
-    /// A peer has reported its chain in the handshake. [`Synchronizer::schedule`] has to follow.
+    /// Records the chain that a peer reported in its handshake. The caller must then call
+    /// [`Synchronizer::schedule`].
     pub(crate) fn on_hello(&mut self, cx: &Context, peer: &mut PeerSync, hello: &Hello) {
         peer.on_hello(hello, &cx.config.sync);
         peer.check.quiet_since = cx.now;
         self.has_offers = true;
     }
 
-    /// Whether there is nothing to do until something else than the time changes.
+    /// Returns whether synchronization is idle, with nothing that the passage of time alone could
+    /// change.
     pub(crate) fn is_settled(&self) -> bool {
         let waits = self.headers_from.is_some()
             || !self.requests.is_empty()
@@ -231,7 +242,7 @@ impl Synchronizer {
             && self.ledger.first_block() <= 1
     }
 
-    /// Stops all requests, or continues with them.
+    /// Pauses or resumes all requests for headers and blocks.
     pub(crate) fn set_paused(&mut self, cx: &mut Context, peers: &mut Peers, paused: bool) {
         self.is_paused = paused;
         self.checks_claims |= paused;
@@ -255,7 +266,7 @@ impl Synchronizer {
         }
     }
 
-    /// Stored blocks were read for a reorg.
+    /// Passes blocks that the store has loaded for a reorg to the ledger, and continues validating.
     pub(crate) fn on_loaded(
         &mut self,
         cx: &mut Context,
@@ -277,7 +288,7 @@ impl Synchronizer {
         self.schedule(cx, peers);
     }
 
-    /// A connection was closed: what was requested over it is requested from other peers.
+    /// Requests from other peers whatever was requested over a connection that has closed.
     pub(crate) fn release_requests(
         &mut self,
         cx: &mut Context,
@@ -299,17 +310,17 @@ impl Synchronizer {
         }
     }
 
-    /// Blocks from before the snapshot that arrived since the last call.
+    /// Takes the blocks from before the snapshot that have arrived since the last call.
     pub(crate) fn take_history(&mut self) -> Vec<Arc<Block>> {
         std::mem::take(&mut self.history)
     }
 
-    /// A peer did not send a body, and does not get another request for it for a while.
+    /// Records that a peer failed to send a body, so that it isn't asked for it again for a while.
     fn note_refusal(&mut self, id: BlockId, connection: ConnectionId, now: Time) {
         self.refusals.entry(id).or_default().insert(connection, now);
     }
 
-    /// Drops old refusals: by now the peer may have the block.
+    /// Forgets old failures of peers to send a body, since they may have the block by now.
     pub(crate) fn expire_refusals(&mut self, cx: &Context) {
         self.refusals.retain(|_, refusals| {
             refusals.retain(|_, at| cx.now.since(*at) < cx.config.sync.retry);
@@ -317,12 +328,13 @@ impl Synchronizer {
         });
     }
 
-    /// Adds the time during which this node itself did not run to all deadlines.
+    /// Extends the deadlines of all body requests by `pause`, a time during which this node wasn't
+    /// running.
     pub(crate) fn extend_deadlines(&mut self, pause: Duration) {
         self.requests.values_mut().for_each(|request| request.at = request.at + pause);
     }
 
-    /// Sizes against their limits: name, size, limit.
+    /// Returns the name, current size and limit of each of the synchronizer's bounded collections.
     pub(crate) fn sizes(
         &self,
         peers: &Peers,

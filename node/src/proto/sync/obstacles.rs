@@ -18,7 +18,8 @@ use crate::proto::peer_data::{ChainEnd, PeerSync, Refusal, RefusedChain, Side};
 use crate::proto::peers::Peers;
 use std::iter::successors;
 
-/// The end of a chain of consecutive headers, if the first one follows a known block and is sound.
+/// Returns the verified end of a chain of consecutive headers, if the first one follows a known
+/// block and is sound.
 fn weigh(ledger: &Ledger, headers: &[Header]) -> Option<ChainEnd> {
     let (first, rest) = headers.split_first()?;
     if !ledger.is_sound(&first.id(), first) {
@@ -28,7 +29,8 @@ fn weigh(ledger: &Ledger, headers: &[Header]) -> Option<ChainEnd> {
 }
 
 impl Synchronizer {
-    /// The first of these headers is more than `allowed` milliseconds ahead of the clock.
+    /// Remembers that a peer's chain is refused for now, because the first of `headers` is more
+    /// than `allowed` milliseconds ahead of the clock.
     pub(super) fn note_future_chain(
         &mut self,
         peer: &mut PeerSync,
@@ -47,7 +49,8 @@ impl Synchronizer {
         self.has_obstacles = true;
     }
 
-    /// The first of these headers is on a rival branch.
+    /// Remembers that a peer's chain is refused, because the first of `headers` is on a branch
+    /// without this node's final block.
     pub(super) fn note_rival_chain(
         &mut self,
         cx: &Context,
@@ -80,7 +83,8 @@ impl Synchronizer {
         end.proof.is_some_and(|proof| self.ledger.is_outweighed_by(proof.work))
     }
 
-    /// Marks the peers that are to be asked again. [`Synchronizer::schedule`] has to follow.
+    /// Marks the peers on refused chains that are due to be asked for headers again. The caller
+    /// must then call [`Synchronizer::schedule`].
     pub(crate) fn recheck_obstacles(&mut self, cx: &mut Context, peers: &mut Peers) {
         if !std::mem::take(&mut self.has_obstacles) {
             return;

@@ -16,24 +16,25 @@ use crate::proto::{Event, PeerDownloads, SyncPhase, Time};
 use crate::small_map::SmallMap;
 
 impl Synchronizer {
-    /// Whether a branch is more than `lag` blocks ahead, and its blocks arrive. Headers alone do
-    /// not count, because any peer can make them up.
+    /// Returns whether a branch is more than `lag` blocks ahead, and its blocks are arriving.
+    /// Headers alone don't count, because any peer can make them up.
     pub(crate) fn is_behind(&self, now: Time, lag: u64) -> bool {
         now < self.catching_up_until()
             && self.ledger.best_header().height > self.ledger.height().saturating_add(lag)
     }
 
-    /// Whether a synchronization is in progress.
+    /// Returns whether a synchronization is in progress.
     pub(crate) fn is_active(&self) -> bool {
         self.reported.is_some_and(|(phase, _)| is_in_progress(phase))
     }
 
-    /// Until when the node waits for the blocks of a heavier branch.
+    /// Returns the time until which the node waits for the blocks of a heavier branch.
     pub(crate) fn catching_up_until(&self) -> Time {
         self.last_progress + CATCH_UP_TIMEOUT
     }
 
-    /// The height that the best chain has by now, if its blocks go on at the usual pace.
+    /// Returns the height that the best chain would have by now, if its blocks had gone on at the
+    /// usual pace.
     fn possible_height(&self, cx: &Context) -> u64 {
         let best = self.ledger.best_header();
         let time = cx.clock().saturating_sub(best.time);
@@ -42,7 +43,8 @@ impl Synchronizer {
         blocks.fold(best.height, u64::saturating_add)
     }
 
-    /// Reports the phase when it changes, and at intervals while there is progress.
+    /// Reports the phase of synchronization when it changes, and at intervals while there is
+    /// progress.
     pub(crate) fn report(&mut self, cx: &mut Context, peers: &Peers) {
         let has_peers = peers.ready().next().is_some();
         let had_peers =
@@ -111,7 +113,7 @@ impl Synchronizer {
         was_synced && self.checks_claims || !self.awaits_proof(cx, peers)
     }
 
-    /// Number of blocks before the snapshot that are missing.
+    /// Returns the number of blocks that are still missing before the snapshot.
     fn missing_history(&self) -> u64 {
         self.ledger.first_kept_block() - 1
     }
@@ -154,7 +156,7 @@ impl Synchronizer {
         }
     }
 
-    /// The height at which the synchronization will end, as far as that is known.
+    /// Returns the height at which synchronization will end, as far as that is known.
     pub(super) fn target_height(&self, cx: &Context, peers: &Peers) -> u64 {
         // Only a part of a long chain's headers is known. A peer that sends them knows how many
         // there are, but may lie.
@@ -193,7 +195,7 @@ fn is_in_progress(phase: SyncPhase) -> bool {
     !matches!(phase, SyncPhase::Idle | SyncPhase::Synced | SyncPhase::Paused)
 }
 
-/// Adds a height above all others to ranges of heights.
+/// Appends `height` to a sorted list of inclusive ranges, extending the last one if it is adjacent.
 fn add_height(ranges: &mut Vec<(u64, u64)>, height: u64) {
     match ranges.last_mut() {
         Some((_, last)) if last.checked_add(1) == Some(height) => *last = height,

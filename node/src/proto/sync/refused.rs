@@ -25,7 +25,8 @@ use crate::proto::peers::{Peer, Peers};
 use crate::wire::{Capabilities, Message};
 
 impl Synchronizer {
-    /// Takes consecutive headers that go on with the peer's refused chain. Returns whether they do.
+    /// Extends the peer's refused chain with consecutive headers, without storing them. Returns
+    /// whether they continue that chain.
     pub(super) fn follow_refused(
         &mut self,
         cx: &mut Context,
@@ -64,8 +65,8 @@ impl Synchronizer {
         true
     }
 
-    /// The request for the headers after `locator`. It skips those of a chain that the node still
-    /// refuses.
+    /// Builds the request for the headers after `locator`, skipping those of a chain that the node
+    /// still refuses.
     pub(super) fn request_beyond_refused(&self, peer: &mut Peer, locator: Vec<BlockId>) -> Message {
         let Some(chain) = peer.sync.refused.as_deref().filter(|chain| self.is_still_refused(chain))
         else {

@@ -27,7 +27,8 @@ fn note_rival(sync: &mut PeerSync, now: Time) {
     sync.is_due_for_headers = false;
 }
 
-/// The known block from which the peer's rival branch goes on, if it has proved one.
+/// Returns the known block on which the peer's rival branch (one without the final block) builds,
+/// if it has proved one.
 fn rival_parent(sync: &PeerSync) -> Option<BlockId> {
     match sync.refusal()? {
         Refusal::Rival { parent, .. } => Some(*parent),
@@ -36,7 +37,8 @@ fn rival_parent(sync: &PeerSync) -> Option<BlockId> {
 }
 
 impl Synchronizer {
-    /// A peer has shown consecutive headers, of which the first is on a rival branch.
+    /// Marks a peer as being on a rival branch, which lacks this node's final block, starting with
+    /// the first of `headers`.
     pub(super) fn on_rival(
         &mut self,
         cx: &mut Context,
@@ -51,8 +53,8 @@ impl Synchronizer {
         self.schedule(cx, peers);
     }
 
-    /// There is a new final block. A peer whose best known block has become a rival may have made
-    /// the same move already.
+    /// Rechecks the peers after a block has become final. One whose best known block now conflicts
+    /// with it is asked for headers, since it may have switched branches already.
     pub(crate) fn on_finalized(&mut self, cx: &mut Context, peers: &mut Peers) {
         for (_, peer) in peers.iter_mut() {
             let best = peer.sync.best_known.filter(|best| self.ledger.is_known_rival(best));
@@ -69,7 +71,8 @@ impl Synchronizer {
         self.schedule(cx, peers);
     }
 
-    /// The request that takes the place of one for headers, if the peer is on a rival branch.
+    /// Returns the probe to send instead of a normal request for headers, if the peer is on a
+    /// branch without the final block.
     pub(super) fn probe(&self, peer: &mut Peer, now: Time) -> Option<Message> {
         if peer.sync.side == Side::Same {
             return None;
@@ -93,7 +96,8 @@ impl Synchronizer {
         })
     }
 
-    /// The answer to a probe has arrived.
+    /// Handles the answer to a probe, which shows whether the peer is still on a branch without the
+    /// final block.
     pub(super) fn on_probed(
         &mut self,
         cx: &mut Context,

@@ -1,5 +1,5 @@
-//! Joins a long chain with a snapshot: downloads all headers, the state after a recent block, and
-//! then only the blocks after it. Older blocks follow while nothing else is missing.
+//! Snapshot sync: joins a long chain by downloading all headers, the state after a recent block,
+//! and then only the blocks after it. `history` backfills the older blocks.
 
 use super::Synchronizer;
 use crate::chain::{BlockId, Hash256, Jump, PartialState, Prefix, StatePart, Tip};
@@ -17,12 +17,13 @@ use crate::small_set::SmallSet;
 use crate::wire::{Capabilities, Message, StateEntry};
 use std::cmp::Reverse;
 
-/// The download of a state.
+/// A download of a state snapshot that is in progress.
 pub(super) struct StateDownload {
     /// The block that the state belongs to.
     block: Tip,
     state: PartialState,
-    /// Requested parts: the peer, and when it was requested.
+    /// The requested parts of the state, each with the peer that was asked and the time of the
+    /// request.
     requests: SmallMap<Prefix, (ConnectionId, Time)>,
     /// Peers that are not asked again: they do not have the snapshot, were late, or sent an invalid
     /// part.
@@ -32,7 +33,7 @@ pub(super) struct StateDownload {
 }
 
 impl StateDownload {
-    /// Downloaded part in percent.
+    /// Returns the percentage of the state that has been downloaded.
     pub(super) fn percent(&self) -> u8 {
         (self.state.millionths() / 10_000) as u8
     }
@@ -43,7 +44,7 @@ impl StateDownload {
 }
 
 impl Synchronizer {
-    /// Continues a start from a snapshot. Returns false if there is none in progress, so that
+    /// Continues a sync from a snapshot. Returns `false` if there is none in progress, so that
     /// blocks are downloaded instead.
     pub(super) fn continue_snapshot(&mut self, cx: &mut Context, peers: &mut Peers) -> bool {
         if !self.uses_snapshot {
@@ -84,8 +85,8 @@ impl Synchronizer {
         true
     }
 
-    /// Whether the node looks for a snapshot, and a peer is in the middle of sending the headers of
-    /// the best branch.
+    /// Returns whether the node is looking for a snapshot while a peer is still sending the headers
+    /// of the best branch.
     pub(super) fn awaits_headers(&self, peers: &Peers) -> bool {
         let is_on_best_branch = |id: BlockId| {
             self.ledger.best_branch().is_some_and(|best| best.shared_height(&id).is_some())
@@ -107,7 +108,7 @@ impl Synchronizer {
         self.ledger.set_snapshot_search(false);
     }
 
-    /// Requests missing parts from the peers with the fewest requests.
+    /// Requests missing parts of the state from the peers with the fewest pending requests.
     fn request_state(&mut self, cx: &mut Context, peers: &mut Peers) {
         let most_sources = self.most_sources();
         let Some(download) = &mut self.state_download else { return };
@@ -158,7 +159,8 @@ impl Synchronizer {
         }
     }
 
-    /// No peer sends the state.
+    /// Abandons a snapshot that no peer sends, in favor of a newer one or else of downloading all
+    /// blocks.
     fn give_up_state(&mut self, cx: &mut Context, peers: &mut Peers) {
         let Some(StateDownload { block, .. }) = self.state_download.take() else { return };
         // By now there may be a newer one.
@@ -172,7 +174,8 @@ impl Synchronizer {
         self.schedule(cx, peers);
     }
 
-    /// A part of a state arrived. If it was the last one, the tip jumps to the block of that state.
+    /// Adds a received part of the state snapshot. If it was the last one, moves the tip to the
+    /// snapshot's block and returns that jump.
     pub(crate) fn on_state_part(
         &mut self,
         cx: &mut Context,
@@ -218,8 +221,8 @@ impl Synchronizer {
         None
     }
 
-    /// A peer does not have a snapshot. Returns false if that is no news, or if it was not
-    /// requested.
+    /// Stops asking a peer that doesn't have the snapshot at block `id`. Returns `false` if that
+    /// was already known, or if the snapshot wasn't requested.
     pub(super) fn on_missing_snapshot(&mut self, connection: ConnectionId, id: &BlockId) -> bool {
         let Some(download) =
             self.state_download.as_mut().filter(|download| download.block.id == *id)
@@ -237,7 +240,7 @@ impl Synchronizer {
         }
     }
 
-    /// Requests late parts from other peers.
+    /// Requests late parts of the state snapshot from other peers, or gives it up if none arrive.
     pub(crate) fn on_state_timer(&mut self, cx: &mut Context, peers: &mut Peers) {
         let Some(download) = &mut self.state_download else { return };
         cx.set_timer(STATE_PART_TIMEOUT / 4, Timer::StateParts);

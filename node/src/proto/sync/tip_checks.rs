@@ -3,13 +3,14 @@
 //!
 //! A *check* requests one header after the block that should be the peer's tip. If the answer has a
 //! new one, the peer is asked for its headers as after any announcement, so its chain still counts
-//! only once it's proven. Each pong decides whether a check is due:
+//! only once it's proven. The height in each pong decides whether a check is due:
 //!
-//! | The height in the pong | Check |
-//! |---|---|
-//! | has changed, and isn't above the node's own | none, because the peer is following the chain |
-//! | is neither the node's own nor that of a block that the peer is known to have | at once, and then with back-off |
-//! | is any other, or is missing | after a long time, because a chain of any height can have more work |
+//! - If it has changed, and isn't above the node's own, none is, because the peer is following the
+//!   chain.
+//! - If it is neither the node's own nor that of a block that the peer is known to have, one is due
+//!   at once, and then with backoff.
+//! - If it is any other, or is missing, one is due after a long time, because a chain of any height
+//!   can have more work.
 //!
 //! Nothing waits for the answer, and a peer that sends none isn't penalized.
 
@@ -24,7 +25,8 @@ use crate::wire::{Capabilities, Message, encoded_len};
 use std::time::Duration;
 
 impl Synchronizer {
-    /// `height` is that of the peer's tip, if the pong reports it.
+    /// Checks a peer's tip if its pong shows that this is due. `height` is that of the peer's tip,
+    /// if the pong reports it.
     pub(crate) fn on_pong(
         &self,
         cx: &mut Context,
@@ -80,15 +82,15 @@ impl Synchronizer {
         peers.send_routine(cx, connection, message);
     }
 
-    /// Whether a header in the answer to a check only shows that the peer has moved along the main
-    /// chain since its pong. A peer that lacks the checked block answers with its first header, so
-    /// that one proves nothing.
+    /// Returns whether a header in the answer to a tip check only shows that the peer has moved
+    /// along the main chain since its pong. A peer that lacks the checked block answers with its
+    /// first header, so that one proves nothing.
     pub(super) fn has_only_advanced(&self, header: &Header) -> bool {
         header.height > 1 && self.ledger.at_height(header.height) == Some(header.id())
     }
 
-    /// Whether the node is busy with a download, or is going to ask the peer for its headers
-    /// anyway.
+    /// Returns whether checking a peer's tip is unnecessary, because the node is downloading or
+    /// paused, refuses the peer's branch, or is going to ask for its headers anyway.
     fn has_other_business(&self, peer: &Peer, now: Time) -> bool {
         let sync = &peer.sync;
         let is_asked = sync.headers_request.is_some()
@@ -101,8 +103,8 @@ impl Synchronizer {
         is_asked || is_refused || is_downloading || self.is_paused
     }
 
-    /// The block at this height that a peer is known to have, or else the node's own tip if it's
-    /// there.
+    /// Returns the block at `height` that a peer is known to have, or else the node's own tip if it
+    /// is at that height.
     fn block_of_peer(&self, peer: &Peer, height: u64) -> Option<BlockId> {
         let proven = peer
             .sync
@@ -116,8 +118,8 @@ impl Synchronizer {
     }
 }
 
-/// Whether an answer with this many headers belongs to a check. Answers arrive in order, and no
-/// check follows a pending request.
+/// Returns whether an answer with this many headers belongs to a tip check, and if so, counts that
+/// check as answered. Answers arrive in order, and no check follows a pending request.
 pub(super) fn take_check(peer: &mut Peer, headers: usize) -> bool {
     let is_too_long = headers > 1 && peer.capabilities.has(Capabilities::RANGES);
     if peer.sync.check.unanswered == 0 || is_too_long {

@@ -31,7 +31,8 @@ pub(super) struct Search {
 }
 
 impl Search {
-    /// Whether this block is requested for the search, or has been.
+    /// Returns whether a block is, or was, requested in the search for a block that a protocol
+    /// names.
     pub(super) fn includes(&self, id: &BlockId) -> bool {
         self.headers.contains_key(id) || self.progress.values().any(|next| *next == Ok(*id))
     }
@@ -40,13 +41,15 @@ impl Search {
         self.headers.len()
     }
 
-    /// The headers that have arrived, from a wanted block backward.
+    /// Returns the headers that have arrived, from the `target` block backward through its
+    /// ancestors.
     fn branch(&self, target: BlockId) -> impl Iterator<Item = (BlockId, &Header)> {
         let entry = |id| Some((id, self.headers.get(&id)?));
         std::iter::successors(entry(target), move |(_, header)| entry(header.parent))
     }
 
-    /// The wanted blocks that are still sought, each with the block that it needs next.
+    /// Returns the wanted blocks that are still being searched for, each with the ancestor that it
+    /// needs next.
     fn open(&self) -> impl Iterator<Item = (BlockId, BlockId)> {
         self.progress.iter().filter_map(|(target, next)| Some((*target, next.ok()?)))
     }
@@ -64,7 +67,7 @@ impl Search {
         self.headers.retain(|id, _| needed.contains(id));
     }
 
-    /// Gives up the longest branch, if another one waits for room.
+    /// Gives up the search that holds the most headers, if another one is waiting for room.
     fn make_room(&mut self) {
         let needed: SmallSet<_> = self.open().map(|(_, next)| next).collect();
         if needed.len() < 2 {
@@ -93,12 +96,13 @@ impl Synchronizer {
         }
     }
 
-    /// Why the search for a wanted block has failed, if it has.
+    /// Returns why the search for a block that a protocol names has failed, if it has.
     pub(crate) fn refusal_of(&self, id: &BlockId) -> Option<RefusalReason> {
         self.search.progress.get(id)?.err()
     }
 
-    /// A block of the search has arrived.
+    /// Adds the header of a block that arrived for the search for a protocol's block, and continues
+    /// with its parent.
     pub(super) fn on_sought(&mut self, cx: &Context, id: BlockId, header: &Header) {
         if self.search.len() < SOUGHT_HEADERS {
             self.search.headers.insert(id, *header);
@@ -128,8 +132,8 @@ impl Synchronizer {
         }
     }
 
-    /// Goes back from `next` to the first block that has not arrived. If the ledger knows that one,
-    /// it gets the headers up to `target`.
+    /// Follows parents from `next`, and returns the first block that hasn't arrived. If the ledger
+    /// knows that one, it is given the headers up to `target`.
     fn follow_parents(
         &mut self,
         cx: &Context,
@@ -160,7 +164,7 @@ impl Synchronizer {
         Ok(next)
     }
 
-    /// Requests the blocks that the search needs next.
+    /// Requests the blocks that the searches for protocols' blocks need next.
     pub(super) fn request_wanted(&mut self, cx: &mut Context, peers: &mut Peers) {
         if self.ledger.wanted().is_empty() && self.search.progress.is_empty() {
             return;
@@ -184,7 +188,7 @@ impl Synchronizer {
         }
     }
 
-    /// The peer to ask next for a block: one that is known to have it, or else the one that has
+    /// Returns the peer to ask next for a block: one that is known to have it, or else the one that
     /// last sent a new block.
     fn source_of(&self, peers: &Peers, id: &BlockId) -> Option<ConnectionId> {
         let has_refused = |connection| {
