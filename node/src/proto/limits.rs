@@ -433,9 +433,9 @@ pub const LOADS_PER_PEER: usize = 32;
 /// The maximum number of block requests queued for each peer: the most that any version can be
 /// configured to make. One `NotFound` can decline them all.
 pub(super) const QUEUED_REQUESTS: usize = crate::wire::limits::MAX_IDS;
-/// The maximum bytes of blocks in flight to a peer: what it may [request](LONG_LINE_BYTES) at a
+/// The maximum bytes of blocks in flight to a peer: what it may [request](LONG_LINK_BYTES) at a
 /// time, plus what it has received but not yet confirmed.
-pub(super) const UNCONFIRMED_BYTES: usize = LONG_LINE_BYTES + 2 * MARKED_BYTES;
+pub(super) const UNCONFIRMED_BYTES: usize = LONG_LINK_BYTES + 2 * MARKED_BYTES;
 const _: () = assert!(UNCONFIRMED_BYTES < OUTBOX_BYTES);
 /// The bytes of uploaded blocks after which the node sends a ping, whose pong confirms that they
 /// arrived.
@@ -461,7 +461,7 @@ pub(super) const WINDOW_SLACK: Duration = Duration::from_millis(100);
 pub const REQUESTED_BYTES: usize = 4 << 20;
 /// The maximum bytes of blocks requested from one peer over a fast, high-latency link, if the peer
 /// queues requests. It fills 100 Mbit/s with blocks of 3 MB and round trips of 0.7 s.
-pub(super) const LONG_LINE_BYTES: usize = 12 << 20;
+pub(super) const LONG_LINK_BYTES: usize = 12 << 20;
 /// The maximum bytes of blocks from before a snapshot that are downloaded but not yet stored. Each
 /// commit takes as long as the disk needs.
 pub const HISTORY_BYTES: usize = 16 << 20;

@@ -28,7 +28,7 @@ pub(super) struct Conditions {
 }
 
 /// Tracks a rise in difficulty that blocks mined on request may have caused.
-struct Raised {
+struct RaisedDifficulty {
     /// The difficulty before the first block was requested.
     from: u64,
     /// Whether more blocks were requested than [`Miner::requests_at_once`] allows without raising
@@ -74,7 +74,7 @@ pub(super) struct Miner {
     started: Option<Time>,
     /// The blocks that are to be mined as fast as possible.
     pub(super) requested: BlockRequests,
-    raised: Option<Raised>,
+    raised: Option<RaisedDifficulty>,
     /// The blocks mined by this node for which no [`Event::BlockMined`] has been emitted yet.
     unreported: SmallSet<BlockId>,
 }
@@ -113,7 +113,7 @@ impl Miner {
         let (height, from) = (ledger.tip().height, ledger.difficulty());
         let waiting = self.requested.waiting();
         let is_too_much = self.requests_at_once(ledger, cx.clock(), waiting) < waiting;
-        let new = Raised {
+        let new = RaisedDifficulty {
             from,
             by_requests: false,
             is_high: false,

@@ -101,7 +101,7 @@ impl Report {
         [Counters::Traffic, Counters::Statistics]
             .into_iter()
             .for_each(|counters| set_report_timer(cx, counters));
-        cx.set_timer(stall_time(ledger).1, Timer::Stall);
+        cx.set_timer(stall_time(ledger).1, Timer::ChainStall);
     }
 
     /// Updates the transaction count and emits [`Event::TipChanged`] after the main chain has a new
@@ -136,7 +136,7 @@ impl Report {
         peers: &Peers,
         ledger: &Ledger,
         mempool: &Mempool,
-        line_busy_at: Option<Time>,
+        downlink_busy_at: Option<Time>,
     ) {
         let failures = cx
             .failures
@@ -144,7 +144,7 @@ impl Report {
             .map(|(part, error)| Failure { part: part.clone(), error: error.clone() });
         let of_peer = |(connection, peer): (&ConnectionId, &Peer)| PeerCondition {
             connection: *connection,
-            silence: peer.silence(cx.now, line_busy_at),
+            silence: peer.silence(cx.now, downlink_busy_at),
             clock_offset: peer.clock_offset(),
             obstacle: peer.sync.obstacle(cx, ledger),
         };
@@ -156,7 +156,7 @@ impl Report {
                 .map(of_peer)
                 .filter(|peer| *peer != PeerCondition::new(peer.connection))
                 .collect(),
-            is_receiving: peers.ready().any(|(_, peer)| peer.has_sent_long(self.last_traffic)),
+            is_receiving: peers.ready().any(|(_, peer)| peer.has_sent_chunk(self.last_traffic)),
         };
 
         self.last_traffic = cx.now;
@@ -233,10 +233,10 @@ impl Report {
         let (block_time, limit) = stall_time(ledger);
         let since = cx.now.since(self.tip_since);
         if since < limit {
-            return cx.set_timer(limit - since, Timer::Stall);
+            return cx.set_timer(limit - since, Timer::ChainStall);
         }
         if is_syncing {
-            return cx.set_timer(STALLED, Timer::Stall);
+            return cx.set_timer(STALLED, Timer::ChainStall);
         }
         let (spec, job) = (ledger.spec(), ledger.mining_job(cx.id.account()));
         let takes_hashes = spec.seal == SealKind::Work && spec.more_streams.is_empty();
@@ -251,7 +251,7 @@ impl Report {
             self.stall = Some(stall.clone());
             cx.event(stall);
         }
-        cx.set_timer(STALLED, Timer::Stall);
+        cx.set_timer(STALLED, Timer::ChainStall);
     }
 }
 

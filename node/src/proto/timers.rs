@@ -76,12 +76,12 @@ pub(super) enum Timer {
     /// Emits the periodic report of the given counters.
     Report(Counters),
     /// Checks whether the chain has stalled.
-    Stall,
+    ChainStall,
     /// Wakes the node for periodic maintenance, so that synchronization goes on even if nothing
     /// arrives.
     Maintenance,
     /// Checks whether the download of the next block to validate has stalled.
-    Stalled,
+    DownloadStall,
     /// Announces payments again that are still in no block.
     Reannounce,
     /// Requests reachability checks and introductions for NAT traversal, if they are due.
@@ -182,12 +182,12 @@ mod tests {
     #[test]
     fn timers_fire_in_order_and_not_early() {
         let mut timers = Timers::default();
-        timers.set(Time(20), Timer::Stall);
+        timers.set(Time(20), Timer::ChainStall);
         timers.set(Time(10), Timer::Dial);
         assert_eq!(timers.next(), Time(10));
         assert_eq!(timers.pop_due(Time(9)), None);
         assert_eq!(timers.pop_due(Time(20)), Some(Timer::Dial));
-        assert_eq!(timers.pop_due(Time(20)), Some(Timer::Stall));
+        assert_eq!(timers.pop_due(Time(20)), Some(Timer::ChainStall));
         assert_eq!(timers.next(), Time::MAX);
     }
 
@@ -205,7 +205,7 @@ mod tests {
     fn pause_postpones_all_timers() {
         let mut timers = Timers::default();
         timers.set(Time(1_000_000), Timer::Dial);
-        timers.set(Time(2_000_000), Timer::Stall);
+        timers.set(Time(2_000_000), Timer::ChainStall);
         assert_eq!(timers.postpone_after_pause(Time(1_500_000), Duration::from_secs(1)), None);
         assert_eq!(timers.next(), Time(1_000_000), "half a second is within the tolerance");
         assert_eq!(

@@ -36,16 +36,16 @@ pub(crate) enum Credibility {
     #[default]
     Untested,
     /// The peer claimed more work than it then proved.
-    Boasted,
+    Overclaimed,
     /// The peer has sent a header that was new. That takes work, so it counts whatever the peer has
     /// claimed before or since.
     Proved,
 }
 
 impl Credibility {
-    pub(crate) fn note_boast(&mut self) {
+    pub(crate) fn note_overclaim(&mut self) {
         if *self == Self::Untested {
-            *self = Self::Boasted;
+            *self = Self::Overclaimed;
         }
     }
 }
@@ -77,10 +77,13 @@ mod tests {
 
     #[test]
     fn boast_does_not_undo_a_proof() {
-        let mut peers = [Credibility::Untested, Credibility::Boasted, Credibility::Proved];
+        let mut peers = [Credibility::Untested, Credibility::Overclaimed, Credibility::Proved];
         for peer in &mut peers {
-            peer.note_boast();
+            peer.note_overclaim();
         }
-        assert_eq!(peers, [Credibility::Boasted, Credibility::Boasted, Credibility::Proved]);
+        assert_eq!(
+            peers,
+            [Credibility::Overclaimed, Credibility::Overclaimed, Credibility::Proved]
+        );
     }
 }

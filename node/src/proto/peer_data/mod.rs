@@ -99,7 +99,7 @@ pub(crate) struct PeerDiscovery {
     pub(crate) last_get_peers: Option<Time>,
     /// This node's IP address as the peer sees it.
     pub(crate) observed_ip: Option<IpAddr>,
-    pub(crate) gossip: Gossip,
+    pub(crate) gossip: AddressGossip,
 }
 
 /// An address that can be sent to peers.
@@ -123,7 +123,7 @@ impl Known {
 
 /// The state of address gossip with one peer: the addresses announced to it and by it.
 #[derive(Default)]
-pub(crate) struct Gossip {
+pub(crate) struct AddressGossip {
     /// The addresses to announce to the peer in the next batch, at most [`GOSSIP_ADDRESSES`].
     pending: Vec<Known>,
     /// Addresses that the peer knows, and since when; at most [`GOSSIP_KNOWN`].
@@ -137,7 +137,7 @@ pub(crate) fn gossip_rate(interval: Duration) -> Rate {
     Rate { burst: GOSSIP_ADDRESSES as u64, count: GOSSIP_ADDRESSES as u64, per: interval }
 }
 
-impl Gossip {
+impl AddressGossip {
     /// Charges `count` announced addresses to the peer's rate limit, and returns how many are
     /// within it.
     pub(crate) fn accept(&mut self, count: usize, rate: &Rate, now: Time) -> usize {

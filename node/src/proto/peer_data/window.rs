@@ -7,7 +7,7 @@
 use super::Throughput;
 use crate::proto::config;
 use crate::proto::limits::{
-    BODIES_PER_PEER, LARGEST_WINDOW, LOADS_PER_PEER, LONG_LINE_BYTES, REQUESTED_BYTES,
+    BODIES_PER_PEER, LARGEST_WINDOW, LOADS_PER_PEER, LONG_LINK_BYTES, REQUESTED_BYTES,
     WINDOW_GROWTH, WINDOW_SLACK,
 };
 use crate::wire::Capabilities;
@@ -40,7 +40,7 @@ impl Window {
         // An older peer answers `NotFound` beyond the blocks that it reads at a time.
         let is_older = !peer.has(Capabilities::QUEUED_BLOCKS);
         let accepted = if is_older { LOADS_PER_PEER } else { LARGEST_WINDOW };
-        let most_bytes = if is_older { REQUESTED_BYTES } else { LONG_LINE_BYTES };
+        let most_bytes = if is_older { REQUESTED_BYTES } else { LONG_LINK_BYTES };
 
         let largest = config.parallel_downloads.clamp(1, accepted);
         Self { size: largest.min(BODIES_PER_PEER), largest, most_bytes, trip: Duration::ZERO }
@@ -143,7 +143,7 @@ mod tests {
         let cases = [
             (Capabilities::QUEUED_BLOCKS, 1_000_000, REQUESTED_BYTES),
             (Capabilities::QUEUED_BLOCKS, 10_000_000, 5_000_000 + BODY),
-            (Capabilities::QUEUED_BLOCKS, 100_000_000, LONG_LINE_BYTES),
+            (Capabilities::QUEUED_BLOCKS, 100_000_000, LONG_LINK_BYTES),
             (Capabilities::PEER, 100_000_000, REQUESTED_BYTES),
         ];
         for (peer, rate, expected) in cases {

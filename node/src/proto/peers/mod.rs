@@ -15,7 +15,7 @@
 //! | `repairs` | the budget of bytes that all repairs share |
 //! | `tips` | the heights that peers report, for display |
 //! | `health` | how well a peer serves, in percent |
-//! | `kinds` | the messages on a connection by kind, for display |
+//! | `message_counts` | the messages on a connection by kind, for display |
 //! | `shortage` | lost and replaced peers |
 //! | `reputation` | what changes a reputation, and its consequences |
 //! | `bans` | banned node ids and IP addresses |
@@ -25,7 +25,7 @@ mod bans;
 mod eviction;
 mod handshake;
 mod health;
-mod kinds;
+mod message_counts;
 mod peer;
 mod ping;
 mod probes;
@@ -193,7 +193,7 @@ impl Peers {
                 peer.traffic.bytes_out += bytes;
                 peer.traffic.messages_out += 1;
                 if cx.config.reports_peer_messages {
-                    peer.kinds.add_sent(message.kind(), bytes);
+                    peer.message_counts.add_sent(message.kind(), bytes);
                 }
             }
         }
@@ -213,8 +213,8 @@ impl Peers {
             peer.traffic.bytes_out =
                 (peer.traffic.bytes_out + size(cx, &sent)).saturating_sub(size(cx, message));
             if cx.config.reports_peer_messages {
-                peer.kinds.remove_sent(message.kind(), size(cx, message));
-                peer.kinds.add_sent(sent.kind(), size(cx, &sent));
+                peer.message_counts.remove_sent(message.kind(), size(cx, message));
+                peer.message_counts.add_sent(sent.kind(), size(cx, &sent));
             }
         }
     }

@@ -2,7 +2,7 @@
 
 use super::backlog::LinkBacklog;
 use super::health::Health;
-use super::kinds::Kinds;
+use super::message_counts::PeerMessageCounts;
 use super::ping::PingState;
 use super::probes::Probes;
 use super::repairs::RepairDebt;
@@ -139,7 +139,7 @@ pub(crate) struct Peer {
     pub(super) traffic: PeerTraffic,
     /// The received bytes that `traffic` has counted before their message ended.
     arriving: usize,
-    pub(super) kinds: Kinds,
+    pub(super) message_counts: PeerMessageCounts,
     pub(crate) times: Times,
     pub(crate) ping: PingState,
     /// The chain tip that the peer has reported; `None` until the handshake completes.
@@ -179,7 +179,7 @@ impl Peer {
             capabilities: Capabilities(0),
             traffic: PeerTraffic::default(),
             arriving: 0,
-            kinds: Kinds::default(),
+            message_counts: PeerMessageCounts::default(),
             times: Times { connected: now, received: now, useful: now, ..Times::default() },
             ping: PingState::default(),
             tip: None,
@@ -294,7 +294,7 @@ impl Peer {
             self.note_use(cx.now);
         }
         if cx.config.reports_peer_messages {
-            self.kinds.add_received(kind, bytes as u64);
+            self.message_counts.add_received(kind, bytes as u64);
         }
         self.count_received(bytes)
     }
@@ -312,7 +312,7 @@ impl Peer {
     }
 
     /// Returns whether a chunk of a long message has arrived from the peer after `since`.
-    pub(crate) fn has_sent_long(&self, since: Time) -> bool {
+    pub(crate) fn has_sent_chunk(&self, since: Time) -> bool {
         self.times.chunk.is_some_and(|at| at > since)
     }
 
@@ -383,7 +383,7 @@ impl Peer {
         if !cx.config.reports_peer_messages || !self.purpose.is_reported() {
             return;
         }
-        if let Some(kinds) = self.kinds.take_news() {
+        if let Some(kinds) = self.message_counts.take_if_changed() {
             cx.event(Event::PeerMessages { connection, kinds, requests: self.health.requests });
         }
     }
@@ -391,7 +391,7 @@ impl Peer {
     /// Updates the peer's health with whether a request was answered in time.
     pub(crate) fn note_request(&mut self, is_answered: bool) {
         self.health.note_request(is_answered);
-        self.kinds.has_news = true;
+        self.message_counts.has_changed = true;
     }
 
     /// Returns the percentage that the peer has used of its rate limit for unrequested messages.

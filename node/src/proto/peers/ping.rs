@@ -101,9 +101,9 @@ impl PingState {
 impl Peer {
     /// Returns how long the peer has been silent, if its pong is overdue. The time in which the
     /// node's own download saturated its link doesn't count.
-    pub(crate) fn silence(&self, now: Time, line_busy_at: Option<Time>) -> Option<Duration> {
+    pub(crate) fn silence(&self, now: Time, downlink_busy_at: Option<Time>) -> Option<Duration> {
         let silence =
-            self.ping.silence(now, self.times.received.max(line_busy_at.unwrap_or_default()));
+            self.ping.silence(now, self.times.received.max(downlink_busy_at.unwrap_or_default()));
         let usual = self.ping.rtt.unwrap_or_default();
         (silence >= SILENCE + usual * SILENT_TRIPS).then_some(silence)
     }
@@ -315,16 +315,16 @@ impl Peers {
         self.penalize_unanswered(cx, connection, ping.at);
     }
 
-    /// Closes the connections whose pong is overdue, and schedules the next check. `line_busy_at`
-    /// is when the node's own download last saturated its link.
-    pub(crate) fn on_pong_timer(&mut self, cx: &mut Context, line_busy_at: Option<Time>) {
+    /// Closes the connections whose pong is overdue, and schedules the next check.
+    /// `downlink_busy_at` is when the node's own download last saturated its link.
+    pub(crate) fn on_pong_timer(&mut self, cx: &mut Context, downlink_busy_at: Option<Time>) {
         let pending = |(connection, peer): (&ConnectionId, &Peer)| {
             Some((peer.ping.pending.as_ref()?.deadline, *connection))
         };
         let overdue: Vec<_> =
             self.ready().filter_map(pending).filter(|(deadline, _)| *deadline <= cx.now).collect();
         for (_, connection) in overdue {
-            self.on_late_pong(cx, connection, line_busy_at);
+            self.on_late_pong(cx, connection, downlink_busy_at);
         }
 
         let next = self.ready().filter_map(pending).map(|(deadline, _)| deadline).min();
@@ -339,12 +339,12 @@ impl Peers {
         &mut self,
         cx: &mut Context,
         connection: ConnectionId,
-        line_busy_at: Option<Time>,
+        downlink_busy_at: Option<Time>,
     ) {
         let least = cx.config.timing.pong;
         let Some(peer) = self.connections.get_mut(&connection) else { return };
         let allowed = allowed_pong_time(peer, least);
-        let received = peer.times.received.max(line_busy_at.unwrap_or_default());
+        let received = peer.times.received.max(downlink_busy_at.unwrap_or_default());
         let Some(ping) = &mut peer.ping.pending else { return };
         let waited = cx.now.since(ping.at);
         if waited < allowed {

@@ -151,7 +151,7 @@ impl State {
             peers,
             &self.sync.ledger,
             &self.mempool,
-            self.sync.line_busy_at(peers),
+            self.sync.downlink_busy_at(peers),
         );
         cx.event(Event::Stopped);
     }

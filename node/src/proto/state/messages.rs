@@ -19,7 +19,7 @@ impl State {
         let Self { cx, peers, sync, .. } = self;
         let Some(peer) = peers.get_mut(&connection) else { return };
         let last_part = peer.note_message(cx, message.kind(), bytes);
-        sync.measure_line(cx.now, last_part);
+        sync.measure_downlink(cx.now, last_part);
         cx.metrics.messages.add_received(message, bytes);
         if peer.is_closing() {
             return;

@@ -382,7 +382,7 @@ impl State {
             Timer::Handshake(connection) => peers.on_handshake_timer(cx, connection),
             Timer::Ping => peers.on_ping_timer(cx),
             Timer::ExpectedPing(connection) => peers.on_expected_ping_timer(cx, connection),
-            Timer::Pong => peers.on_pong_timer(cx, self.sync.line_busy_at(peers)),
+            Timer::Pong => peers.on_pong_timer(cx, self.sync.downlink_busy_at(peers)),
             Timer::InboundQuery(connection) => peers.on_query_timer(cx, connection),
             Timer::Headers(connection, request) => {
                 self.sync.on_headers_timer(cx, peers, connection, request)
@@ -391,7 +391,7 @@ impl State {
             Timer::OverdueBlock(id, connection) => {
                 self.sync.on_overdue_timer(cx, peers, id, connection)
             }
-            Timer::Downloads | Timer::Stalled => self.sync.schedule(cx, peers),
+            Timer::Downloads | Timer::DownloadStall => self.sync.schedule(cx, peers),
             Timer::StateParts => self.sync.on_state_timer(cx, peers),
             Timer::Fetch(Feed::Transactions) => self.relay.gossip.fetcher.on_timer(cx, peers),
             Timer::Fetch(Feed::Published) => {
@@ -440,7 +440,7 @@ impl State {
                 self.report_counters(counters);
                 set_report_timer(&mut self.cx, counters);
             }
-            Timer::Stall => {
+            Timer::ChainStall => {
                 self.report.on_stall_timer(cx, &self.sync.ledger, self.sync.is_active())
             }
             // Maintenance follows every input, so this timer only has to wake the node.
@@ -467,7 +467,7 @@ impl State {
             report.report_statistics(cx, peers, discovery, &sync.ledger, mempool, storage);
         }
         if counters == Counters::Traffic {
-            report.report_traffic(cx, peers, &sync.ledger, mempool, sync.line_busy_at(peers));
+            report.report_traffic(cx, peers, &sync.ledger, mempool, sync.downlink_busy_at(peers));
             peers.report_messages(cx);
             report.report_address_book(cx, discovery, peers);
         }
@@ -610,7 +610,7 @@ impl NodeBehavior for State {
     fn count_arriving(&mut self, now: Time, connection: ConnectionId, bytes: usize) {
         if let Some(peer) = self.peers.get_mut(&connection) {
             peer.count_arriving(bytes);
-            self.sync.measure_line(now, bytes);
+            self.sync.measure_downlink(now, bytes);
         }
     }
 

@@ -6,7 +6,7 @@
 //! The verdict then rewards or penalizes the peer that sent it.
 
 use super::Synchronizer;
-use super::headers::Occasion;
+use super::headers::HeaderCause;
 use super::low_work::has_low_work;
 use crate::chain::{Block, BlockError, BlockId, Connected, Hash256, HeaderError, Verdict};
 use crate::proto::context::Context;
@@ -207,7 +207,7 @@ impl Synchronizer {
                     cx,
                     peers,
                     connection,
-                    Occasion::Announcement,
+                    HeaderCause::Announcement,
                     slice::from_ref(&block.header),
                 ) {
                     self.on_unknown_chain(cx, peers, connection, Some(id));

@@ -33,7 +33,7 @@ pub(super) struct BodyRequest {
     window: usize,
     /// Whether a missing answer counts against the peer. Only a few requests do, or one outage with
     /// a large window would ban it.
-    is_binding: bool,
+    counts_against_peer: bool,
     /// Whether the peer has sent the block in compact form, which it may do only once per request.
     pub(super) has_compact: bool,
     /// The compact block, while transactions are missing.
@@ -82,7 +82,7 @@ impl Synchronizer {
         // a peer that was late is smaller, and its timeout longer.
         let window = peer.sync.body_window.size();
         let slowness = (peer.sync.body_window.initial() / window.max(1)).max(1) as u32;
-        let is_binding = peer.sync.bodies.len() < BODIES_PER_PEER;
+        let counts_against_peer = peer.sync.bodies.len() < BODIES_PER_PEER;
         let queue = (peer.sync.bodies.len() + 1).min(BODIES_PER_PEER) as u32;
         let timeout = peer.ping.rtt.unwrap_or(most / 10) * 3 * queue * slowness;
         // Large bodies arrive in chunks.
@@ -97,7 +97,7 @@ impl Synchronizer {
                 due_since: cx.now,
                 timeout,
                 window,
-                is_binding,
+                counts_against_peer,
                 has_compact: false,
                 partial: None,
             },
@@ -276,7 +276,7 @@ impl Synchronizer {
             return cx.timers.set(waiting_since + request.timeout, Timer::Body(id, connection));
         }
         // Peers drop blocks that wait for too long on a slow link.
-        let is_at_fault = request.is_binding && !peer.has_sent_long(at);
+        let is_at_fault = request.counts_against_peer && !peer.has_sent_chunk(at);
         self.give_up(cx, peers, id, connection, waited);
         if waited >= ANSWER_TIMEOUT && !is_slow && is_at_fault {
             if let Some(peer) = peers.get_mut(&connection) {
@@ -297,7 +297,8 @@ impl Synchronizer {
         connection: ConnectionId,
         waited: Duration,
     ) {
-        let is_binding = self.remove_request(&id).is_some_and(|request| request.is_binding);
+        let counts_against_peer =
+            self.remove_request(&id).is_some_and(|request| request.counts_against_peer);
         self.note_refusal(id, connection, cx.now);
         let Some(peer) = peers.get_mut(&connection) else { return };
         let sync = &mut peer.sync;
@@ -307,7 +308,7 @@ impl Synchronizer {
         // The next body gets twice this time.
         sync.body_time = sync.body_time.max(waited);
         // A peer that announced the block still has to send it.
-        let is_owed = is_binding && sync.knows_block(&id);
+        let is_owed = counts_against_peer && sync.knows_block(&id);
         if is_owed
             && sync.overdue_blocks.len() < KNOWN_BLOCKS_PER_PEER
             && sync.overdue_blocks.insert(id)
@@ -357,9 +358,9 @@ impl Synchronizer {
             if cx.now < at + patience {
                 // There is one such timer, because each one that fires would set another.
                 if let Some(earlier) = self.next_check.replace(at + patience) {
-                    cx.timers.cancel(earlier, Timer::Stalled);
+                    cx.timers.cancel(earlier, Timer::DownloadStall);
                 }
-                return cx.timers.set(at + patience, Timer::Stalled);
+                return cx.timers.set(at + patience, Timer::DownloadStall);
             }
             // Its other blocks will not arrive sooner.
             let is_late = |request: &BodyRequest| {
@@ -406,9 +407,9 @@ impl Synchronizer {
         connection: ConnectionId,
     ) {
         let since = Time(cx.now.0.saturating_sub(ANSWER_TIMEOUT.as_micros() as u64));
-        let is_overdue = peers
-            .get_mut(&connection)
-            .is_some_and(|peer| peer.sync.overdue_blocks.remove(&id) && !peer.has_sent_long(since));
+        let is_overdue = peers.get_mut(&connection).is_some_and(|peer| {
+            peer.sync.overdue_blocks.remove(&id) && !peer.has_sent_chunk(since)
+        });
         if is_overdue && peers.has_received(since) {
             peers.on_request_timeout(cx, connection);
         }

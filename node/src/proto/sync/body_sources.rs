@@ -15,7 +15,7 @@
 
 use super::Synchronizer;
 use super::claims::Distrust;
-use super::line::Sources;
+use super::downlink::Sources;
 use crate::chain::{BlockId, Branch, Ledger};
 use crate::proto::context::Context;
 use crate::proto::limits::{BODIES_PER_PEER, BODY_WINDOW, SHARING_TIMEOUT, URGENT_BODIES};

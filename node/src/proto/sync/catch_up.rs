@@ -15,7 +15,7 @@
 
 use super::Synchronizer;
 use super::body_requests::BodyRequest;
-use super::line::Line;
+use super::downlink::Downlink;
 use crate::chain::Header;
 use crate::proto::context::Context;
 use crate::proto::limits::{RECENT_BLOCK_TIMES, SHARING_TIMEOUT, STEADY_LAG, WITHHELD_PATIENCE};
@@ -25,12 +25,12 @@ use crate::proto::{ConnectionId, Direction, Time};
 
 impl Synchronizer {
     pub(crate) fn is_catching_up(&self) -> bool {
-        self.line.is_some()
+        self.downlink.is_some()
     }
 
     /// Returns when download data last arrived, if the node is catching up. Whatever else it waits
     /// for may be stuck behind that data.
-    pub(crate) fn line_busy_at(&self, peers: &Peers) -> Option<Time> {
+    pub(crate) fn downlink_busy_at(&self, peers: &Peers) -> Option<Time> {
         if !self.is_catching_up() {
             return None;
         }
@@ -50,9 +50,9 @@ impl Synchronizer {
         let is_advancing = is_between_blocks || self.receives_blocks(cx.now, peers);
         let is_proven = self.ledger.best_header().height > beyond && is_advancing;
         if is_proven || self.most_peers_report_more(cx, peers, beyond) {
-            self.line.get_or_insert_with(|| Line::new(cx.now));
+            self.downlink.get_or_insert_with(|| Downlink::new(cx.now));
         } else {
-            self.line = None;
+            self.downlink = None;
         }
     }
 

@@ -59,7 +59,7 @@ impl Synchronizer {
         match peer.sync.credibility {
             Credibility::Proved => true,
             Credibility::Untested => listens && !Self::claims_more_work(peer, &self.ledger),
-            Credibility::Boasted => false,
+            Credibility::Overclaimed => false,
         }
     }
 
@@ -163,7 +163,7 @@ impl Synchronizer {
         }
 
         peer.sync.work = proven;
-        peer.sync.credibility.note_boast();
+        peer.sync.credibility.note_overclaim();
         self.distrust.note_failure(peer, cx.now);
 
         let height = self.ledger.header(&best).map_or(0, |header| header.height);

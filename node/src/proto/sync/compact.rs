@@ -63,7 +63,7 @@ impl Synchronizer {
             CompactCase::SenderBusy => {
                 return self.on_headers(cx, peers, connection, false, slice::from_ref(header));
             }
-            CompactCase::New => self.take_up(cx, peers, connection, id, header),
+            CompactCase::New => self.accept_new_compact(cx, peers, connection, id, header),
         }
 
         // A refused header has left no request, and a second compact block for the same one is
@@ -118,7 +118,7 @@ impl Synchronizer {
 
     /// Adds the header of a new block, and counts its body as requested from the sender. If the
     /// header is refused, no request remains.
-    fn take_up(
+    fn accept_new_compact(
         &mut self,
         cx: &mut Context,
         peers: &mut Peers,

@@ -41,7 +41,7 @@ enum Delay {
     SlowPeer,
     /// The timeout has passed, but no other peer has answered either. This node's own connection
     /// may be slow: headers can take long where pongs still pass.
-    SlowLine,
+    SlowDownlink,
     /// The request has timed out, and nothing excuses the peer.
     Unanswered,
 }
@@ -181,7 +181,7 @@ impl Synchronizer {
         connection: ConnectionId,
         request: u64,
     ) {
-        let Some(delay) = judge_delay(cx, peers, connection, request, self.line_busy_at(peers))
+        let Some(delay) = judge_delay(cx, peers, connection, request, self.downlink_busy_at(peers))
         else {
             return;
         };
@@ -196,7 +196,7 @@ impl Synchronizer {
                 self.ask_another_peer(cx, peers, connection);
             }
             Delay::SlowPeer => cx.timers.set(double_timeout(pending), timer),
-            Delay::SlowLine => {
+            Delay::SlowDownlink => {
                 cx.timers.set(double_timeout(pending), timer);
                 self.ask_another_peer(cx, peers, connection);
             }
@@ -258,14 +258,14 @@ fn judge_delay(
     peers: &Peers,
     connection: ConnectionId,
     request: u64,
-    line_busy_at: Option<Time>,
+    downlink_busy_at: Option<Time>,
 ) -> Option<Delay> {
     let peer = peers.get(&connection)?;
     let pending =
         peer.sync.headers_request.as_ref().filter(|pending| pending.request == request)?;
     let deadline = pending.at + pending.timeout;
     let silent_since = peer.last_answer(pending.at);
-    let patient_until = silent_since.max(line_busy_at.unwrap_or_default())
+    let patient_until = silent_since.max(downlink_busy_at.unwrap_or_default())
         + headers_patience(cx, peers, connection);
 
     let delay = if cx.now < deadline.min(patient_until) {
@@ -277,7 +277,7 @@ fn judge_delay(
     } else if cx.now < silent_since + ANSWER_TIMEOUT {
         Delay::SlowPeer
     } else if !peers.has_answer_from_others(connection, pending.at) {
-        Delay::SlowLine
+        Delay::SlowDownlink
     } else {
         Delay::Unanswered
     };
@@ -298,7 +298,7 @@ fn headers_patience(cx: &Context, peers: &Peers, connection: ConnectionId) -> Du
 
     // A long answer saturates the link, loses packets, and pauses until they are sent again.
     let has_begun =
-        peer.sync.headers_request.as_ref().is_some_and(|request| peer.has_sent_long(request.at));
+        peer.sync.headers_request.as_ref().is_some_and(|request| peer.has_sent_chunk(request.at));
     let least = if has_begun { HEADERS_PATIENCE } else { Duration::ZERO };
 
     // `clamp` panics if the first bound is above the other.

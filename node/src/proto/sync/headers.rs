@@ -22,7 +22,7 @@
 
 use super::Synchronizer;
 use super::header_requests::Asked;
-use super::low_work::{Weight, judge_weight};
+use super::low_work::{WorkVerdict, judge_work};
 use crate::chain::{BlockId, Header, HeaderError};
 use crate::proto::context::Context;
 use crate::proto::limits::KNOWN_BLOCKS_PER_PEER;
@@ -34,7 +34,7 @@ use crate::wire::limits::MAX_HEADERS;
 
 /// Why a peer has sent headers.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Occasion {
+pub(super) enum HeaderCause {
     Announcement,
     Answer,
 }
@@ -42,7 +42,7 @@ pub(super) enum Occasion {
 /// The headers of one message.
 pub(super) struct HeaderBatch<'a> {
     pub(super) from: ConnectionId,
-    pub(super) occasion: Occasion,
+    pub(super) cause: HeaderCause,
     pub(super) headers: &'a [Header],
     pub(super) ids: Vec<BlockId>,
 }
@@ -55,7 +55,7 @@ impl HeaderBatch<'_> {
     /// Returns whether the headers are an answer that fills its message, which means that the peer
     /// has more.
     pub(super) fn is_full_answer(&self) -> bool {
-        self.occasion == Occasion::Answer && self.headers.len() >= MAX_HEADERS
+        self.cause == HeaderCause::Answer && self.headers.len() >= MAX_HEADERS
     }
 }
 
@@ -119,7 +119,7 @@ impl Synchronizer {
         headers: &[Header],
     ) {
         let Some(peer) = peers.get_mut(&connection) else { return };
-        let occasion = if answer {
+        let cause = if answer {
             match self.end_headers_request(peer, headers.len(), cx.now) {
                 Asked::Nothing => return peers.penalize(cx, connection, Misbehavior::LateAnswer),
                 Asked::Probe => return self.on_probed(cx, peers, connection, headers),
@@ -127,30 +127,30 @@ impl Synchronizer {
                     return;
                 }
                 Asked::Check => return self.on_unknown_chain(cx, peers, connection, None),
-                Asked::Headers => Occasion::Answer,
+                Asked::Headers => HeaderCause::Answer,
             }
         } else {
             if let [header] = headers {
                 self.note_sharing(cx, peer, header);
             }
-            Occasion::Announcement
+            HeaderCause::Announcement
         };
 
         let batch = HeaderBatch {
             from: connection,
-            occasion,
+            cause,
             headers,
             ids: headers.iter().map(Header::id).collect(),
         };
         if !batch.is_consecutive() {
             return peers.penalize(cx, connection, Misbehavior::UnconnectedHeaders);
         }
-        if self.follow_refused(cx, peers, connection, occasion, headers) {
+        if self.follow_refused(cx, peers, connection, cause, headers) {
             return;
         }
 
         let Some(peer) = peers.get_mut(&connection) else { return };
-        if occasion == Occasion::Answer {
+        if cause == HeaderCause::Answer {
             // The answer shows anew what the node refuses. Only a probe can show that a peer has
             // left a rival branch.
             peer.sync.refused.take_if(|chain| !matches!(chain.reason, Refusal::Rival { .. }));
@@ -161,12 +161,12 @@ impl Synchronizer {
             return self.on_rival(cx, peers, connection, &headers[first..]);
         }
 
-        match judge_weight(&self.ledger, &mut peer.sync, &batch) {
-            Weight::Enough => self.add_headers(cx, peers, &batch),
-            Weight::Forged => peers.penalize(cx, connection, Misbehavior::InvalidHeader),
-            Weight::LowSoFar(chain) => self.follow_low_work(cx, peers, &batch, chain),
-            Weight::LowTip => {}
-            Weight::LowUnrequested => peers.penalize(cx, connection, Misbehavior::LowWork),
+        match judge_work(&self.ledger, &mut peer.sync, &batch) {
+            WorkVerdict::Enough => self.add_headers(cx, peers, &batch),
+            WorkVerdict::Forged => peers.penalize(cx, connection, Misbehavior::InvalidHeader),
+            WorkVerdict::LowSoFar(chain) => self.follow_low_work(cx, peers, &batch, chain),
+            WorkVerdict::LowTip => {}
+            WorkVerdict::LowUnrequested => peers.penalize(cx, connection, Misbehavior::LowWork),
         }
     }
 
@@ -174,16 +174,16 @@ impl Synchronizer {
     fn add_headers(&mut self, cx: &mut Context, peers: &mut Peers, batch: &HeaderBatch<'_>) {
         let best_before = peers.get(&batch.from).and_then(|peer| peer.sync.best_known);
         let Some(accepted) = self.insert_headers(cx, peers, batch) else {
-            return match batch.occasion {
-                Occasion::Announcement => {
+            return match batch.cause {
+                HeaderCause::Announcement => {
                     self.on_unknown_chain(cx, peers, batch.from, batch.ids.last().copied())
                 }
-                Occasion::Answer => self.on_unconnected_answer(cx, peers, batch.from),
+                HeaderCause::Answer => self.on_unconnected_answer(cx, peers, batch.from),
             };
         };
 
         self.credit_headers(cx, peers, batch, accepted);
-        if batch.occasion == Occasion::Answer {
+        if batch.cause == HeaderCause::Answer {
             let ending = Ending::of(batch, accepted);
             if let Some(peer) = peers.get_mut(&batch.from) {
                 peer.sync.flow = ending.next_flow(peer.sync.flow, accepted, best_before);

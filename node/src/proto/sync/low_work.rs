@@ -12,7 +12,7 @@
 //! asked for.
 
 use super::Synchronizer;
-use super::headers::{HeaderBatch, Occasion};
+use super::headers::{HeaderBatch, HeaderCause};
 use crate::chain::{BlockId, Header, Ledger};
 use crate::proto::context::Context;
 use crate::proto::limits::{CHEAP_HEADER_DIVISOR, LOW_WORK_HEADERS, LOW_WORK_SLACK};
@@ -24,7 +24,7 @@ use crate::proto::{Direction, Misbehavior};
 use std::collections::VecDeque;
 
 /// The verdict on whether a message's headers have enough work to be stored.
-pub(super) enum Weight {
+pub(super) enum WorkVerdict {
     /// The headers have enough work to be stored.
     Enough,
     /// One of the headers lacks the proof of work that it claims.
@@ -56,31 +56,31 @@ fn work_of(headers: &[Header]) -> u128 {
 
 /// Decides whether consecutive headers have enough work to be stored. An answer ends the low-work
 /// chain that was being followed for the peer, unless it continues that chain.
-pub(super) fn judge_weight(
+pub(super) fn judge_work(
     ledger: &Ledger,
     peer: &mut PeerSync,
     batch: &HeaderBatch<'_>,
-) -> Weight {
-    let HeaderBatch { occasion, headers, ids, .. } = batch;
+) -> WorkVerdict {
+    let HeaderBatch { cause, headers, ids, .. } = batch;
     let (Some(first), Some(last), Some(end)) = (headers.first(), headers.last(), ids.last()) else {
-        return Weight::Enough;
+        return WorkVerdict::Enough;
     };
     if ledger.header(end).is_some() {
-        return Weight::Enough;
+        return WorkVerdict::Enough;
     }
     if ids.iter().zip(*headers).any(|(id, header)| !header.has_work(id)) {
-        return Weight::Forged;
+        return WorkVerdict::Forged;
     }
 
     let added = work_of(headers);
-    if *occasion == Occasion::Answer
+    if *cause == HeaderCause::Answer
         && let Some(mut chain) = peer.low_work.take()
     {
         // The second pass: these are the headers that were weighed.
         if chain.is_proven && chain.checkpoints.front() == Some(end) {
             chain.checkpoints.pop_front();
             peer.low_work = Some(chain);
-            return Weight::Enough;
+            return WorkVerdict::Enough;
         }
         // The first pass goes on.
         if !chain.is_proven
@@ -93,25 +93,25 @@ pub(super) fn judge_weight(
                 height: last.height,
                 work: chain.last.work.saturating_add(added),
             };
-            return Weight::LowSoFar(chain);
+            return WorkVerdict::LowSoFar(chain);
         }
     }
 
     // Without its parent the work is unknown. The missing headers are requested first.
-    let Some(before) = ledger.work(&first.parent) else { return Weight::Enough };
+    let Some(before) = ledger.work(&first.parent) else { return WorkVerdict::Enough };
     let work = before.saturating_add(added);
     if work >= least_work(ledger) {
-        return Weight::Enough;
+        return WorkVerdict::Enough;
     }
-    match occasion {
-        Occasion::Answer => Weight::LowSoFar(LowWorkChain {
+    match cause {
+        HeaderCause::Answer => WorkVerdict::LowSoFar(LowWorkChain {
             fork: first.parent,
             checkpoints: VecDeque::from([*end]),
             last: UnstoredBlock { id: *end, height: last.height, work },
             is_proven: false,
         }),
-        Occasion::Announcement if headers.len() > 1 => Weight::LowUnrequested,
-        Occasion::Announcement => Weight::LowTip,
+        HeaderCause::Announcement if headers.len() > 1 => WorkVerdict::LowUnrequested,
+        HeaderCause::Announcement => WorkVerdict::LowTip,
     }
 }
 

@@ -47,13 +47,13 @@ mod catch_up;
 mod claims;
 mod compact;
 mod convoy;
-mod dropped;
+mod downlink;
 mod header_requests;
 mod headers;
-mod line;
 mod low_work;
 mod obstacles;
 mod progress;
+mod pruned;
 mod refused;
 mod rivals;
 mod snapshot;
@@ -73,8 +73,8 @@ use crate::wire::Hello;
 use body_requests::BodyRequest;
 use claims::Distrust;
 use convoy::Convoy;
-use dropped::Gap;
-use line::Line;
+use downlink::Downlink;
+use pruned::Gap;
 use snapshot::StateDownload;
 pub(crate) use snapshot::answer_state_part;
 use std::collections::BTreeMap;
@@ -102,8 +102,8 @@ pub(crate) struct Synchronizer {
     pub(crate) last_submitted: Option<BlockId>,
     /// When [`Synchronizer::schedule`] last ran.
     scheduled_at: Time,
-    /// When [`Timer::Stalled`] next checks whether the download of the next block to validate is
-    /// late.
+    /// When [`Timer::DownloadStall`] next checks whether the download of the next block to validate
+    /// is late.
     next_check: Option<Time>,
     /// The size of the largest recent block body, which limits how many are requested at a time.
     body_size: Option<usize>,
@@ -138,7 +138,7 @@ pub(crate) struct Synchronizer {
     has_caught_up: bool,
     /// The measurement of the node's download bandwidth, which is present only while it is catching
     /// up.
-    line: Option<Line>,
+    downlink: Option<Downlink>,
     convoy: Convoy,
     /// Whether any peer may be on a chain that this node refuses to follow for now.
     has_obstacles: bool,
@@ -178,7 +178,7 @@ impl Synchronizer {
             distrust: Distrust::default(),
             last_progress: Time(0),
             has_caught_up: false,
-            line: None,
+            downlink: None,
             convoy: Convoy::default(),
             has_obstacles: false,
             future_headers: LogThrottle::default(),

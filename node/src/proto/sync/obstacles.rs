@@ -20,7 +20,7 @@ use std::iter::successors;
 
 /// Returns the verified end of a chain of consecutive headers, if the first one follows a known
 /// block and is sound.
-fn weigh(ledger: &Ledger, headers: &[Header]) -> Option<ChainEnd> {
+fn verified_end(ledger: &Ledger, headers: &[Header]) -> Option<ChainEnd> {
     let (first, rest) = headers.split_first()?;
     if !ledger.is_sound(&first.id(), first) {
         return None;
@@ -37,7 +37,7 @@ impl Synchronizer {
         headers: &[Header],
         allowed: u64,
     ) {
-        let Some(end) = weigh(&self.ledger, headers) else { return };
+        let Some(end) = verified_end(&self.ledger, headers) else { return };
 
         // Each answer repeats the headers that are still refused. If the node waits for half of
         // them, it gets each about twice.
@@ -57,7 +57,7 @@ impl Synchronizer {
         peer: &mut PeerSync,
         headers: &[Header],
     ) {
-        let Some(end) = weigh(&self.ledger, headers) else { return };
+        let Some(end) = verified_end(&self.ledger, headers) else { return };
         let parent = headers[0].parent;
 
         // A peer can't make this walk long at will: a rival branch doesn't grow, and its

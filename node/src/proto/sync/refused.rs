@@ -14,7 +14,7 @@
 //! | It lacks the final block | `rivals` | never |
 
 use super::Synchronizer;
-use super::headers::Occasion;
+use super::headers::HeaderCause;
 use super::low_work::{is_too_long, least_work};
 use crate::chain::limits::MAX_LOCATOR;
 use crate::chain::{BlockId, Header};
@@ -32,7 +32,7 @@ impl Synchronizer {
         cx: &mut Context,
         peers: &mut Peers,
         connection: ConnectionId,
-        occasion: Occasion,
+        cause: HeaderCause,
         headers: &[Header],
     ) -> bool {
         let Some(peer) = peers.get_mut(&connection) else { return false };
@@ -53,13 +53,13 @@ impl Synchronizer {
         let is_due = !self.is_still_refused(chain);
         peer.sync.is_due_for_headers |= is_due;
         self.has_offers |= is_due;
-        if occasion == Occasion::Answer {
+        if cause == HeaderCause::Answer {
             // Otherwise, the peer could go on answering like this forever.
             peer.sync.refused.take_if(|_| is_due);
             self.end_claim(cx, peers, connection);
         }
 
-        if is_due || occasion == Occasion::Answer {
+        if is_due || cause == HeaderCause::Answer {
             self.schedule(cx, peers);
         }
         true

@@ -51,7 +51,7 @@ impl Synchronizer {
             return;
         }
         if cx.now < check.next
-            || self.has_other_business(peer, cx.now)
+            || self.is_tip_check_needless(peer, cx.now)
             || cx.config.ignored.contains(&peer.id)
         {
             return;
@@ -91,7 +91,7 @@ impl Synchronizer {
 
     /// Returns whether checking a peer's tip is unnecessary, because the node is downloading or
     /// paused, refuses the peer's branch, or is going to ask for its headers anyway.
-    fn has_other_business(&self, peer: &Peer, now: Time) -> bool {
+    fn is_tip_check_needless(&self, peer: &Peer, now: Time) -> bool {
         let sync = &peer.sync;
         let is_asked = sync.headers_request.is_some()
             || sync.is_due_for_headers

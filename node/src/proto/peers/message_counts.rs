@@ -5,13 +5,13 @@ use crate::small_map::SmallMap;
 use crate::wire::MessageKind;
 
 #[derive(Default)]
-pub(super) struct Kinds {
+pub(super) struct PeerMessageCounts {
     counts: SmallMap<MessageKind, KindTraffic>,
     /// Whether anything has changed since the last report.
-    pub(super) has_news: bool,
+    pub(super) has_changed: bool,
 }
 
-impl Kinds {
+impl PeerMessageCounts {
     pub(super) fn add_received(&mut self, kind: MessageKind, bytes: u64) {
         let counts = self.entry(kind);
         counts.messages.0 += 1;
@@ -32,7 +32,7 @@ impl Kinds {
     }
 
     fn entry(&mut self, kind: MessageKind) -> &mut KindTraffic {
-        self.has_news = true;
+        self.has_changed = true;
         let kind = kind.counted_as();
         self.counts.get_or_insert_with(kind, || KindTraffic {
             kind: kind.name().into(),
@@ -41,8 +41,8 @@ impl Kinds {
     }
 
     /// Returns the connection's message counts by kind, if they have changed since the last call.
-    pub(super) fn take_news(&mut self) -> Option<Vec<KindTraffic>> {
-        if !std::mem::take(&mut self.has_news) {
+    pub(super) fn take_if_changed(&mut self) -> Option<Vec<KindTraffic>> {
+        if !std::mem::take(&mut self.has_changed) {
             return None;
         }
         Some(self.counts.values().filter(|counts| counts.messages != (0, 0)).cloned().collect())

@@ -19,13 +19,13 @@ const SECOND: Duration = Duration::from_secs(1);
 
 /// An estimate of the node's total download bandwidth, from what has arrived from all peers while
 /// it waited for answers.
-pub(super) struct Line {
+pub(super) struct Downlink {
     throughput: Throughput,
     /// When the node last made a request while no other was pending.
     waiting_since: Time,
 }
 
-impl Line {
+impl Downlink {
     pub(super) fn new(now: Time) -> Self {
         Self { throughput: Throughput::default(), waiting_since: now }
     }
@@ -40,25 +40,25 @@ impl Synchronizer {
     /// spent waiting for nothing says nothing about the downlink.
     pub(super) fn begin_waiting(&mut self, now: Time) {
         if !self.awaits_answers()
-            && let Some(line) = &mut self.line
+            && let Some(downlink) = &mut self.downlink
         {
-            line.waiting_since = now;
+            downlink.waiting_since = now;
         }
     }
 
     /// Adds `bytes` received from any peer to the estimate of the download bandwidth.
-    pub(crate) fn measure_line(&mut self, now: Time, bytes: usize) {
-        if self.line.is_some()
+    pub(crate) fn measure_downlink(&mut self, now: Time, bytes: usize) {
+        if self.downlink.is_some()
             && self.awaits_answers()
-            && let Some(line) = &mut self.line
+            && let Some(downlink) = &mut self.downlink
         {
-            line.throughput.add(bytes, line.waiting_since, now);
+            downlink.throughput.add(bytes, downlink.waiting_since, now);
         }
     }
 
     /// Returns how many peers may send blocks at once, given the measured download bandwidth.
     pub(super) fn most_sources(&self) -> usize {
-        match self.line.as_ref().and_then(|line| line.throughput.bytes_in(SECOND)) {
+        match self.downlink.as_ref().and_then(|downlink| downlink.throughput.bytes_in(SECOND)) {
             Some(rate) => rate.div_ceil(SLOWEST_CONNECTION as usize).max(FEWEST_SOURCES),
             None => usize::MAX,
         }
