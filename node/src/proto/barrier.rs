@@ -80,7 +80,8 @@ fn comes_from_protocol(output: &Output) -> bool {
 /// Returns whether `output` is a trace event about an outgoing protocol message, which must be held
 /// back along with that message.
 fn is_trace(output: &Output) -> bool {
-    matches!(output, Output::Event(Event::ProtocolMessage(step)) if !matches!(**step, MessageStep::Received { .. } | MessageStep::Timer { .. }))
+    let Output::Event(Event::ProtocolMessage(step)) = output else { return false };
+    !matches!(**step, MessageStep::Received { .. } | MessageStep::Timer { .. })
 }
 
 #[cfg(test)]

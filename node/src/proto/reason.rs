@@ -79,7 +79,8 @@ pub enum DisconnectReason {
     },
     /// The peer speaks none of this node's protocol versions.
     #[error(
-        "it speaks protocol versions {lowest} to {highest}, this node {VERSION_LOWEST} to {VERSION_HIGHEST}: update {} program",
+        "it speaks protocol versions {lowest} to {highest}, this node {VERSION_LOWEST} to \
+         {VERSION_HIGHEST}: update {} program",
         if *highest < VERSION_LOWEST { "its" } else { "this node's" }
     )]
     NoCommonVersion {

@@ -106,7 +106,10 @@ pub fn host_name(ip: IpAddr) -> String {
 pub(crate) fn is_dialable(address: SocketAddr) -> bool {
     let ip = address.ip();
     let broadcast = matches!(ip, IpAddr::V4(v4) if v4.is_broadcast());
-    let without_interface = matches!(address, SocketAddr::V6(v6) if v6.ip().is_unicast_link_local() && v6.scope_id() == 0);
+    let without_interface = match address {
+        SocketAddr::V4(_) => false,
+        SocketAddr::V6(v6) => v6.ip().is_unicast_link_local() && v6.scope_id() == 0,
+    };
     address.port() != 0
         && !ip.is_unspecified()
         && !ip.is_multicast()

@@ -197,7 +197,9 @@ fn send_all(outbox: &mut Outbox<()>, limit: u64, urgent: &[u64]) -> Vec<(Time, u
 
 proptest! {
     #[test]
-    fn bounds_hold_and_nothing_is_lost_uncounted(pushes in vec((0usize..4, 0usize..3_000_000, any::<bool>()), 0..400)) {
+    fn bounds_hold_and_nothing_is_lost_uncounted(
+        pushes in vec((0usize..4, 0usize..3_000_000, any::<bool>()), 0..400),
+    ) {
         let mut outbox = Outbox::new();
         let (mut queued, mut popped, mut refused) = (0u64, 0u64, 0u64);
         for (class, bytes, pop) in pushes {
@@ -237,7 +239,9 @@ proptest! {
         let waits = outbox.bytes() as u64;
         let sent = send_all(&mut outbox, limit, &urgent);
         for (index, (start, ..)) in sent.iter().enumerate() {
-            let second = sent[index..].iter().take_while(|(at, ..)| at.since(*start) < Duration::from_secs(1));
+            let second = sent[index..]
+                .iter()
+                .take_while(|(at, ..)| at.since(*start) < Duration::from_secs(1));
             let bytes = second.map(|(_, bytes, _)| *bytes as u64).sum::<u64>();
             prop_assert!(bytes <= limit, "{bytes} of {limit}");
         }
@@ -246,8 +250,12 @@ proptest! {
         prop_assert!(total >= waits.min(limit * 9), "{total} of {waits} in ten seconds at {limit}");
         // An urgent message waits for at most one chunk.
         for at in urgent {
-            let wait = sent.iter().find(|(sent, _, priority)| *priority == Critical && *sent >= Time::from_millis(at)).unwrap().0;
-            prop_assert!(wait.since(Time::from_millis(at)) <= Duration::from_millis(40), "{wait:?} for {at}");
+            let queued = Time::from_millis(at);
+            let (left, ..) = sent
+                .iter()
+                .find(|(sent, _, priority)| *priority == Critical && *sent >= queued)
+                .unwrap();
+            prop_assert!(left.since(queued) <= Duration::from_millis(40), "{left:?} for {at}");
         }
     }
 }

@@ -233,7 +233,11 @@ mod tests {
 
     proptest! {
         #[test]
-        fn protected_peers_are_never_evicted(mut all in vec(any_candidate(), 0..80), salt in any::<u64>(), turn in 0..80usize) {
+        fn protected_peers_are_never_evicted(
+            mut all in vec(any_candidate(), 0..80),
+            salt in any::<u64>(),
+            turn in 0..80usize,
+        ) {
             for (n, one) in all.iter_mut().enumerate() {
                 one.connection = ConnectionId(n as u64);
             }
@@ -254,11 +258,13 @@ mod tests {
                     rank(&all, &one, |one| (one.reputation > 0).then_some(Reverse(one.reputation))),
                     rank(&all, &one, |one| one.rtt.filter(|_| one.health >= UNHEALTHY)),
                 ];
-                prop_assert!(ranks.iter().flatten().all(|rank| *rank >= share), "{:?} of {} each: {:?}", ranks, share, one);
+                let is_unprotected = ranks.iter().flatten().all(|rank| *rank >= share);
+                prop_assert!(is_unprotected, "{:?} of {} each: {:?}", ranks, share, one);
             } else {
                 // All are protected or too young. Without unhealthy ones there can be only this
                 // many.
-                let old_enough = all.iter().filter(|one| NOW.since(one.since) >= EVICTION_GRACE).count();
+                let old_enough =
+                    all.iter().filter(|one| NOW.since(one.since) >= EVICTION_GRACE).count();
                 let safe = 5 * share + all.len().saturating_sub(share) / 2 + 1;
                 prop_assert!(old_enough <= safe, "{} could be evicted", old_enough);
             }

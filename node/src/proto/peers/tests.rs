@@ -68,12 +68,11 @@ fn misbehavior_closes_the_connection_before_it_bans() {
     }
     assert_eq!(goodbyes(&mut fixture, connection), [GoodbyeReason::Reputation]);
     let reason = BanReason::Misbehavior(Misbehavior::Spam);
-    assert!(
-        fixture
-            .take_events()
-            .iter()
-            .any(|event| matches!(event, Event::Banned { peer, reason: why, .. } if *peer == id && *why == reason))
-    );
+    let is_ban = |event: &Event| match event {
+        Event::Banned { peer, reason: why, .. } => *peer == id && *why == reason,
+        _ => false,
+    };
+    assert!(fixture.take_events().iter().any(is_ban));
     // A banned peer cannot connect.
     let again = fixture.connect(1, Direction::Inbound);
     assert!(!fixture.peers.admit(&mut fixture.cx, again));

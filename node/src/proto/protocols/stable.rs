@@ -16,10 +16,17 @@ use std::collections::BTreeMap;
 #[non_exhaustive]
 pub enum StorageError {
     /// The key or the value is too long.
-    #[error("a stored value has at most {} KiB, and its key {MAX_TEXT} bytes. Split it into several values", MAX_STORED_VALUE >> 10)]
+    #[error(
+        "a stored value has at most {} KiB, and its key {MAX_TEXT} bytes. Split it into several \
+         values",
+        MAX_STORED_VALUE >> 10
+    )]
     TooLong,
     /// The protocol has stored too much on this node.
-    #[error("a protocol stores at most {} MiB on a node. Remove what it no longer needs", STORED_BYTES >> 20)]
+    #[error(
+        "a protocol stores at most {} MiB on a node. Remove what it no longer needs",
+        STORED_BYTES >> 20
+    )]
     Full,
 }
 

@@ -52,9 +52,8 @@ fn requests_to_one_peer_are_limited() {
         relay.on_announce(&mut fixture.cx, &mut fixture.peers, &mempool, connection(1), &ids);
     }
     let requests = fixture.take_sent(connection(1));
-    assert!(
-        matches!(&requests[..], [only] if matches!(&**only, Message::GetData { ids } if ids.len() == TRANSACTIONS_IN_FLIGHT))
-    );
+    let [only] = &requests[..] else { panic!("{requests:?}") };
+    assert!(matches!(&**only, Message::GetData { ids } if ids.len() == TRANSACTIONS_IN_FLIGHT));
     relay.on_announce(
         &mut fixture.cx,
         &mut fixture.peers,

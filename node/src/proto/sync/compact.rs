@@ -231,7 +231,10 @@ mod tests {
 
         /// Whether the complete block is being validated.
         fn validates(&self) -> bool {
-            let is_validated = |output: &Output| matches!(output, Output::Validate(job) if job.block == self.block);
+            let is_validated = |output: &Output| match output {
+                Output::Validate(job) => job.block == self.block,
+                _ => false,
+            };
             self.fixture.cx.out.iter().any(is_validated)
         }
     }

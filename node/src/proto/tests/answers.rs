@@ -29,11 +29,10 @@ fn failed_validation_is_repeated_without_a_penalty() {
     let verdict =
         Verdict { block: Arc::clone(&block), id: job.id, result: Err(BlockError::Unchecked) };
     test.handle(Input::Validated(Arc::new(verdict)));
-    assert!(
-        test.events
-            .iter()
-            .any(|event| matches!(event, Event::Warning { text } if text.contains(&BlockError::Unchecked.to_string())))
-    );
+    let error = BlockError::Unchecked.to_string();
+    let is_warning =
+        |event: &Event| matches!(event, Event::Warning { text } if text.contains(&error));
+    assert!(test.events.iter().any(is_warning));
     assert!(!test.events.iter().any(|event| matches!(event, Event::BlockInvalid { .. })));
     assert!(!test.is_banned(1) && test.reputation(1) >= 0 && !test.was_closed(1));
     assert_ne!(test.tip(), block.id());
@@ -97,14 +96,10 @@ fn repeated_ids_in_one_request_are_served_once() {
     test.receive(1, Message::GetData { ids: ids.into_iter().cycle().take(1_000).collect() });
     let answer = test.take_sent(1);
     let [given, missing] = &answer[..] else { panic!("{answer:?}") };
-    assert!(
-        matches!(&**given, Message::Transactions { transactions } if transactions[..] == [second, first]),
-        "{given:?}"
-    );
-    assert!(
-        matches!(&**missing, Message::NotFound { ids } if ids[..] == [Hash256([5; 32]), Hash256([6; 32])]),
-        "{missing:?}"
-    );
+    let Message::Transactions { transactions } = &**given else { panic!("{given:?}") };
+    assert_eq!(transactions[..], [second, first]);
+    let Message::NotFound { ids: not_found } = &**missing else { panic!("{missing:?}") };
+    assert_eq!(not_found[..], [Hash256([5; 32]), Hash256([6; 32])]);
     // The next message is another request.
     test.receive(1, Message::GetData { ids: vec![first.id()] });
     assert_eq!(test.take_sent(1).len(), 1);

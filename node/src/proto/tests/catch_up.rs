@@ -139,10 +139,8 @@ fn peer_that_catches_up_gets_only_headers_until_it_is_near_the_tip() {
 
     announce(&mut test, std::slice::from_ref(newest));
     let sent = test.take_sent(2);
-    assert!(
-        matches!(&sent[..], [message] if matches!(**message, Message::Headers { answer: false, .. })),
-        "{sent:?}"
-    );
+    let [only] = &sent[..] else { panic!("{sent:?}") };
+    assert!(matches!(**only, Message::Headers { answer: false, .. }), "{only:?}");
 
     let near = earlier.len() - STEADY_LAG as usize;
     test.receive(2, headers(&blocks[near - 2..near - 1], false));

@@ -85,7 +85,10 @@ fn miner_whose_clock_was_ahead_is_told_when_mining_resumes() {
     let date = humantime::format_rfc3339_seconds(
         UNIX_EPOCH + Duration::from_millis((test.now + wait + SECOND).as_millis()),
     );
-    let names_date = |event: &Event| matches!(event, Event::Warning { text } if text.ends_with(&format!("resumes by {date}")));
+    let names_date = |event: &Event| match event {
+        Event::Warning { text } => text.ends_with(&format!("resumes by {date}")),
+        _ => false,
+    };
     assert!(test.events.iter().any(names_date), "{:?}", test.events);
 
     let is_mining = |event: &Event| matches!(event, Event::Mining { .. });

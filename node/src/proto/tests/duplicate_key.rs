@@ -19,7 +19,12 @@ impl TestNode {
     }
 
     fn duplicate_key_warnings(&self) -> usize {
-        let is_one = |event: &&Event| matches!(event, Event::Warning { text } if text.starts_with("duplicate node key") && text.contains("Keep identity.key"));
+        let is_one = |event: &&Event| match event {
+            Event::Warning { text } => {
+                text.starts_with("duplicate node key") && text.contains("Keep identity.key")
+            }
+            _ => false,
+        };
         self.events.iter().filter(is_one).count()
     }
 }

@@ -342,8 +342,7 @@ fn host_is_forgotten_by_its_name_or_by_an_address() {
             (0, 0, 0)
         );
         test.handle(Input::Command(command));
-        assert!(
-            matches!(test.events.last(), Some(Event::Warning { text }) if text.starts_with("cannot forget"))
-        );
+        let last = test.events.last();
+        assert!(matches!(last, Some(Event::Warning { text }) if text.starts_with("cannot forget")));
     }
 }

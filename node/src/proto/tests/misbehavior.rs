@@ -111,7 +111,10 @@ fn slow_clock_closes_no_connection() {
     test.receive(1, headers(&blocks[..MAX_HEADERS], true));
     let height = test.node.sync.ledger.best_header().height as usize;
     assert!((1..MAX_HEADERS).contains(&height), "{height}: later headers are rejected for now");
-    let asked_on = |message: &Arc<Message>| matches!(&**message, Message::GetHeaders { locator } if locator.first() == Some(&blocks[MAX_HEADERS - 1].id()));
+    let asked_on = |message: &Arc<Message>| match &**message {
+        Message::GetHeaders { locator } => locator.first() == Some(&blocks[MAX_HEADERS - 1].id()),
+        _ => false,
+    };
     assert!(!test.take_sent(1).iter().any(asked_on), "no request after a header that was rejected");
     assert_eq!((test.reputation(1), test.was_closed(1)), (0, false));
 }

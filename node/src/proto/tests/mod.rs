@@ -471,7 +471,10 @@ fn failed_store_is_retried_with_all_missing_blocks() {
             .iter()
             .any(|event| matches!(event, Event::Warning { text } if text.contains("no space")))
     );
-    let recovered = |event: &&Event| matches!(event, Event::Warning { text } if text == "the store works again; blocks stored: 3");
+    let recovered = |event: &&Event| match event {
+        Event::Warning { text } => text == "the store works again; blocks stored: 3",
+        _ => false,
+    };
     assert_eq!(test.events.iter().filter(recovered).count(), 0);
     let unstored = |test: &TestNode| {
         test.events.iter().rev().find_map(|event| {

@@ -242,10 +242,8 @@ fn long_light_chain_is_a_fault_only_with_a_claim_to_more_work() {
     assert_eq!(sent, limit);
     assert_eq!(test.reputation(PEER), 0);
     let requests = test.take_sent(PEER.into());
-    assert!(
-        matches!(&requests[..], [only] if matches!(**only, Message::GetHeadersUntil { limit: 1, .. })),
-        "{requests:?}"
-    );
+    let [only] = &requests[..] else { panic!("{requests:?}") };
+    assert!(matches!(**only, Message::GetHeadersUntil { limit: 1, .. }), "{only:?}");
 
     let (test, sent) = offer_endless_chain(|own| own + 1);
     assert_eq!(sent, limit);

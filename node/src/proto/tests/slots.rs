@@ -275,10 +275,10 @@ fn user_can_ban_and_unban_an_address() {
         (vec![GoodbyeReason::Banned], vec![GoodbyeReason::Banned])
     );
     assert!(test.ready(2));
-    let reported = test
-        .events
-        .iter()
-        .any(|event| matches!(event, Event::AddressBanned { address, time, .. } if *address == ip && *time == 60 * SECOND));
+    let reported = test.events.iter().any(|event| match event {
+        Event::AddressBanned { address, time, .. } => *address == ip && *time == 60 * SECOND,
+        _ => false,
+    });
     assert!(reported, "{:?}", test.events);
     test.wait(30 * SECOND);
     test.handle(Input::Command(Command::UnbanAddress(ip)));
@@ -523,10 +523,10 @@ fn not_found_without_an_announcement_costs_nothing() {
     }
     assert_eq!(test.tip(), blocks[39].id());
     assert!(served >= 40, "{served}");
-    let lost = test
-        .events
-        .iter()
-        .filter(|event| matches!(event, Event::Reputation { peer, delta, .. } if *peer == peer_keys(2).node_id() && *delta < 0));
+    let lost = test.events.iter().filter(|event| match event {
+        Event::Reputation { peer, delta, .. } => *peer == peer_keys(2).node_id() && *delta < 0,
+        _ => false,
+    });
     assert_eq!(lost.count(), 0);
     assert!(test.ready(2));
 }

@@ -291,6 +291,9 @@ fn announced_port_is_named_only_outside_and_a_name_follows_its_address() {
     assert!(test.node.cx.failures.is_empty());
     // No check finds an IP address other than that of the connection.
     test.wait_with_pongs(Timing::LAB.gossip.0 * 2, &[1, 2]);
-    let is_own = |message: &Message| matches!(message, Message::Peers { addresses, .. } if addresses[0].socket() == ([30, 0, 0, 2], 9_000).into());
+    let is_own = |message: &Message| match message {
+        Message::Peers { addresses, .. } => addresses[0].socket() == ([30, 0, 0, 2], 9_000).into(),
+        _ => false,
+    };
     assert!(test.take_sent(1).iter().any(|message| is_own(message)));
 }

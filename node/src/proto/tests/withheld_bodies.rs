@@ -71,9 +71,11 @@ fn headers_without_bodies_do_not_delay_other_blocks() {
         test.receive(1, headers(std::slice::from_ref(&block), false));
         serve(&mut test, 1, &honest.blocks);
         assert_eq!(test.tip(), block.id());
-        assert!(
-            test.events.iter().any(|event| matches!(event, Event::Mining { height, .. } if *height == block.header.height + 1))
-        );
+        let mines_next = |event: &Event| match event {
+            Event::Mining { height, .. } => *height == block.header.height + 1,
+            _ => false,
+        };
+        assert!(test.events.iter().any(mines_next));
         let announced = test.take_sent(3).into_iter().any(|message| match &*message {
             Message::NewBlock { block: announced } => announced.id() == block.id(),
             Message::Headers { headers, .. } => {
