@@ -9,6 +9,7 @@
 //! | File | Topic |
 //! |---|---|
 //! | `blocks` | announces blocks |
+//! | `compact` | builds, serves and rebuilds compact blocks |
 //! | `turns` | offers a large block to one peer after another |
 //! | `sharing` | announces the tip during a catch-up |
 //! | `uploads` | serves requested blocks |
@@ -18,7 +19,8 @@
 //! | `rejections` | when a rejected transaction is worth fetching again |
 
 mod announcements;
-pub(crate) mod blocks;
+mod blocks;
+pub(crate) mod compact;
 mod polls;
 mod rejections;
 mod sharing;

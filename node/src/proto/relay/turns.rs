@@ -18,7 +18,8 @@
 //! receiver lacks. That bounds the delay which others can cause. It also lets a crowd that has
 //! fallen behind work off its requests, because new ones then come more slowly.
 
-use super::blocks::{announce_header, note_announced, requested_size};
+use super::blocks::{announce_header, note_announced};
+use super::compact::requested_size;
 use crate::chain::{Block, BlockId, Header};
 use crate::proto::context::Context;
 use crate::proto::limits::{INITIAL_DOWNLOAD, STEADY_LAG};

@@ -13,7 +13,7 @@ use crate::proto::limits::{
 };
 use crate::proto::peer_data::Sample;
 use crate::proto::peers::{Peer, Peers};
-use crate::proto::relay::blocks::PartialBlock;
+use crate::proto::relay::compact::PartialBlock;
 use crate::proto::timers::Timer;
 use crate::proto::{ConnectionId, Event, Misbehavior, Requested, Time};
 use crate::small_map::SmallMap;

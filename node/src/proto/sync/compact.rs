@@ -13,7 +13,7 @@ use super::Synchronizer;
 use crate::chain::{BlockId, Hash256, Header, Mempool, Transaction, TxId};
 use crate::proto::context::Context;
 use crate::proto::peers::Peers;
-use crate::proto::relay::blocks::PartialBlock;
+use crate::proto::relay::compact::PartialBlock;
 use crate::proto::{ConnectionId, DropReason, Misbehavior};
 use crate::wire::Message;
 use crate::wire::limits::MAX_IDS;
@@ -180,7 +180,7 @@ fn is_expected(peers: &Peers, connection: ConnectionId, id: &BlockId) -> bool {
 mod tests {
     use super::*;
     use crate::chain::{Block, Ledger, Signature};
-    use crate::proto::relay::blocks::compact_block;
+    use crate::proto::relay::compact::compact_block;
     use crate::proto::testing::{Fixture, peer_keys};
     use crate::proto::{Config, Direction, Output};
     use crate::testing::chain::{Builder, easy_spec, pay};

@@ -4,7 +4,7 @@ use super::*;
 use crate::chain::Header;
 use crate::proto::feed::Feed;
 use crate::proto::limits::{SERVED_BURST, SPAM_BURST};
-use crate::proto::relay::blocks::compact_block;
+use crate::proto::relay::compact::compact_block;
 
 /// A node with one peer, and with one transaction in its mempool.
 fn node_with_transaction() -> TestNode {
