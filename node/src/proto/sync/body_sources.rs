@@ -26,10 +26,10 @@ use crate::small_set::SmallSet;
 use std::cmp::Reverse;
 
 /// A block body to request, and the peer to request it from.
-struct Assignment {
-    connection: ConnectionId,
-    id: BlockId,
-    height: u64,
+pub(super) struct Assignment {
+    pub(super) connection: ConnectionId,
+    pub(super) id: BlockId,
+    pub(super) height: u64,
 }
 
 /// How many more bodies can be requested from each peer that has room for one.

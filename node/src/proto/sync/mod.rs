@@ -50,6 +50,7 @@ mod convoy;
 mod downlink;
 mod header_requests;
 mod headers;
+mod history;
 mod low_work;
 mod obstacles;
 mod progress;
@@ -318,6 +319,11 @@ impl Synchronizer {
     /// Records that a peer failed to send a body, so that it isn't asked for it again for a while.
     fn note_refusal(&mut self, id: BlockId, connection: ConnectionId, now: Time) {
         self.refusals.entry(id).or_default().insert(connection, now);
+    }
+
+    /// Returns whether a peer has recently failed to send the body of a block.
+    fn has_refused(&self, id: &BlockId, connection: &ConnectionId) -> bool {
+        self.refusals.get(id).is_some_and(|refusals| refusals.contains_key(connection))
     }
 
     /// Forgets old failures of peers to send a body, since they may have the block by now.

@@ -5,8 +5,7 @@ use super::Synchronizer;
 use crate::chain::{BlockId, Hash256, Jump, PartialState, Prefix, StatePart, Tip};
 use crate::proto::context::Context;
 use crate::proto::limits::{
-    ANSWER_TIMEOUT, EXPECTED_BODY, HISTORY_BLOCKS, HISTORY_BYTES, LONGEST_ANSWER_TIMEOUT,
-    STATE_PART_TIMEOUT, STATE_PARTS_PER_PEER,
+    ANSWER_TIMEOUT, LONGEST_ANSWER_TIMEOUT, STATE_PART_TIMEOUT, STATE_PARTS_PER_PEER,
 };
 use crate::proto::peer_data::HeaderFlow;
 use crate::proto::peers::{Peer, Peers};
@@ -110,34 +109,15 @@ impl Synchronizer {
 
     /// Requests missing parts of the state from the peers with the fewest pending requests.
     fn request_state(&mut self, cx: &mut Context, peers: &mut Peers) {
-        let most_sources = self.most_sources();
+        let mut free = self.free_state_slots(peers);
         let Some(download) = &mut self.state_download else { return };
-        let is_able = |(connection, peer): &(&ConnectionId, &Peer)| {
-            peer.capabilities.has(Capabilities::SNAPSHOTS)
-                && !download.excluded.contains(connection)
-        };
-        // A peer that has not proved its chain is asked only if no other is left.
-        let is_proven = |peer: &Peer| !Self::claims_better_chain(peer, &self.ledger);
-        let has_proven = peers.ready().filter(is_able).any(|(_, peer)| is_proven(peer));
-        let able = peers
-            .ready()
-            .filter(is_able)
-            .filter(|(_, peer)| !has_proven || is_proven(peer))
-            .take(most_sources);
-        let mut free: SmallMap<ConnectionId, usize> = able
-            .map(|(connection, _)| {
-                (
-                    *connection,
-                    STATE_PARTS_PER_PEER.saturating_sub(download.requested_from(*connection)),
-                )
-            })
-            .collect();
         if free.is_empty() {
             if peers.ready().next().is_some() {
                 self.give_up_state(cx, peers);
             }
             return;
         }
+
         let missing: Vec<Prefix> = download
             .state
             .missing()
@@ -157,6 +137,31 @@ impl Synchronizer {
             });
             peers.send(cx, connection, Message::GetStatePart { block: download.block.id, prefix });
         }
+    }
+
+    /// Returns the peers to ask for parts of the state, each with the number of further parts that
+    /// can be requested from it.
+    fn free_state_slots(&self, peers: &Peers) -> SmallMap<ConnectionId, usize> {
+        let Some(download) = &self.state_download else { return SmallMap::new() };
+        let is_able = |(connection, peer): &(&ConnectionId, &Peer)| {
+            peer.capabilities.has(Capabilities::SNAPSHOTS)
+                && !download.excluded.contains(connection)
+        };
+
+        // A peer that has not proved its chain is asked only if no other is left.
+        let is_proven = |peer: &Peer| !Self::claims_better_chain(peer, &self.ledger);
+        let has_proven = peers.ready().filter(is_able).any(|(_, peer)| is_proven(peer));
+
+        peers
+            .ready()
+            .filter(is_able)
+            .filter(|(_, peer)| !has_proven || is_proven(peer))
+            .take(self.most_sources())
+            .map(|(connection, _)| {
+                let requested = download.requested_from(*connection);
+                (*connection, STATE_PARTS_PER_PEER.saturating_sub(requested))
+            })
+            .collect()
     }
 
     /// Abandons a snapshot that no peer sends, in favor of a newer one or else of downloading all
@@ -279,70 +284,14 @@ impl Synchronizer {
         }
         self.schedule(cx, peers);
     }
-
-    /// Requests blocks that the store has lost and those before the snapshot, the newest first.
-    pub(super) fn request_history(&mut self, cx: &mut Context, peers: &mut Peers) {
-        let tip = self.ledger.tip().height;
-        let lowest = cx.config.sync.keep_blocks.map_or(1, |keep| (tip + 1).saturating_sub(keep));
-        let lowest = lowest.min(self.ledger.first_kept_block());
-        if self.ledger.first_block() <= lowest.max(1) || cx.now < self.paused_until {
-            return;
-        }
-        // Later blocks come first, but only while they arrive: they may be withheld, or their reorg
-        // may need the old ones.
-        if self.ledger.best_header().height > tip && self.receives_blocks(cx.now, peers) {
-            return;
-        }
-
-        let proven =
-            peers.ready().filter(|(_, peer)| !Self::claims_better_chain(peer, &self.ledger));
-        let free =
-            proven.map(|(connection, peer)| (*connection, peer.sync.free_requests(self.body_size)));
-        let mut free: SmallMap<ConnectionId, usize> =
-            free.filter(|(_, slots)| *slots > 0).collect();
-        if free.is_empty() {
-            return;
-        }
-        let window = (HISTORY_BYTES / self.body_size.unwrap_or(EXPECTED_BODY).max(1))
-            .clamp(1, HISTORY_BLOCKS);
-        let missing = self
-            .ledger
-            .missing_history(window)
-            .filter(|(id, height)| *height >= lowest && !self.requests.contains_key(id));
-        let mut requests = Vec::new();
-        for (id, height) in missing {
-            let has_refused = |connection| {
-                self.refusals.get(&id).is_some_and(|refusals| refusals.contains_key(connection))
-            };
-            let able = free.iter_mut().filter(|(connection, _)| !has_refused(*connection));
-            let Some((connection, slots)) =
-                able.max_by_key(|(connection, slots)| (**slots, Reverse(**connection)))
-            else {
-                continue;
-            };
-            let connection = *connection;
-            *slots -= 1;
-            if *slots == 0 {
-                free.remove(&connection);
-            }
-            requests.push((connection, id, height));
-            if free.is_empty() {
-                break;
-            }
-        }
-        for (connection, id, height) in requests {
-            self.request_body(cx, peers, connection, id, height);
-        }
-    }
 }
 
 /// Answers a request for a part of a state.
 pub(crate) fn answer_state_part(sync: &Synchronizer, block: BlockId, prefix: Prefix) -> Message {
-    let part = sync
-        .ledger
-        .state_after(&block)
-        .filter(|_| sync.ledger.is_valid(&block))
-        .and_then(|state| state.part(&prefix));
+    let part = match sync.ledger.state_after(&block) {
+        Some(state) if sync.ledger.is_valid(&block) => state.part(&prefix),
+        _ => None,
+    };
     let (children, accounts) = match part {
         None => return Message::NotFound { ids: vec![Hash256(block.0)] },
         Some(StatePart::Children(children)) => (children, Vec::new()),

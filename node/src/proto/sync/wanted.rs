@@ -141,7 +141,9 @@ impl Synchronizer {
         mut next: BlockId,
     ) -> Result<BlockId, RefusalReason> {
         let (ledger, headers) = (&mut self.ledger, &self.search.headers);
-        while let Some(header) = headers.get(&next).filter(|_| ledger.header(&next).is_none()) {
+        while let Some(header) = headers.get(&next)
+            && ledger.header(&next).is_none()
+        {
             if ledger.is_rival(&next, header) {
                 return Err(RefusalReason::Rival);
             }
@@ -179,8 +181,8 @@ impl Synchronizer {
             .flatten()
             .filter(|id| searches && self.ledger.header(id).is_none());
         for id in unknown.copied().chain(self.ledger.lost_bodies()).collect::<SmallSet<_>>() {
-            if let Some(connection) =
-                self.source_of(peers, &id).filter(|_| !self.requests.contains_key(&id))
+            if !self.requests.contains_key(&id)
+                && let Some(connection) = self.source_of(peers, &id)
             {
                 self.expect_body(cx, peers, connection, id);
                 peers.send(cx, connection, Message::GetBlock { id });
@@ -191,11 +193,8 @@ impl Synchronizer {
     /// Returns the peer to ask next for a block: one that is known to have it, or else the one that
     /// last sent a new block.
     fn source_of(&self, peers: &Peers, id: &BlockId) -> Option<ConnectionId> {
-        let has_refused = |connection| {
-            self.refusals.get(id).is_some_and(|refusals| refusals.contains_key(connection))
-        };
         let able = peers.ready().filter(|(connection, peer)| {
-            !has_refused(*connection) && peer.sync.free_requests(self.body_size) > 0
+            !self.has_refused(id, connection) && peer.sync.free_requests(self.body_size) > 0
         });
         let best = able.max_by_key(|(connection, peer)| {
             (

@@ -1,0 +1,73 @@
+//! Backfills old blocks: those before the snapshot that the node started from, and those that the
+//! store has lost. They are requested only while no newer blocks are arriving.
+
+use super::Synchronizer;
+use super::body_sources::Assignment;
+use crate::proto::ConnectionId;
+use crate::proto::context::Context;
+use crate::proto::limits::{EXPECTED_BODY, HISTORY_BLOCKS, HISTORY_BYTES};
+use crate::proto::peers::Peers;
+use crate::small_map::SmallMap;
+use std::cmp::Reverse;
+
+impl Synchronizer {
+    /// Requests blocks that the store has lost and those before the snapshot, the newest first.
+    pub(super) fn request_history(&mut self, cx: &mut Context, peers: &mut Peers) {
+        let tip = self.ledger.tip().height;
+        let lowest = cx.config.sync.keep_blocks.map_or(1, |keep| (tip + 1).saturating_sub(keep));
+        let lowest = lowest.min(self.ledger.first_kept_block());
+        if self.ledger.first_block() <= lowest.max(1) || cx.now < self.paused_until {
+            return;
+        }
+
+        // Later blocks come first, but only while they arrive: they may be withheld, or their reorg
+        // may need the old ones.
+        if self.ledger.best_header().height > tip && self.receives_blocks(cx.now, peers) {
+            return;
+        }
+
+        for Assignment { connection, id, height } in self.assign_history(peers, lowest) {
+            self.request_body(cx, peers, connection, id, height);
+        }
+    }
+
+    /// Distributes the missing old blocks, down to the height `lowest`, over the peers that have
+    /// proved their chains. Each goes to the peer with the most free request slots.
+    fn assign_history(&self, peers: &Peers, lowest: u64) -> Vec<Assignment> {
+        let mut free: SmallMap<ConnectionId, usize> = peers
+            .ready()
+            .filter(|(_, peer)| !Self::claims_better_chain(peer, &self.ledger))
+            .map(|(connection, peer)| (*connection, peer.sync.free_requests(self.body_size)))
+            .filter(|(_, slots)| *slots > 0)
+            .collect();
+        if free.is_empty() {
+            return Vec::new();
+        }
+
+        let body_size = self.body_size.unwrap_or(EXPECTED_BODY).max(1);
+        let window = (HISTORY_BYTES / body_size).clamp(1, HISTORY_BLOCKS);
+        let missing = self
+            .ledger
+            .missing_history(window)
+            .filter(|(id, height)| *height >= lowest && !self.requests.contains_key(id));
+
+        let mut assignments = Vec::new();
+        for (id, height) in missing {
+            let best = free
+                .iter_mut()
+                .filter(|(connection, _)| !self.has_refused(&id, connection))
+                .max_by_key(|(connection, slots)| (**slots, Reverse(**connection)));
+            let Some((&connection, slots)) = best else { continue };
+
+            *slots -= 1;
+            if *slots == 0 {
+                free.remove(&connection);
+            }
+            assignments.push(Assignment { connection, id, height });
+            if free.is_empty() {
+                break;
+            }
+        }
+        assignments
+    }
+}
