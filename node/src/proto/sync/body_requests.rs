@@ -40,6 +40,15 @@ pub(super) struct BodyRequest {
     pub(super) partial: Option<Box<PartialBlock>>,
 }
 
+/// The pending request for the block that is validated next.
+struct NextBody {
+    connection: ConnectionId,
+    /// When the block was requested.
+    at: Time,
+    /// How long the request may take before the download counts as stalled.
+    patience: Duration,
+}
+
 impl Synchronizer {
     pub(super) fn request_body(
         &mut self,
@@ -228,19 +237,16 @@ impl Synchronizer {
         id: BlockId,
         connection: ConnectionId,
     ) {
-        let Some(at) = self
-            .requests
-            .get(&id)
-            .filter(|request| request.from == connection)
-            .map(|request| request.at)
-        else {
-            return;
+        let at = match self.requests.get(&id) {
+            Some(request) if request.from == connection => request.at,
+            _ => return,
         };
         let Some(peer) = peers.get(&connection) else { return };
         let oldest = peer.sync.bodies.front().and_then(|id| self.requests.get(id));
         let is_next = !peer.is_sending(cx.now) && oldest.is_none_or(|oldest| oldest.at >= at);
         let Some(request) = self.requests.get_mut(&id) else { return };
         let timeout = request.timeout;
+
         // A slow peer still sends what was requested before. But one that sends only other data
         // does not have the body.
         let silent_since = peer.last_answer(at);
@@ -249,25 +255,19 @@ impl Synchronizer {
         }
         let expected = peer.sync.throughput.time_for(peer.sync.expected_bytes(self.body_size));
         let latest = request.due_since + expected.saturating_mul(LATE_FACTOR).max(ANSWER_TIMEOUT);
+
         // Compares the same sum that the timer is set to. Comparing durations would differ by
         // rounding, and the block would never be requested again.
         let due = (silent_since + timeout).min(latest);
         if cx.now < due {
             return cx.timers.set(due, Timer::Body(id, connection));
         }
+
         let waiting_since = if due == latest { request.due_since } else { silent_since };
         let waited = cx.now.since(waiting_since);
-        let height = self.ledger.header(&id).map_or(0, |header| header.height);
-        let branch = self.ledger.branches().find(|branch| branch.shared_height(&id).is_some());
-        let holds =
-            |branch, peer| held_height(&self.ledger, branch, self.distrust, cx.now)(peer) >= height;
-        let has_other_source = peers.ready().any(|(other, peer)| {
-            let may_have = branch.as_ref().is_some_and(|branch| holds(branch, peer))
-                || peer.sync.knows_block(&id);
-            *other != connection
-                && (may_have || self.search.includes(&id))
-                && peer.sync.free_requests(self.body_size) > 0
-        });
+        let has_other_source = self.has_other_source(peers, &id, connection, cx.now);
+        let Some(request) = self.requests.get_mut(&id) else { return };
+
         // If no peer sends anything, this node's own connection is slow or dead.
         let is_slow = waited < LONGEST_ANSWER_TIMEOUT && !peers.has_received(at);
         let longest = if is_slow { LONGEST_ANSWER_TIMEOUT } else { ANSWER_TIMEOUT };
@@ -275,6 +275,7 @@ impl Synchronizer {
             request.timeout = (timeout * 2).min(longest);
             return cx.timers.set(waiting_since + request.timeout, Timer::Body(id, connection));
         }
+
         // Peers drop blocks that wait for too long on a slow link.
         let is_at_fault = request.counts_against_peer && !peer.has_sent_chunk(at);
         self.give_up(cx, peers, id, connection, waited);
@@ -285,6 +286,20 @@ impl Synchronizer {
             peers.on_request_timeout(cx, connection);
         }
         self.schedule(cx, peers);
+    }
+
+    /// Returns whether any peer other than `late` may have a block, and has room for a request.
+    fn has_other_source(&self, peers: &Peers, id: &BlockId, late: ConnectionId, now: Time) -> bool {
+        let height = self.ledger.header(id).map_or(0, |header| header.height);
+        let branch = self.ledger.branches().find(|branch| branch.shared_height(id).is_some());
+
+        peers.ready().any(|(other, peer)| {
+            let has_branch = branch.as_ref().is_some_and(|branch| {
+                held_height(&self.ledger, branch, self.distrust, now)(peer) >= height
+            });
+            let may_have = has_branch || peer.sync.knows_block(id) || self.search.includes(id);
+            *other != late && may_have && peer.sync.free_requests(self.body_size) > 0
+        })
     }
 
     /// Abandons the request for a late body so that another peer is asked, and shrinks the late
@@ -321,36 +336,7 @@ impl Synchronizer {
     /// Requests the block that is validated next from another peer if it takes much longer than
     /// others. It delays all blocks after it, so it does not get the time that other blocks have.
     pub(super) fn replace_stalled(&mut self, cx: &mut Context, peers: &mut Peers) {
-        loop {
-            let next = self.ledger.best_branch().and_then(|branch| {
-                let (id, height) = branch.missing_bodies(1).next()?;
-                let request = self.requests.get(&id)?;
-                let held = held_height(&self.ledger, &branch, self.distrust, cx.now);
-                // How long the other peers that have it would take for all that this one has to
-                // send.
-                let others = peers
-                    .ready()
-                    .filter(|(other, _)| **other != request.from)
-                    .map(|(_, peer)| peer);
-                // A newcomer answers quickly, but has few of the blocks that would be given up.
-                let others =
-                    others.filter(|peer| !peer.sync.has_shared_within(SHARING_TIMEOUT, cx.now));
-                let measured = others.filter(|peer| {
-                    !peer.sync.withholding && !peer.sync.body_time.is_zero() && held(peer) >= height
-                });
-                let bytes = peers.get(&request.from)?.sync.expected_bytes(self.body_size);
-                let times = measured
-                    .map(|peer| peer.sync.body_time.max(peer.sync.throughput.time_for(bytes)));
-                let (sum, count) =
-                    times.fold((Duration::ZERO, 0), |(sum, count), time| (sum + time, count + 1));
-                let usual = sum.checked_div(count)?;
-                Some((
-                    request.from,
-                    request.at,
-                    (usual * STALL_FACTOR).max(cx.config.timing.shortest_request_timeout()),
-                ))
-            });
-            let Some((connection, at, mut patience)) = next else { return };
+        while let Some(NextBody { connection, at, mut patience }) = self.next_body(cx, peers) {
             if cx.now >= at + patience && !self.is_held_up() {
                 // If all links are slower than before, the other peers are late too.
                 patience = patience.max(self.shortest_wait(cx.now, connection) * STALL_FACTOR);
@@ -362,7 +348,8 @@ impl Synchronizer {
                 }
                 return cx.timers.set(at + patience, Timer::DownloadStall);
             }
-            // Its other blocks will not arrive sooner.
+
+            // The peer's other blocks will not arrive sooner.
             let is_late = |request: &BodyRequest| {
                 request.from == connection && cx.now >= request.at + patience
             };
@@ -376,6 +363,35 @@ impl Synchronizer {
                 self.give_up(cx, peers, id, connection, cx.now.since(at));
             }
         }
+    }
+
+    /// Returns the pending request for the next block to validate, with the time that it may take.
+    /// Returns `None` if there is no such request, or no other peer to compare its peer with.
+    fn next_body(&self, cx: &Context, peers: &Peers) -> Option<NextBody> {
+        let branch = self.ledger.best_branch()?;
+        let (id, height) = branch.missing_bodies(1).next()?;
+        let request = self.requests.get(&id)?;
+        let held = held_height(&self.ledger, &branch, self.distrust, cx.now);
+        let bytes = peers.get(&request.from)?.sync.expected_bytes(self.body_size);
+
+        // Average how long the other peers that have the block would take for all that this one
+        // has to send.
+        let mut total = Duration::ZERO;
+        let mut count = 0;
+        for (other, peer) in peers.ready() {
+            // A newcomer answers quickly, but has few of the blocks that would be given up.
+            if *other == request.from || peer.sync.has_shared_within(SHARING_TIMEOUT, cx.now) {
+                continue;
+            }
+            if !peer.sync.withholding && !peer.sync.body_time.is_zero() && held(peer) >= height {
+                total += peer.sync.body_time.max(peer.sync.throughput.time_for(bytes));
+                count += 1;
+            }
+        }
+        let usual = total.checked_div(count)?;
+
+        let patience = (usual * STALL_FACTOR).max(cx.config.timing.shortest_request_timeout());
+        Some(NextBody { connection: request.from, at: request.at, patience })
     }
 
     /// Returns whether the download is blocked: more blocks are missing, but none may be requested
