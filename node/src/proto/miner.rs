@@ -11,9 +11,9 @@ use super::limits::{
 };
 use super::report::ahead_of_clock;
 use super::timers::Timer;
-use super::{Event, Failure, Output, Time};
+use super::{Event, Failure, Mining, Output, Time};
 use crate::chain::limits::{MAX_FUTURE_MS, MEDIAN_SPAN};
-use crate::chain::{Block, BlockId, Ledger, Mempool, SealKind};
+use crate::chain::{Block, BlockId, Ledger, Mempool, MiningJob, SealKind};
 use crate::small_set::SmallSet;
 use std::time::Duration;
 
@@ -113,6 +113,7 @@ impl Miner {
         let (height, from) = (ledger.tip().height, ledger.difficulty());
         let waiting = self.requested.waiting();
         let is_too_much = self.requests_at_once(ledger, cx.clock(), waiting) < waiting;
+
         let new = RaisedDifficulty {
             from,
             by_requests: false,
@@ -155,9 +156,11 @@ impl Miner {
         if self.requested.waiting() > 0 {
             raised.requested_at = height;
         }
+
         // The difficulty varies by a sixth without requests.
         raised.is_high |= raised.by_requests && difficulty > raised.from.saturating_mul(2);
         let limit = if raised.is_high { raised.from.saturating_mul(3) / 2 } else { raised.from };
+
         // The timestamps of requested blocks alternately lower and raise the difficulty.
         let is_settled = height >= raised.requested_at + MEDIAN_SPAN as u64;
         let is_over = height >= raised.adjusted_at
@@ -166,6 +169,7 @@ impl Miner {
         if is_over {
             self.raised = None;
         }
+
         let interval =
             Duration::from_millis(ledger.spec().block_time_ms.saturating_mul(LOWERING_BLOCK_TIMES));
         let problem = is_high.then(|| {
@@ -228,46 +232,26 @@ impl Miner {
         if let Some(wait) = wait.filter(|wait| !wait.is_zero()) {
             cx.set_timer(wait, Timer::Mine);
         }
-        let is_urgent =
-            self.request.is_some() || self.requested.waiting() > 0 || wait == Some(Duration::ZERO);
+
+        let lowers_difficulty = wait == Some(Duration::ZERO);
+        let is_urgent = self.request.is_some() || self.requested.waiting() > 0 || lowers_difficulty;
         let mining = if is_urgent { Some(URGENT_MINING) } else { cx.config.mining };
-        let Some(mining) = mining.filter(|_| !cx.stopping) else { return self.stop(cx) };
-        if let Some(until) = conditions.catching_up_until {
-            // Mining continues if no more bodies arrive.
-            cx.timers.set(until, Timer::Mine);
-        }
-        let has_waited = self.started.is_some_and(|started| cx.now.since(started) >= MINING_DELAY);
-        let waits_for_peer = !conditions.has_peers && conditions.has_bootstrap && !has_waited;
-        if waits_for_peer && let Some(started) = self.started {
-            cx.timers.set(started + MINING_DELAY, Timer::Mine);
-        }
-        if !is_urgent && (conditions.catching_up_until.is_some() || waits_for_peer) {
+        let Some(mining) = mining else { return self.stop(cx) };
+        if cx.stopping {
             return self.stop(cx);
         }
-        let miner = cx.id.account();
-        let for_protocol = self.request.and_then(|parent| {
-            ledger.requested_mining_job_on(&parent.id(ledger), miner, cx.clock())
-        });
-        let mut job = for_protocol.unwrap_or_else(|| match wait {
-            _ if self.requested.waiting() > 0 => {
-                ledger.requested_mining_job(miner, self.usual_difficulty(ledger), cx.clock())
-            }
-            Some(Duration::ZERO) => {
-                ledger.lowering_mining_job(miner, cx.clock(), LOWERING_BLOCK_TIMES)
-            }
-            _ => ledger.mining_job(miner),
-        });
-        job.clock_skew = job.clock_skew.saturating_add(cx.clock_skew);
-        job.tries_per_second = mining.tries_per_second;
-        // A block on request is searched faster, but with the same plot.
-        job.plot_entries = cx
-            .config
-            .mining
-            .map_or(job.plot_entries, |mining| mining.plot_entries(cx.config.plot_divisor));
+
+        let waits_for_network = self.wait_for_network(cx, conditions);
+        if waits_for_network && !is_urgent {
+            return self.stop(cx);
+        }
+
+        let mut job = self.empty_job(cx, ledger, mining, lowers_difficulty);
         if let Some(ahead) = ahead_of_clock(cx, job.earliest_time) {
             cx.set_timer(ahead.saturating_sub(Duration::from_millis(MAX_FUTURE_MS)), Timer::Mine);
             return self.stop(cx);
         }
+
         (self.is_running, self.renewable) = (true, cx.now);
         if with_transactions {
             job.transactions = mempool.best(ledger.spec().most_transactions());
@@ -282,6 +266,54 @@ impl Miner {
         cx.out.push(Output::Mine(Some(Box::new(job))));
     }
 
+    /// Returns whether ordinary mining has to wait, for a heavier branch or for the first peer, and
+    /// sets the timers that end the wait.
+    fn wait_for_network(&self, cx: &mut Context, conditions: &Conditions) -> bool {
+        if let Some(until) = conditions.catching_up_until {
+            // Mining continues if no more bodies arrive.
+            cx.timers.set(until, Timer::Mine);
+        }
+
+        let has_waited = self.started.is_some_and(|started| cx.now.since(started) >= MINING_DELAY);
+        let waits_for_peer = !conditions.has_peers && conditions.has_bootstrap && !has_waited;
+        if waits_for_peer && let Some(started) = self.started {
+            cx.timers.set(started + MINING_DELAY, Timer::Mine);
+        }
+
+        conditions.catching_up_until.is_some() || waits_for_peer
+    }
+
+    /// Builds the mining job for the next block, without transactions. A protocol's request comes
+    /// first, then a user's, and then a block that lowers the difficulty.
+    fn empty_job(
+        &self,
+        cx: &Context,
+        ledger: &Ledger,
+        mining: Mining,
+        lowers_difficulty: bool,
+    ) -> MiningJob {
+        let miner = cx.id.account();
+        let mut job = if let Some(parent) = self.request
+            && let Some(job) = ledger.requested_mining_job_on(&parent.id(ledger), miner, cx.clock())
+        {
+            job
+        } else if self.requested.waiting() > 0 {
+            ledger.requested_mining_job(miner, self.usual_difficulty(ledger), cx.clock())
+        } else if lowers_difficulty {
+            ledger.lowering_mining_job(miner, cx.clock(), LOWERING_BLOCK_TIMES)
+        } else {
+            ledger.mining_job(miner)
+        };
+
+        job.clock_skew = job.clock_skew.saturating_add(cx.clock_skew);
+        job.tries_per_second = mining.tries_per_second;
+        // A block on request is searched faster, but with the same plot.
+        if let Some(configured) = cx.config.mining {
+            job.plot_entries = configured.plot_entries(cx.config.plot_divisor);
+        }
+        job
+    }
+
     pub(super) fn stop(&mut self, cx: &mut Context) {
         if std::mem::take(&mut self.is_running) {
             cx.out.push(Output::Mine(None));
@@ -290,10 +322,8 @@ impl Miner {
 
     /// Postpones the miner's deadlines by `pause`, a time during which the node wasn't running.
     pub(super) fn extend_deadlines(&mut self, pause: Duration) {
-        [&mut self.renewal, &mut self.due]
-            .into_iter()
-            .flatten()
-            .for_each(|time| *time = *time + pause);
+        self.renewal = self.renewal.map(|time| time + pause);
+        self.due = self.due.map(|time| time + pause);
     }
 
     /// Schedules a new mining template after transactions have arrived, limiting how often it is
