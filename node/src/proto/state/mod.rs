@@ -1,17 +1,25 @@
 //! Owns the components and routes each input to the ones that it concerns.
 //!
-//! `blocks` handles changes of the chain, `commands` carries out commands, `connections` handles
-//! new and ended connections, `messages` checks the rate of messages from peers and dispatches
-//! them, `payments` connects the payments with the relay and the store, `protocols` does so for
-//! custom protocols, `decisions` carries out what they decide about the chain, `repairs` gets back
-//! what gossip has lost, `send_queue` fills a limited uplink, and `behavior` is the interface
-//! through which drivers run a node.
+//! | File | Topic |
+//! |---|---|
+//! | `behavior` | the interface through which drivers run a node |
+//! | `commands` | carries out commands |
+//! | `connections` | opened, failed and closed connections |
+//! | `handshake` | exchanges Hellos, and sets up new peers |
+//! | `messages` | checks the rate of messages from peers, and dispatches them |
+//! | `blocks` | changes of the chain |
+//! | `payments` | connects the payments with the relay and the store |
+//! | `protocols` | connects custom protocols with the chain and the store |
+//! | `decisions` | carries out what custom protocols decide about the chain |
+//! | `repairs` | gets back what gossip has lost |
+//! | `send_queue` | fills a limited uplink |
 
 mod behavior;
 mod blocks;
 mod commands;
 mod connections;
 mod decisions;
+mod handshake;
 mod messages;
 mod payments;
 mod protocols;
