@@ -90,8 +90,17 @@ impl<K: Ord + Copy> List<K> {
     /// Ends a ban whose time is over; with `lift`, any. A lifted ban no longer counts against the
     /// IP address. Returns whether a ban ended.
     fn unban(&mut self, key: &K, lift: bool, now: Time) -> bool {
-        let ban = self.entries.get_mut(key).filter(|ban| ban.active && (lift || now >= ban.until));
-        ban.map(|ban| (ban.active, ban.from) = (false, ban.from.filter(|_| !lift))).is_some()
+        let Some(ban) = self.entries.get_mut(key) else { return false };
+        let ends = ban.active && (lift || now >= ban.until);
+        if !ends {
+            return false;
+        }
+
+        ban.active = false;
+        if lift {
+            ban.from = None;
+        }
+        true
     }
 }
 

@@ -58,8 +58,11 @@ pub(super) fn select_eviction_candidate(
     protect(&mut left, share, |one| one.block.map(Reverse));
     protect(&mut left, share, |one| one.transaction.map(Reverse));
     protect(&mut left, share, |one| (one.reputation > 0).then_some(Reverse(one.reputation)));
+
+    // The remaining properties protect only healthy peers.
     let unhealthy = |one: &Candidate| one.health < UNHEALTHY;
-    protect(&mut left, share, |one| one.rtt.filter(|_| !unhealthy(one)));
+    protect(&mut left, share, |one| if unhealthy(one) { None } else { one.rtt });
+
     let mut oldest: SmallMap<Option<IpAddr>, (Time, ConnectionId)> = SmallMap::new();
     for one in left.iter().filter(|one| !unhealthy(one)) {
         let first = oldest.get_or_insert_with(one.group, || (one.since, one.connection));
@@ -74,8 +77,16 @@ pub(super) fn select_eviction_candidate(
     protect(&mut left, half, |one| (!unhealthy(one)).then_some(one.since));
 
     left.retain(|one| now.since(one.since) >= EVICTION_GRACE);
+    youngest_of_largest_network(&left)
+}
+
+/// Returns the most recently connected candidate in the network group with the most candidates.
+fn youngest_of_largest_network(candidates: &[Candidate]) -> Option<ConnectionId> {
     let mut networks: SmallMap<Option<IpAddr>, Vec<&Candidate>> = SmallMap::new();
-    left.iter().for_each(|one| networks.get_or_default(one.group).push(one));
+    for one in candidates {
+        networks.get_or_default(one.group).push(one);
+    }
+
     let youngest =
         |network: &Vec<&Candidate>| network.iter().map(|one| (one.since, one.connection)).max();
     let largest = networks.values().max_by_key(|network| (network.len(), youngest(network)))?;

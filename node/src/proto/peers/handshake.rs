@@ -68,19 +68,19 @@ impl Peers {
     /// count. Returns whether the `new` connection stays.
     fn close_duplicate(&mut self, cx: &mut Context, new: ConnectionId) -> bool {
         let Some(peer) = self.get(&new) else { return false };
-        let (id, direction) = (peer.id, peer.direction);
-        let old = self.iter().find(|(connection, peer)| {
-            **connection != new && peer.id == id && peer.is_known_permanent()
+        let id = peer.id;
+        let duplicate = self.iter().find(|(connection, other)| {
+            **connection != new && other.id == id && other.is_known_permanent()
         });
+        let Some((&old, old_peer)) = duplicate else { return true };
+
         let overdue_after = cx.config.timing.ping.min(cx.config.timing.pong);
-        let is_dead = |peer: &Peer| {
-            peer.ping.is_overdue(cx.now, overdue_after)
-                || peer.ping.silence(cx.now, peer.times.received) > SIGN_OF_LIFE
-        };
-        let old = old.map(|(connection, peer)| (*connection, peer.direction, is_dead(peer)));
-        let Some((old, old_direction, overdue)) = old else { return true };
-        let dialed_by_smaller = |direction| (direction == Direction::Outbound) == (cx.id < id);
-        let new_stays = overdue || (direction != old_direction && dialed_by_smaller(direction));
+        let is_old_dead = old_peer.ping.is_overdue(cx.now, overdue_after)
+            || old_peer.ping.silence(cx.now, old_peer.times.received) > SIGN_OF_LIFE;
+        let is_dialed_by_smaller = (peer.direction == Direction::Outbound) == (cx.id < id);
+        let new_stays =
+            is_old_dead || (peer.direction != old_peer.direction && is_dialed_by_smaller);
+
         let (closed, kept) = if new_stays { (old, new) } else { (new, old) };
         tracing::debug!(?closed, ?kept, peer = %id, "two connections with one peer");
         self.disconnect(cx, closed, DisconnectReason::Duplicate);
@@ -104,6 +104,7 @@ impl Peers {
         let (lowest, highest) = (hello.version_lowest, hello.version_highest);
         let common = highest.min(VERSION_HIGHEST);
         let is_visitor = peer.direction == Direction::Inbound && realm::is_visitor(cx, hello);
+
         let refusal = if hello.node != peer.id {
             let text = "the node id is not the authenticated one";
             Some((ErrorCode::WrongIdentity, text.to_owned(), DisconnectReason::WrongIdentity))
@@ -138,6 +139,13 @@ impl Peers {
             self.close(cx, connection, CloseReason::Graceful(reason));
             return None;
         }
+
+        self.warn_of_clock_difference(cx, hello);
+        Some(common)
+    }
+
+    /// Warns, though not too often, if the clock in a peer's Hello is far from this node's.
+    fn warn_of_clock_difference(&mut self, cx: &mut Context, hello: &Hello) {
         let difference = hello.time.abs_diff(cx.clock());
         if difference > CLOCK_WARNING
             && let Some(more) = self.clock_warnings.check(cx.now)
@@ -149,7 +157,6 @@ impl Peers {
                  clocks"
             ));
         }
-        Some(common)
     }
 
     pub(crate) fn on_handshake_timer(&mut self, cx: &mut Context, connection: ConnectionId) {

@@ -351,7 +351,9 @@ impl Peers {
     ) {
         let open = self.connections.iter().filter(|(_, peer)| !peer.is_closing() && matches(peer));
         let open: Vec<_> = open.map(|(connection, _)| *connection).collect();
-        open.into_iter().for_each(|connection| self.disconnect(cx, connection, reason.clone()));
+        for connection in open {
+            self.disconnect(cx, connection, reason.clone());
+        }
     }
 
     /// Returns the number of outbound slots in use.

@@ -103,7 +103,7 @@ impl Peers {
         }
         // A peer with a negative reputation cannot evict another one.
         let may_evict = cx.config.max_inbound > 0 && self.reputations.value(&peer.id, cx.now) >= 0;
-        if let Some(other) = self.eviction_candidate(cx.now).filter(|_| may_evict) {
+        if may_evict && let Some(other) = self.eviction_candidate(cx.now) {
             cx.metrics.count(Metric::Evicted);
             self.disconnect(cx, other, DisconnectReason::Evicted);
             return true;
