@@ -68,39 +68,13 @@ impl Report {
             max_peers: cx.config.max_outbound + cx.config.max_inbound,
             mining: cx.config.mining.map(|mining| mining.tries_per_second),
         });
-        let stored = |height| {
-            let id = ledger.at_height(height)?;
-            let (transactions, size) =
-                ledger.body(&id).map_or((0, 0), |block| (block.transactions.len(), block.size()));
-            ledger.header(&id).map(|header| StoredBlock {
-                id,
-                parent: header.parent,
-                height,
-                miner: header.miner,
-                difficulty: header.difficulty,
-                age: cx.age(header),
-                transactions,
-                size,
-                header: Some(header.into()),
-            })
-        };
-        let blocks: Vec<_> = (tip.height.saturating_sub(REPORTED_BLOCKS) + 1..=tip.height)
-            .filter_map(stored)
-            .collect();
-        if !blocks.is_empty() {
-            let bodies: Vec<_> = blocks.iter().filter_map(|block| ledger.body(&block.id)).collect();
-            cx.event(Event::StoredBlocks { blocks });
-            if cx.config.reports_transfers {
-                bodies.iter().for_each(|block| report_transfers(cx, block));
-            }
+        report_stored_blocks(cx, ledger);
+        if let Some(block) = ledger.final_block() {
+            cx.event(Event::Finalized { id: block.id, height: block.height });
         }
-        ledger
-            .final_block()
-            .into_iter()
-            .for_each(|block| cx.event(Event::Finalized { id: block.id, height: block.height }));
-        [Counters::Traffic, Counters::Statistics]
-            .into_iter()
-            .for_each(|counters| set_report_timer(cx, counters));
+
+        set_report_timer(cx, Counters::Traffic);
+        set_report_timer(cx, Counters::Statistics);
         cx.set_timer(stall_time(ledger).1, Timer::ChainStall);
     }
 
@@ -253,6 +227,42 @@ impl Report {
         }
         cx.set_timer(STALLED, Timer::ChainStall);
     }
+}
+
+/// Reports the latest blocks of the stored chain, and their transfers if those are wanted.
+fn report_stored_blocks(cx: &mut Context, ledger: &Ledger) {
+    let tip = ledger.tip().height;
+    let heights = tip.saturating_sub(REPORTED_BLOCKS) + 1..=tip;
+    let blocks: Vec<_> = heights.filter_map(|height| stored_block(cx, ledger, height)).collect();
+    if blocks.is_empty() {
+        return;
+    }
+
+    let bodies: Vec<_> = blocks.iter().filter_map(|block| ledger.body(&block.id)).collect();
+    cx.event(Event::StoredBlocks { blocks });
+    if cx.config.reports_transfers {
+        for block in &bodies {
+            report_transfers(cx, block);
+        }
+    }
+}
+
+/// Describes the main chain's block at `height`, for [`Event::StoredBlocks`].
+fn stored_block(cx: &Context, ledger: &Ledger, height: u64) -> Option<StoredBlock> {
+    let id = ledger.at_height(height)?;
+    let body = ledger.body(&id);
+    let header = ledger.header(&id)?;
+    Some(StoredBlock {
+        id,
+        parent: header.parent,
+        height,
+        miner: header.miner,
+        difficulty: header.difficulty,
+        age: cx.age(header),
+        transactions: body.as_ref().map_or(0, |block| block.transactions.len()),
+        size: body.as_ref().map_or(0, |block| block.size()),
+        header: Some(header.into()),
+    })
 }
 
 /// Returns up to `limit` entries of the address book. The book only tracks the connections that the
