@@ -58,7 +58,8 @@ impl Barrier {
             out.push(output);
         }
         if store_fails {
-            (self.held, self.messages) = Default::default();
+            self.held = VecDeque::new();
+            self.messages = 0;
         }
     }
 }

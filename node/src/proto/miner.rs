@@ -110,7 +110,8 @@ impl Miner {
             );
         }
         self.requested.add();
-        let (height, from) = (ledger.tip().height, ledger.difficulty());
+        let height = ledger.tip().height;
+        let from = ledger.difficulty();
         let waiting = self.requested.waiting();
         let is_too_much = self.requests_at_once(ledger, cx.clock(), waiting) < waiting;
 
@@ -152,7 +153,8 @@ impl Miner {
         conditions: &Conditions,
     ) -> Option<Duration> {
         let raised = self.raised.as_mut()?;
-        let (height, difficulty) = (ledger.tip().height, ledger.difficulty());
+        let height = ledger.tip().height;
+        let difficulty = ledger.difficulty();
         if self.requested.waiting() > 0 {
             raised.requested_at = height;
         }
@@ -252,7 +254,8 @@ impl Miner {
             return self.stop(cx);
         }
 
-        (self.is_running, self.renewable) = (true, cx.now);
+        self.is_running = true;
+        self.renewable = cx.now;
         if with_transactions {
             job.transactions = mempool.best(ledger.spec().most_transactions());
             self.renewable = cx.now + TEMPLATE_RENEWAL;

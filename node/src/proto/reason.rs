@@ -382,7 +382,8 @@ pub struct Refusal {
 
 impl std::fmt::Display for Refusal {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        let (id, reason) = (self.id.short(), self.reason);
+        let id = self.id.short();
+        let reason = self.reason;
         match self.decision {
             Decision::Finalize => write!(f, "refused to make block {id} final: {reason}"),
             Decision::Build => write!(f, "refused to build on block {id}: {reason}"),

@@ -92,9 +92,11 @@ impl Report {
         };
         self.transactions =
             (self.transactions + count(connected)).saturating_sub(count(disconnected));
-        (self.tip_since, self.stall) = (cx.now, None);
+        self.tip_since = cx.now;
+        self.stall = None;
         let tip = ledger.tip();
-        let (balance, transactions) = (balance(cx.id, ledger), self.transactions);
+        let balance = balance(cx.id, ledger);
+        let transactions = self.transactions;
         cx.event(Event::TipChanged { id: tip.id, height: tip.height, balance, transactions });
     }
 
@@ -193,7 +195,8 @@ impl Report {
             unstored: self.unstored,
         });
         peers.report_health(cx);
-        let (known, tried) = (discovery.book.len(), discovery.book.tried());
+        let known = discovery.book.len();
+        let tried = discovery.book.tried();
         let connectivity = Event::Connectivity { known, tried, counts: cx.metrics.named() };
         if self.connectivity.as_ref() != Some(&connectivity) {
             self.connectivity = Some(connectivity.clone());
@@ -212,7 +215,8 @@ impl Report {
         if is_syncing {
             return cx.set_timer(STALLED, Timer::ChainStall);
         }
-        let (spec, job) = (ledger.spec(), ledger.mining_job(cx.id.account()));
+        let spec = ledger.spec();
+        let job = ledger.mining_job(cx.id.account());
         let takes_hashes = spec.seal == SealKind::Work && spec.more_streams.is_empty();
         let ahead = ahead_of_clock(cx, job.earliest_time)
             .map(|ahead| Duration::from_secs(ahead.as_secs().div_ceil(60) * 60));

@@ -78,8 +78,8 @@ pub(crate) fn subnet(ip: IpAddr) -> Option<IpAddr> {
 /// length.
 pub(crate) fn span(ip: IpAddr, [v4, v6]: Prefix) -> (SocketAddr, SocketAddr) {
     let length = if ip.to_canonical().is_ipv4() { 96 + v4 } else { v6 };
-    let (bits, rest) =
-        (u128::from_be_bytes(mapped(ip)), u128::MAX.checked_shr(length).unwrap_or(0));
+    let bits = u128::from_be_bytes(mapped(ip));
+    let rest = u128::MAX.checked_shr(length).unwrap_or(0);
     let address = |bits, port| canonical((Ipv6Addr::from_bits(bits), port).into());
     (address(bits & !rest, 0), address(bits | rest, u16::MAX))
 }

@@ -137,7 +137,8 @@ impl Storage {
     }
 
     fn problem(&self, error: &str) -> String {
-        let (count, seconds) = (self.unconfirmed.len(), STORE_RETRY.as_secs());
+        let count = self.unconfirmed.len();
+        let seconds = STORE_RETRY.as_secs();
         let protocols = self
             .barrier
             .pending()

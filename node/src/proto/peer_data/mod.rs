@@ -292,7 +292,9 @@ impl PeerSync {
     /// Records the tip, height and work that the peer reported in its handshake, and opens its
     /// download window.
     pub(crate) fn on_hello(&mut self, hello: &Hello, config: &config::Sync) {
-        (self.height, self.work, self.best_known) = (hello.height, hello.work, Some(hello.tip));
+        self.height = hello.height;
+        self.work = hello.work;
+        self.best_known = Some(hello.tip);
         self.work_at_handshake = hello.work;
         self.open_window(hello, config);
         self.note_block(hello.tip);
@@ -381,7 +383,8 @@ impl Throughput {
         self.time += now.since(self.last.max(requested));
         self.last = now;
         while self.time > THROUGHPUT_MEMORY {
-            (self.bytes, self.time) = (self.bytes / 2, self.time / 2);
+            self.bytes = self.bytes / 2;
+            self.time = self.time / 2;
         }
     }
 

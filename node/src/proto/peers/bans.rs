@@ -53,7 +53,8 @@ impl<K: Ord + Copy> List<K> {
         if self.entries.len() >= BANS && !self.entries.contains_key(&key) {
             self.drop_oldest();
         }
-        let (now, durations) = (cx.now, cx.config.timing.bans);
+        let now = cx.now;
+        let durations = cx.config.timing.bans;
         let new = Ban { since: now, until: now, active: false, steps: 0, reason, from: None };
         let ban = self.entries.get_or_insert_with(key, || new);
         let time = time.unwrap_or_else(|| {
@@ -65,9 +66,11 @@ impl<K: Ord + Copy> List<K> {
         if reason != BanReason::UserRequest && ban.by_user() && now < ban.until {
             ban.until = ban.until.max(now + time);
         } else {
-            (ban.until, ban.reason) = (now + time, reason);
+            ban.until = now + time;
+            ban.reason = reason;
         }
-        (ban.since, ban.active) = (now, true);
+        ban.since = now;
+        ban.active = true;
         ban.until.since(now)
     }
 

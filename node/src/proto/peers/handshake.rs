@@ -101,7 +101,8 @@ impl Peers {
         chosen: Option<u16>,
     ) -> Option<u16> {
         let peer = self.get(&connection)?;
-        let (lowest, highest) = (hello.version_lowest, hello.version_highest);
+        let lowest = hello.version_lowest;
+        let highest = hello.version_highest;
         let common = highest.min(VERSION_HIGHEST);
         let is_visitor = peer.direction == Direction::Inbound && realm::is_visitor(cx, hello);
 

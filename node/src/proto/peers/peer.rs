@@ -301,7 +301,8 @@ impl Peer {
 
     /// Records that a chunk of a long message arrived from the peer.
     pub(crate) fn note_chunk(&mut self, now: Time) {
-        (self.times.received, self.times.chunk) = (now, Some(now));
+        self.times.received = now;
+        self.times.chunk = Some(now);
     }
 
     /// Returns when an answer, or a chunk of one, last arrived from the peer, but no earlier than

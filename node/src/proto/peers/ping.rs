@@ -83,7 +83,8 @@ impl PingState {
 
     pub(super) fn extend_deadlines(&mut self, pause: Duration) {
         if let Some(ping) = &mut self.pending {
-            (ping.at, ping.deadline) = (ping.at + pause, ping.deadline + pause);
+            ping.at = ping.at + pause;
+            ping.deadline = ping.deadline + pause;
         }
         self.expected = self.expected.map(|expected| expected + pause);
         self.given_up = self.given_up + pause;
@@ -136,7 +137,8 @@ impl Peers {
 
     /// Pings all peers, and schedules the next pings.
     pub(crate) fn on_ping_timer(&mut self, cx: &mut Context) {
-        let (now, interval) = (cx.now, cx.config.timing.ping);
+        let now = cx.now;
+        let interval = cx.config.timing.ping;
         let mut answered = Vec::with_capacity(self.connections.len());
         self.ping_timers.pings = false;
         for (connection, peer) in self.connections.iter_mut().filter(|(_, peer)| peer.is_ready()) {
@@ -160,7 +162,9 @@ impl Peers {
     }
 
     fn ping_now(&mut self, cx: &mut Context, to: Vec<ConnectionId>) {
-        let (nonce, at, deadline) = (cx.rng.next_u64(), cx.now, cx.now + cx.config.timing.pong);
+        let nonce = cx.rng.next_u64();
+        let at = cx.now;
+        let deadline = cx.now + cx.config.timing.pong;
         for connection in &to {
             let Some(peer) = self.connections.get_mut(connection) else { continue };
             peer.ping.sent = at;
@@ -352,7 +356,8 @@ impl Peers {
         } else if waited < least + LONGEST_PONG && ping.received < received {
             // On a slow connection, the pong waits behind what the peer sends, or behind this
             // node's download from others.
-            (ping.received, ping.deadline) = (received, cx.now + least);
+            ping.received = received;
+            ping.deadline = cx.now + least;
         } else {
             self.close(cx, connection, CloseReason::Abrupt(DisconnectReason::PingTimeout(waited)));
         }

@@ -124,7 +124,8 @@ impl Peers {
         if cx.stopping {
             return;
         }
-        let (taken, limit) = (self.slot_holders().count(), cx.config.connection_limits().1);
+        let taken = self.slot_holders().count();
+        let limit = cx.config.connection_limits().1;
         self.slots.is_scarce = taken > 0 && taken * 100 >= limit * SCARCE_PERCENT;
         let full = taken >= limit && self.eviction_candidate(cx.now).is_none();
         let last = &mut self.slots.admission;
@@ -188,7 +189,8 @@ impl Peers {
     /// many. It needs no slot, but there are limits per node, per subnet and in total.
     pub(crate) fn accept_query(&mut self, cx: &mut Context, connection: ConnectionId) {
         let Some(peer) = self.get(&connection) else { return };
-        let (id, network) = (peer.id, subnet(peer.address.ip()));
+        let id = peer.id;
+        let network = subnet(peer.address.ip());
         let same_subnet = |peer: &Peer| network.is_some() && subnet(peer.address.ip()) == network;
         let accepted = self.make_room_for_query(cx, |peer| peer.id == id, 1)
             && self.make_room_for_query(cx, same_subnet, INBOUND_QUERIES_PER_SUBNET)

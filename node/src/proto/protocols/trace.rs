@@ -127,12 +127,13 @@ impl MessageStep {
     /// Returns the event that reports a traced datagram as lost or duplicated, given how many
     /// `copies` its link delivers. Returns `None` for exactly one copy, or if it isn't traced.
     pub(crate) fn of_datagram(number: Option<u64>, copies: usize, is_cut: bool) -> Option<Event> {
-        let (number, reason) =
-            (number?, if is_cut { MessageLoss::Cut } else { MessageLoss::Dropped });
-        (copies != 1).then(|| {
-            if copies == 0 { Self::Lost { number, reason } } else { Self::Duplicated { number } }
-                .into()
-        })
+        let number = number?;
+        let reason = if is_cut { MessageLoss::Cut } else { MessageLoss::Dropped };
+        match copies {
+            0 => Some(Self::Lost { number, reason }.into()),
+            1 => None,
+            _ => Some(Self::Duplicated { number }.into()),
+        }
     }
 }
 

@@ -129,7 +129,9 @@ impl Relay {
             // later ones in full.
             peer.relay.push.announce_only = false;
         }
-        let (mut requested, mut found, mut missing) = (BTreeSet::new(), Vec::new(), Vec::new());
+        let mut requested = BTreeSet::new();
+        let mut found = Vec::new();
+        let mut missing = Vec::new();
         for id in ids.iter().filter(|id| requested.insert(**id)) {
             match mempool.get(id) {
                 Some(transaction) => found.push(*transaction),
@@ -242,7 +244,9 @@ impl Relay {
                 }
             }
         }
-        if let Some(connection) = from.filter(|_| !accepted.is_empty()) {
+        if let Some(connection) = from
+            && !accepted.is_empty()
+        {
             peers.reward(cx, connection, Contribution::Transactions(accepted.len()));
         }
         self.announce(cx, peers, mempool, &accepted, origin);

@@ -208,7 +208,8 @@ impl State {
 
     pub(super) fn on_mined(&mut self, block: &Arc<Block>) {
         // A block on any other parent is stale, because the tip has changed since.
-        let (ledger, parent) = (&self.sync.ledger, &block.header.parent);
+        let ledger = &self.sync.ledger;
+        let parent = &block.header.parent;
         if *parent == ledger.tip().id || self.miner.is_requested(ledger, parent) {
             self.add_own_block(block);
         }

@@ -182,8 +182,8 @@ impl State {
         peers.update_shortage(cx);
         peers.update_admission(cx);
         peer.report_messages(cx, connection);
-        let (query, traffic) =
-            (peer.purpose == Purpose::InboundQuery, peer.traffic(cx, connection));
+        let query = peer.purpose == Purpose::InboundQuery;
+        let traffic = peer.traffic(cx, connection);
         cx.event(Event::Disconnected {
             connection,
             peer: peer.id,

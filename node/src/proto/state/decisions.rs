@@ -79,7 +79,8 @@ impl State {
     fn follow_candidates(&mut self) -> Vec<BlockId> {
         let mut wanted = Vec::new();
         while let Some(&(id, decision)) = self.decisions.candidates.get(wanted.len()) {
-            let (position, ledger) = (wanted.len(), &self.sync.ledger);
+            let position = wanted.len();
+            let ledger = &self.sync.ledger;
             let readiness = if decision == Decision::Fetch {
                 ledger.has_validated(&id)
             } else {
@@ -126,7 +127,8 @@ impl State {
     /// Advances a protocol's request to build a block, and returns the block that it is still
     /// waiting for, if any.
     fn follow_request(&mut self) -> Option<BlockId> {
-        let (request, ledger) = (self.decisions.request?, &self.sync.ledger);
+        let request = self.decisions.request?;
+        let ledger = &self.sync.ledger;
         let id = match request {
             BlockRequest::Mining(parent) => parent.id(ledger),
             BlockRequest::Validating(id) => id,

@@ -69,7 +69,9 @@ impl State {
     pub(super) fn on_handshake_message(&mut self, connection: ConnectionId, message: &Message) {
         let Self { cx, peers, discovery, .. } = self;
         let Some(peer) = peers.get(&connection) else { return };
-        let (direction, purpose, address) = (peer.direction, peer.purpose, peer.address);
+        let direction = peer.direction;
+        let purpose = peer.purpose;
+        let address = peer.address;
         if peer.id == cx.id {
             // A node sends nothing to itself, so this is another one.
             return peers.close(
@@ -165,8 +167,9 @@ impl State {
             listens.set_port(hello.port);
             peer.listens = Some(listens);
         }
-        let (id, direction, address) =
-            (peer.id, peer.direction, peer.listens.unwrap_or(peer.address));
+        let id = peer.id;
+        let direction = peer.direction;
+        let address = peer.listens.unwrap_or(peer.address);
 
         // A visitor would refuse whoever learned its address and dialed it.
         if !is_visitor {

@@ -282,7 +282,9 @@ impl State {
     /// process). They would all seem missed, and peers would be penalized for that.
     fn postpone_after_pause(&mut self) {
         if let Some(pause) = self.cx.timers.postpone_after_pause(self.cx.now, OWN_PAUSE) {
-            self.peers.iter_mut().for_each(|(_, peer)| peer.extend_deadlines(pause));
+            for (_, peer) in self.peers.iter_mut() {
+                peer.extend_deadlines(pause);
+            }
             self.sync.extend_deadlines(pause);
             self.relay.gossip.fetcher.extend_deadlines(pause);
             self.protocols.gossip_mut().fetcher.extend_deadlines(pause);
@@ -298,7 +300,9 @@ impl State {
             if closed.is_empty() {
                 return;
             }
-            closed.into_iter().for_each(|connection| self.release_requests(connection));
+            for connection in closed {
+                self.release_requests(connection);
+            }
         }
     }
 
@@ -538,14 +542,17 @@ impl State {
             ("bans of node ids", banned_peers, BANS),
             ("bans of addresses", banned_addresses, BANS),
         ];
-        let sizes = sizes
+
+        let exceeded = sizes
             .into_iter()
             .chain(self.relay.sizes(&self.peers))
-            .chain(self.sync.sizes(&self.peers, &self.cx.config.sync));
-        let sizes =
-            sizes.chain(self.discovery.sizes(&self.peers)).chain(self.traversal.sizes(&self.cx));
-        let sizes = sizes.chain(self.relay.gossip.sizes()).chain(self.protocols.gossip().sizes());
-        let exceeded = sizes.chain(self.payments.sizes()).find(|(_, count, limit)| count > limit);
+            .chain(self.sync.sizes(&self.peers, &self.cx.config.sync))
+            .chain(self.discovery.sizes(&self.peers))
+            .chain(self.traversal.sizes(&self.cx))
+            .chain(self.relay.gossip.sizes())
+            .chain(self.protocols.gossip().sizes())
+            .chain(self.payments.sizes())
+            .find(|(_, count, limit)| count > limit);
         exceeded.map(|(what, count, limit)| format!("{count} {what}, the limit is {limit}"))
     }
 

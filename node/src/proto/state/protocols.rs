@@ -37,7 +37,9 @@ impl State {
     /// add more outputs.
     fn follow_chain_with_protocols(&mut self, mut position: usize) {
         while !self.cx.stopping {
-            self.protocols.take_requests().into_iter().for_each(|command| self.on_command(command));
+            for command in self.protocols.take_requests() {
+                self.on_command(command);
+            }
             if position == self.cx.out.len() {
                 return;
             }

@@ -102,10 +102,11 @@ impl Synchronizer {
         else {
             return;
         };
-        let Some(peer) = peers.get_mut(&connection).filter(|_| !self.ledger.is_known_rival(id))
-        else {
+        if self.ledger.is_known_rival(id) {
             return;
-        };
+        }
+        let Some(peer) = peers.get_mut(&connection) else { return };
+
         if peer.sync.side == Side::Rival
             && self.ledger.final_block().is_some_and(|block| height >= block.height)
         {

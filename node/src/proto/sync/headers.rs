@@ -381,7 +381,8 @@ impl Synchronizer {
             // block for long.
             for (_, _, connection) in offering.iter().take(offering.len().div_ceil(2)) {
                 if let Some(peer) = peers.get_mut(connection) {
-                    (peer.sync.best_known, peer.sync.work) = (None, 0);
+                    peer.sync.best_known = None;
+                    peer.sync.work = 0;
                 }
             }
             self.prune_headers(peers);

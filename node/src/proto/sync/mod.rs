@@ -337,7 +337,9 @@ impl Synchronizer {
     /// Extends the deadlines of all body requests by `pause`, a time during which this node wasn't
     /// running.
     pub(crate) fn extend_deadlines(&mut self, pause: Duration) {
-        self.requests.values_mut().for_each(|request| request.at = request.at + pause);
+        for request in self.requests.values_mut() {
+            request.at = request.at + pause;
+        }
     }
 
     /// Returns the name, current size and limit of each of the synchronizer's bounded collections.

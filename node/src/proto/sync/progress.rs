@@ -178,7 +178,8 @@ impl Synchronizer {
                 }
             }
         }
-        let (mut requested, mut downloaded) = (Vec::new(), Vec::new());
+        let mut requested = Vec::new();
+        let mut downloaded = Vec::new();
         for (height, has_body) in heights {
             add_height(if has_body { &mut downloaded } else { &mut requested }, height);
         }

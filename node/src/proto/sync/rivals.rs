@@ -22,7 +22,10 @@ fn note_rival(sync: &mut PeerSync, now: Time) {
         sync.refused = None;
         sync.next_weighing = now + RIVAL_WEIGHING;
     }
-    (sync.work, sync.best_known, sync.claimed_tip, sync.low_work) = (0, None, None, None);
+    sync.work = 0;
+    sync.best_known = None;
+    sync.claimed_tip = None;
+    sync.low_work = None;
     sync.flow.stall();
     sync.is_due_for_headers = false;
 }

@@ -75,7 +75,8 @@ impl Synchronizer {
                 return false;
             };
             let state = PartialState::new(root);
-            let (requests, excluded) = (SmallMap::new(), SmallSet::new());
+            let requests = SmallMap::new();
+            let excluded = SmallSet::new();
             self.state_download =
                 Some(StateDownload { block, state, requests, excluded, last_part: cx.now });
             cx.set_timer(STATE_PART_TIMEOUT, Timer::StateParts);
@@ -103,7 +104,8 @@ impl Synchronizer {
     }
 
     fn end_snapshot(&mut self) {
-        (self.uses_snapshot, self.state_download) = (false, None);
+        self.uses_snapshot = false;
+        self.state_download = None;
         self.ledger.set_snapshot_search(false);
     }
 

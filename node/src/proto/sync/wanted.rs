@@ -140,7 +140,8 @@ impl Synchronizer {
         target: BlockId,
         mut next: BlockId,
     ) -> Result<BlockId, RefusalReason> {
-        let (ledger, headers) = (&mut self.ledger, &self.search.headers);
+        let ledger = &mut self.ledger;
+        let headers = &self.search.headers;
         while let Some(header) = headers.get(&next)
             && ledger.header(&next).is_none()
         {
