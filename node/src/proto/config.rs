@@ -633,7 +633,7 @@ impl Default for Config {
 /// The speed at which a node mines.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub struct Mining {
-    /// Hashes per second.
+    /// The mining speed in hashes per second.
     pub tries_per_second: u64,
 }
 

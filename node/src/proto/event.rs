@@ -479,9 +479,9 @@ pub enum Event {
         peers: Vec<PeerTraffic>,
         /// The number of received messages and announcements without new content, since the start.
         duplicates: u64,
-        /// Transactions in the mempool.
+        /// The number of transactions in the mempool.
         mempool: usize,
-        /// Bytes of the mempool.
+        /// The size of the mempool in bytes.
         mempool_bytes: usize,
         /// Messages sent and received since the start, by kind and in the order of the kinds'
         /// codes.
@@ -521,13 +521,13 @@ pub enum Event {
     Statistics {
         /// Height of the main chain.
         blocks: u64,
-        /// Transactions on the main chain.
+        /// The number of transactions on the main chain.
         transactions: u64,
         /// Balance of this node's account, in the smallest unit.
         balance: u64,
-        /// Peers whose handshake completed.
+        /// The number of peers whose handshake has completed.
         peers: usize,
-        /// Transactions in the mempool.
+        /// The number of transactions in the mempool.
         mempool: usize,
         /// The number of blocks waiting to be written because the store has failed.
         #[serde(default, skip_serializing_if = "is_zero")]
@@ -636,7 +636,7 @@ pub enum Event {
     ProtocolFailed {
         /// The name of the failed protocol.
         protocol: String,
-        /// What went wrong, in one line.
+        /// A one-line description of the protocol's failure.
         text: String,
         /// Further lines about the failure, such as a traceback.
         details: String,

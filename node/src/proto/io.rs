@@ -64,7 +64,7 @@ pub enum Command {
     Submit(Box<Transaction>),
     /// Publishes a message to all nodes that run a protocol.
     Publish {
-        /// The name of the protocol.
+        /// The name of the custom protocol to publish the message for.
         topic: String,
         /// The name of the message within the protocol.
         kind: String,
@@ -75,7 +75,7 @@ pub enum Command {
     Send {
         /// The peer to send the message to.
         to: NodeId,
-        /// The name of the protocol.
+        /// The name of the custom protocol that the message belongs to.
         protocol: String,
         /// The name of the message within the protocol.
         kind: String,

@@ -54,9 +54,11 @@ pub const DEAD_ADDRESS_SHARE: u32 = 32;
 /// Longest pause between two dials of an address that does not answer, unless it waits for the
 /// budget of redials.
 pub const DEAD_ADDRESS_PAUSE: Duration = Duration::from_secs(300);
-/// Failures in a row after which an address is dialed again without using the budget of redials.
+/// The number of consecutive failures up to which an address is dialed again without counting
+/// against the rate limit on redials.
 pub(super) const FREE_REDIALS: u32 = 2;
-/// Redials that the budget allows at once: enough for a few peers that are away for minutes.
+/// The burst that the rate limit on redials allows: enough for a few peers that are away for
+/// minutes.
 pub(super) const REDIAL_BURST: u32 = 128;
 /// The time in which the rate limit on redials earns one more dial. Two dead addresses stay within
 /// that rate at the lab profile's backoff.
@@ -68,7 +70,7 @@ pub const HEALTHY_CONNECTION: Duration = Duration::from_secs(60);
 pub const EVICTED_BACK_OFF: u32 = 5;
 /// How long an extra outbound peer has to earn a slot, unless its headers are on their way.
 pub(super) const EXTRA_PEER_TRIAL: Duration = Duration::from_secs(10);
-/// Connections that the user may request beyond the outbound slots.
+/// The number of extra connections that the user may request beyond the outbound slots.
 pub const USER_CONNECTIONS: usize = 8;
 /// How long an address is not dialed again after it led to a node with this node's key, or to a
 /// peer of one. Until one of the two nodes gets a new key, every connection ends the same way.
@@ -230,7 +232,7 @@ pub const TABLE_PER_SUBNET: usize = 10;
 pub const TABLE_FAILURES: u32 = 3;
 /// Least time between two tests of the oldest node in a full bucket.
 pub const BUCKET_PROBE: Duration = Duration::from_secs(60);
-/// Limit of candidates of one lookup.
+/// The maximum number of candidate nodes in one Kademlia lookup.
 pub const LOOKUP_CANDIDATES: usize = 64;
 /// Limit of queries of one lookup: three times the k nodes that must answer.
 pub const LOOKUP_QUERIES: usize = 60;
@@ -281,7 +283,7 @@ pub const SPAM_BURST: u64 = 5_000;
 pub const SPAM_RATE: u64 = 1_000;
 /// Pings that are answered at once: half of an outbox, so that pongs never fill it.
 pub const PING_BURST: u64 = OUTBOX_MESSAGES as u64 / 2;
-/// Pings that are answered per second over a longer time.
+/// The sustained rate limit on a peer's pings, per second. Further ones aren't answered.
 pub const PING_RATE: u64 = SPAM_RATE;
 /// Bytes of headers, bodies and transactions that a peer may request at once: a window of the
 /// largest bodies.
@@ -576,8 +578,8 @@ pub const REQUESTED_HASHES: u64 = 16;
 pub const REQUEST_ADJUSTMENT: u64 = 3;
 /// The minimum interval between mining templates that are rebuilt to include new transactions.
 pub const TEMPLATE_RENEWAL: Duration = Duration::from_secs(1);
-/// Old blocks that a node collects for one commit. Each commit rewrites whole pages, however small
-/// its blocks are.
+/// The maximum number of old blocks that a node collects for one commit to the store. Each commit
+/// rewrites whole pages, however small its blocks are.
 pub(super) const COLLECTED_BLOCKS: usize = 4_096;
 /// The maximum bytes of old blocks that a node collects for one commit to the store.
 pub(super) const COLLECTED_BYTES: usize = 1 << 20;
@@ -607,12 +609,12 @@ pub const SYNC_REPORT: Duration = Duration::from_millis(250);
 /// The number of recent blocks that a node reports: those of its stored chain when it starts, and
 /// the transfers in them during a download.
 pub const REPORTED_BLOCKS: u64 = 100;
-/// Transfers of a block that a node reports: about half a megabyte.
+/// The maximum number of a block's transfers that a node reports: about half a megabyte.
 pub const REPORTED_TRANSFERS: usize = 5_000;
-/// Entries of the address book in an event: what a screen shows.
+/// The maximum number of address book entries in an event: as many as a screen shows.
 pub(super) const REPORTED_ADDRESSES: usize = 48;
-/// Branches whose downloads are reported, those with the most work. Withheld branches take more
-/// work than most adversaries have.
+/// The number of branches, those with the most work, whose downloads are reported. Withheld
+/// branches take more work than most adversaries have.
 pub const REPORTED_BRANCHES: usize = 4;
 /// Messages of custom protocols and their relay that a peer may send at once. Honest peers that
 /// pass on what many others publish stay below it.
@@ -651,12 +653,13 @@ pub const ANNOUNCE_RATE: u64 = 1_000;
 pub(super) const PUSHED_DATA: usize = 16 << 10;
 /// The shortest interval between gossip's batches of delayed id announcements.
 pub const PUBLISH_ANNOUNCE: Duration = Duration::from_millis(100);
-/// Published messages that are kept for peers that missed them: at most 64 MiB.
+/// The number of recent published messages that are cached for peers that missed them: at most 64
+/// MiB.
 pub const PUBLICATIONS: usize = 1_024;
 /// Former peers that a node on a public network remembers, so that it can offer them its rumors
 /// when they return.
 pub(super) const FORMER_READERS: usize = 4_096;
-/// Peers remembered for each announced message.
+/// The number of announcing peers that earlier releases remembered for each published message.
 #[deprecated(
     since = "0.1.6",
     note = "a node remembers the last `PUBLICATIONS` announcements of every peer"
@@ -668,10 +671,10 @@ pub const CUSTOM_KINDS: usize = 32;
 pub const RECEIPT_TIMEOUT: Duration = Duration::from_secs(3);
 /// How often a message with a receipt is sent before it counts as lost.
 pub const RECEIPT_TRIES: u32 = 3;
-/// Messages that wait for a receipt: at most 64 MiB.
+/// The maximum number of sent messages that await a delivery receipt: at most 64 MiB.
 pub const UNCONFIRMED_MESSAGES: usize = 1_024;
-/// Received messages that are remembered, so that a repeated one is not delivered again. One peer
-/// cannot replace them before the last repetition.
+/// The number of received messages with a receipt that are remembered, so that a repeated one isn't
+/// delivered again. One peer can't displace them before the last repetition.
 pub const CONFIRMED_MESSAGES: usize = 100_000;
 
 /// The maximum number of named values that the custom protocols of a node can set: more than a
@@ -685,7 +688,8 @@ pub const MAX_VALUE_NAME: usize = 32;
 /// fits.
 pub const MAX_VALUE_TEXT: usize = 64;
 
-/// Peers that check a node's address at a time. One honest peer among them is enough.
+/// The number of peers that are asked at a time to check whether a node is reachable. One honest
+/// peer among them is enough.
 pub const CHECKING_PEERS: usize = 3;
 
 /// The number of NAT traversal intervals after which an inconclusive reachability check is
@@ -723,14 +727,16 @@ pub(crate) const FINAL_CANDIDATES: usize = 64;
 /// they connect to the ledger: 2 MB, and one round trip for each.
 pub(crate) const SOUGHT_HEADERS: usize = 10_000;
 
-/// Bytes of a value that a protocol stores. Each change writes the whole value again.
+/// The maximum size in bytes of a value that a protocol stores. Each change writes the whole value
+/// again.
 pub const MAX_STORED_VALUE: usize = 128 << 10;
 
-/// Bytes of all keys and values that a protocol stores on a node. They stay in memory.
+/// The maximum total bytes of the keys and values that a protocol stores on a node. They stay in
+/// memory.
 pub const STORED_BYTES: usize = 16 << 20;
 
-/// Messages of protocols that wait for a commit, and those that a node has sent to itself. A
-/// program sends half as many in a second.
+/// The maximum number of protocol messages that wait for a commit to the store, and of those that a
+/// node has sent to itself. A protocol program sends half as many in a second.
 pub(crate) const HELD_MESSAGES: usize = 10_000;
 
 /// The delay of a message that a node sends to itself, like that of loopback. Without any, answers

@@ -45,7 +45,7 @@ struct RaisedDifficulty {
 /// The parent on which a protocol asks for a block to be built.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Parent {
-    /// Whichever block is the tip.
+    /// Build on whichever block is the tip at the time.
     Tip,
     Block(BlockId),
 }

@@ -25,7 +25,7 @@ pub(super) struct ReadRetries {
     last_tried: BlockId,
     /// The id of the store request that is retrying unreadable blocks, if one is in progress.
     pub(super) loading: Option<u64>,
-    /// Whether [`Timer::ReadRetry`] is set.
+    /// Whether [`Timer::ReadRetry`], which retries failed reads of the store, is set.
     has_timer: bool,
     warnings: LogThrottle,
 }

@@ -20,7 +20,7 @@ pub enum DisconnectReason {
     /// The user asked to disconnect, with [`Command::Disconnect`](super::Command::Disconnect).
     #[error("disconnected by the user")]
     UserRequest,
-    /// [`Command::Neighbors`](super::Command::Neighbors) does not contain the peer.
+    /// The peer isn't in the allowlist set by [`Command::Neighbors`](super::Command::Neighbors).
     #[error("it is not a neighbor in the topology")]
     NotNeighbor,
     /// Every inbound slot is taken, and no peer can be evicted.
@@ -135,7 +135,7 @@ pub enum DisconnectReason {
     /// The connection was reset: the peer's process or machine may have crashed.
     #[error("connection reset")]
     ConnectionReset,
-    /// Another network error.
+    /// A network error that no other variant covers, with its message.
     #[error("network error: {0}")]
     Network(String),
     /// A record could not be encrypted or decrypted.
@@ -308,7 +308,7 @@ pub enum DialError {
     /// Nothing listens at the address.
     #[error("connection refused")]
     Refused,
-    /// No answer in time.
+    /// The dial timed out.
     #[error("no answer in time")]
     TimedOut,
     /// The listener has no free slot.

@@ -24,7 +24,7 @@ use std::time::{Duration, UNIX_EPOCH};
 const LAST_DATE_MS: u64 = 253_402_300_799_000;
 
 pub(super) struct Report {
-    /// Transactions on the main chain.
+    /// The number of transactions on the main chain.
     transactions: u64,
     /// When the node started, or the main chain changed.
     pub(super) tip_since: Time,
@@ -32,7 +32,7 @@ pub(super) struct Report {
     stall: Option<Event>,
     /// Unstored blocks in the last [`Event::Statistics`].
     unstored: u64,
-    /// The last [`Event::Connectivity`].
+    /// The last [`Event::Connectivity`] emitted, kept to report only changes.
     connectivity: Option<Event>,
     /// The revision of the address book in the last [`Event::AddressBook`], and the peers at that
     /// time.

@@ -71,7 +71,7 @@ pub(super) enum Timer {
     Protocol(usize, u64),
     /// The deadline for the delivery receipt with the given number.
     Receipt(u64),
-    /// Stores unconfirmed blocks again.
+    /// Retries writing the unconfirmed blocks after the store has failed.
     StoreRetry,
     /// Emits the periodic report of the given counters.
     Report(Counters),

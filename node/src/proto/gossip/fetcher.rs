@@ -86,7 +86,7 @@ pub(in crate::proto) struct Fetcher {
     /// The moving average of the time from a request to its answer, over all peers. It grows when
     /// links are saturated.
     usual_wait: Duration,
-    /// Whether [`Timer::Fetch`] is set.
+    /// Whether [`Timer::Fetch`], which periodically checks the requests for missing items, is set.
     is_ticking: bool,
 }
 

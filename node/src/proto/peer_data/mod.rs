@@ -371,7 +371,7 @@ impl PeerSync {
 pub(crate) struct Throughput {
     bytes: u64,
     time: Duration,
-    /// When the last answer arrived.
+    /// When the peer's last answer arrived.
     last: Time,
 }
 
@@ -383,8 +383,8 @@ impl Throughput {
         self.time += now.since(self.last.max(requested));
         self.last = now;
         while self.time > THROUGHPUT_MEMORY {
-            self.bytes = self.bytes / 2;
-            self.time = self.time / 2;
+            self.bytes /= 2;
+            self.time /= 2;
         }
     }
 

@@ -23,9 +23,9 @@ const NEWEST: u32 = 8;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Health {
-    /// Share of answered pings.
+    /// The moving average of the share of pings that the peer answered.
     pongs: u32,
-    /// Share of requests answered in time.
+    /// The moving average of the share of requests that the peer answered in time.
     answers: u32,
     /// The requests that were answered in time, and all that were answered or given up.
     pub(super) requests: (u64, u64),

@@ -29,7 +29,7 @@ pub(crate) enum Phase {
     Handshaking,
     /// The handshake of a query connection completed.
     Querying,
-    /// The handshake completed.
+    /// The connection's handshake has completed, so it is a full peer.
     Ready,
     /// This node has closed the connection, and the driver hasn't confirmed that yet.
     Closing(DisconnectReason),

@@ -33,12 +33,12 @@ struct Probe {
 
 #[derive(Default)]
 pub(crate) struct Probes {
-    /// Bytes pushed since the last probe.
+    /// The bytes pushed to the peer since the last congestion probe.
     pushed: usize,
     last_probe: Time,
     /// The last probe, unless it was answered in time.
     probe: Option<Probe>,
-    /// The round trip without any queue.
+    /// The estimated round-trip time to the peer without any queuing.
     pub(crate) idle_trip: Option<Duration>,
     /// The round trip of the last few probes and pings. It follows a change much sooner than the
     /// smoothed one.

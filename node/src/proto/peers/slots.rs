@@ -20,7 +20,7 @@ use std::sync::Arc;
 const SALT: u64 = 0x51_07_5a_17;
 
 pub(super) struct Slots {
-    /// Secret that ranks networks for evictions.
+    /// The secret salt for the order in which network groups are protected from eviction.
     salt: u64,
     /// Whether peers hold most inbound slots, in which case idle ones are evicted.
     is_scarce: bool,

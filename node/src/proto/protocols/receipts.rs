@@ -82,7 +82,7 @@ pub(super) struct Settled {
     pub(super) result: DeliveryResult,
 }
 
-/// A message without a receipt so far.
+/// A sent message that is waiting for its delivery receipt.
 struct Pending {
     waiter: Waiter,
     to: NodeId,

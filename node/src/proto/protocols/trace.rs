@@ -78,14 +78,14 @@ pub struct MessageContent {
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
 pub enum MessageCause {
-    /// A message arrived.
+    /// The protocol was handling a received message.
     Message {
         /// The sender of the message that the protocol was handling.
         from: NodeId,
         /// The type name of the message that the protocol was handling.
         kind: String,
     },
-    /// The timer with this name fired.
+    /// The protocol was handling the timer with the given name.
     Timer(String),
 }
 

@@ -77,7 +77,7 @@ pub struct State {
     storage: Storage,
     read_retries: ReadRetries,
     report: Report,
-    /// When [`State::maintain`] last did something.
+    /// When periodic maintenance last ran; see [`State::maintain`].
     maintained: Time,
     /// The bans saved by an earlier run, which are restored when the node starts.
     saved_bans: Vec<SavedBan>,

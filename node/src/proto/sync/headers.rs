@@ -32,7 +32,7 @@ use crate::proto::{ConnectionId, Direction, Misbehavior};
 use crate::shared_sort::SharedSort;
 use crate::wire::limits::MAX_HEADERS;
 
-/// Why a peer has sent headers.
+/// Whether a peer sent headers as an announcement or as the answer to a request.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum HeaderCause {
     Announcement,

@@ -103,7 +103,7 @@ pub(crate) struct Synchronizer {
     pub(crate) last_submitted: Option<BlockId>,
     /// When [`Synchronizer::schedule`] last ran.
     scheduled_at: Time,
-    /// When [`Timer::DownloadStall`] next checks whether the download of the next block to validate
+    /// When `Timer::DownloadStall` next checks whether the download of the next block to validate
     /// is late.
     next_check: Option<Time>,
     /// The size of the largest recent block body, which limits how many are requested at a time.

@@ -18,7 +18,7 @@ use std::cmp::Reverse;
 
 /// A download of a state snapshot that is in progress.
 pub(super) struct StateDownload {
-    /// The block that the state belongs to.
+    /// The block whose state snapshot is being downloaded.
     block: Tip,
     state: PartialState,
     /// The requested parts of the state, each with the peer that was asked and the time of the
