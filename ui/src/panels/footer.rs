@@ -125,8 +125,8 @@ pub(crate) fn keys(
     offered_keys(ctx, area, mode, popup, offer);
 }
 
-/// As many key hints as fit. The last two, usually help and quit, take precedence, and so do the
-/// picker, the menu and undo.
+/// Draws as many of the offered key hints as fit into the footer. The last two, usually help and
+/// quit, take precedence, and so do the picker, the menu and undo.
 pub(crate) fn offered_keys(
     ctx: &mut RenderContext<'_>,
     area: Rect,
@@ -134,89 +134,147 @@ pub(crate) fn offered_keys(
     popup: Option<&PopUp>,
     offer: Offer,
 ) {
-    let (theme, set) = (ctx.theme, ctx.glyphs.set);
-    let is_covered = ctx.is_covered;
-    let gap = if Size::of(ctx.buf.area) == Size::Full { 3 } else { 2 };
+    let mut bindings = offered_bindings(ctx, mode, offer);
+    bindings.retain(|binding| deserves_hint(ctx.ui, mode, popup, binding.action));
+    let hints: Vec<Hint> = bindings
+        .chunk_by(|a, b| a.name == b.name)
+        .map(|group| Hint::new(ctx, group, offer))
+        .collect();
+
+    let spacing = Spacing {
+        between_keys: ctx.glyphs.set.choose("", "/"),
+        between_hints: if Size::of(ctx.buf.area) == Size::Full { 3 } else { 2 },
+    };
+    let room = usize::from(area.width).saturating_sub(1);
+    draw_hints(ctx, area, &hints_that_fit(&hints, room, spacing), spacing);
+}
+
+/// A key hint in the footer: one or more keys followed by the name that they share, as in `↑↓ row`.
+struct Hint {
+    /// The label of each key in the hint, with the action that a click on it triggers. Never empty.
+    keys: Vec<(String, Action)>,
+    name: String,
+}
+
+/// The separators between the parts of the footer's key hints.
+#[derive(Clone, Copy)]
+struct Spacing {
+    between_keys: &'static str,
+    /// The number of blank columns between two key hints.
+    between_hints: usize,
+}
+
+impl Hint {
+    /// Creates the hint for a non-empty group of bindings that have the same name.
+    fn new(ctx: &RenderContext<'_>, group: &[&KeyBinding], offer: Offer) -> Self {
+        let keys = group
+            .iter()
+            .map(|binding| (binding.main_key(ctx.is_covered).label(ctx.glyphs.set), binding.action))
+            .collect();
+        Self { keys, name: hint_name(ctx, group[0], offer) }
+    }
+
+    fn first_action(&self) -> Action {
+        self.keys[0].1
+    }
+
+    fn includes(&self, action: Action) -> bool {
+        self.keys.iter().any(|(_, own)| *own == action)
+    }
+
+    /// Returns the columns that the hint takes, without the gap after it.
+    fn width(&self, spacing: Spacing) -> usize {
+        let labels: Vec<&str> = self.keys.iter().map(|(label, _)| label.as_str()).collect();
+        width(&labels.join(spacing.between_keys)) + 1 + width(&self.name)
+    }
+}
+
+/// Returns the enabled key bindings for the actions of `offer`, in the order of the footer.
+fn offered_bindings<'a>(
+    ctx: &RenderContext<'a>,
+    mode: InputMode,
+    offer: Offer,
+) -> Vec<&'a KeyBinding> {
     let context = ctx.ui.key_context();
-    let enabled = || {
-        ctx.keys
-            .bindings()
-            .iter()
-            .filter(|binding| !binding.keys.is_empty() && binding.is_enabled(mode, context))
-    };
-    let has_use = |binding: &&KeyBinding| match binding.action {
-        Action::Decrease | Action::Increase => popup.is_some_and(|popup| !popup.fields.is_empty()),
-        Action::PreviousField | Action::NextField => {
-            popup.is_some_and(|popup| popup.fields.len() > 1)
-        }
-        // A cluster's footers have no room to spare.
-        Action::Traffic => {
-            ctx.ui.host.kind != HostKind::Cluster || mode == InputMode::View(ViewId::Payments)
-        }
-        action => has_use(ctx.ui, action),
-    };
-    let undo = ctx.ui.next_undo().map(|next| format!("undo {}", next.name));
-    let name = |binding: &KeyBinding| match binding.action {
-        Action::Undo if let Some(undo) = &undo => undo.as_str(),
-        Action::Pause if ctx.snapshot.clock.mode == ClockMode::Paused => "continue",
-        action => offer
-            .names
-            .iter()
-            .find(|(named, _)| *named == action)
-            .map_or(binding.name, |(_, name)| *name),
-    };
-    let bindings: Vec<&KeyBinding> = match offer.actions {
+    let all = ctx.keys.bindings().iter();
+    let enabled =
+        all.filter(|binding| !binding.keys.is_empty() && binding.is_enabled(mode, context));
+    match offer.actions {
         Some(actions) => actions
             .iter()
-            .filter_map(|action| enabled().rfind(|binding| binding.action == *action))
-            .filter(has_use)
+            .filter_map(|action| enabled.clone().rfind(|binding| binding.action == *action))
             .collect(),
-        None => enabled().filter(|binding| binding.in_footer).filter(has_use).collect(),
-    };
-    let hints: Vec<&[&KeyBinding]> = bindings.chunk_by(|a, b| a.name == b.name).collect();
-    let (label, separator) =
-        (|binding: &KeyBinding| binding.main_key(is_covered).label(set), set.choose("", "/"));
-    let columns = |group: &[&KeyBinding]| {
-        let labels: Vec<String> = group.iter().map(|binding| label(binding)).collect();
-        width(&labels.join(separator)) + 1 + width(name(group[0])) + gap
-    };
-    let mut room = usize::from(area.width).saturating_sub(1);
-    let mut fits = vec![false; hints.len()];
-    let offers_picker = bindings.iter().any(|binding| binding.action == Action::Presets);
-    let last = (0..hints.len()).rev().take(2 + usize::from(offers_picker));
-    let first = (0..hints.len())
-        .filter(|position| matches!(hints[*position][0].action, Action::Menu | Action::Undo));
-    for position in last.chain(first).chain(0..hints.len()) {
-        let columns = columns(hints[position]);
-        // The last hint needs no gap behind it.
-        if !fits[position] && columns <= room + gap {
-            fits[position] = true;
-            room = room.saturating_sub(columns);
+        None => enabled.filter(|binding| binding.in_footer).collect(),
+    }
+}
+
+/// Returns whether an action is useful enough at the moment to get a hint in the footer.
+fn deserves_hint(ui: &UiState, mode: InputMode, popup: Option<&PopUp>, action: Action) -> bool {
+    let popup_fields = popup.map_or(0, |popup| popup.fields.len());
+    match action {
+        Action::Decrease | Action::Increase => popup_fields > 0,
+        Action::PreviousField | Action::NextField => popup_fields > 1,
+        // A cluster's footers have no room to spare.
+        Action::Traffic => {
+            ui.host.kind != HostKind::Cluster || mode == InputMode::View(ViewId::Payments)
+        }
+        action => has_use(ui, action),
+    }
+}
+
+/// Returns the text after a key in the footer, which can depend on the screen and the run's state.
+fn hint_name(ctx: &RenderContext<'_>, binding: &KeyBinding, offer: Offer) -> String {
+    match binding.action {
+        Action::Undo if let Some(next) = ctx.ui.next_undo() => format!("undo {}", next.name),
+        Action::Pause if ctx.snapshot.clock.mode == ClockMode::Paused => "continue".to_owned(),
+        action => {
+            let renamed = offer.names.iter().find(|(named, _)| *named == action);
+            renamed.map_or(binding.name, |(_, name)| *name).to_owned()
         }
     }
-    let hints: Vec<_> = hints
-        .iter()
-        .zip(fits)
-        .filter(|(_, fits)| *fits)
-        .map(|(group, _)| (group, name(group[0])))
-        .collect();
+}
+
+/// Selects the hints that fit into `room` columns, the most important first, and returns them in
+/// their original order.
+fn hints_that_fit(hints: &[Hint], mut room: usize, spacing: Spacing) -> Vec<&Hint> {
+    // Help and quit are the last two hints. The picker, if it is offered, comes just before them.
+    let offers_picker = hints.iter().any(|hint| hint.includes(Action::Presets));
+    let trailing = (0..hints.len()).rev().take(if offers_picker { 3 } else { 2 });
+    let menu_and_undo = (0..hints.len())
+        .filter(|position| matches!(hints[*position].first_action(), Action::Menu | Action::Undo));
+
+    let mut fits = vec![false; hints.len()];
+    for position in trailing.chain(menu_and_undo).chain(0..hints.len()) {
+        let columns = hints[position].width(spacing);
+        // The last hint needs no gap behind it.
+        if !fits[position] && columns <= room {
+            fits[position] = true;
+            room = room.saturating_sub(columns + spacing.between_hints);
+        }
+    }
+    hints.iter().zip(fits).filter_map(|(hint, fits)| fits.then_some(hint)).collect()
+}
+
+/// Draws key hints from left to right, and makes each key clickable.
+fn draw_hints(ctx: &mut RenderContext<'_>, area: Rect, hints: &[&Hint], spacing: Spacing) {
+    let theme = ctx.theme;
+    let mut hits = Vec::new();
     let mut writer = ctx.line(area);
     writer.skip(1);
-    let mut hits = Vec::new();
-    for (group, name) in hints {
-        for (position, binding) in group.iter().enumerate() {
-            // The name that several keys share belongs to the last one.
-            let is_last = position + 1 == group.len();
-            let (rest, style) = if is_last {
-                (format!(" {name}"), theme.label)
+    for hint in hints {
+        let name = format!(" {}", hint.name);
+        for (position, (label, action)) in hint.keys.iter().enumerate() {
+            // A click on the name that several keys share triggers the last one.
+            let is_last = position + 1 == hint.keys.len();
+            let (suffix, style) = if is_last {
+                (name.as_str(), theme.label)
             } else {
-                (separator.to_owned(), theme.title)
+                (spacing.between_keys, theme.title)
             };
-            let area =
-                writer.area_of(|writer| writer.put(&label(binding), theme.title).put(&rest, style));
-            hits.push((area, Hit::Action(binding.action)));
+            let area = writer.area_of(|writer| writer.put(label, theme.title).put(suffix, style));
+            hits.push((area, Hit::Action(*action)));
         }
-        writer.skip(gap);
+        writer.skip(spacing.between_hints);
     }
     ctx.hits.extend(hits);
 }

@@ -102,120 +102,215 @@ fn last_minute(node: &Node) -> impl DoubleEndedIterator<Item = u64> {
     samples.map(|sample| sample.bytes_in.saturating_add(sample.bytes_out))
 }
 
-/// Returns a function for the cells of a node. Their columns have room for those of all nodes.
-fn cells<'a>(snapshot: &'a Snapshot) -> impl Fn(&RenderContext<'_>, Row<'a>) -> [Cell<'a>; 16] {
-    let nodes = &snapshot.nodes;
-    let [name, state] = name_and_state(nodes, 0);
-    let heights =
-        format::exact(nodes.iter().map(|node| node.height).max().unwrap_or(0)).len().max(5)
-            + PARENTHESES;
-    let balances =
-        format::coins(nodes.iter().map(|node| node.balance).max().unwrap_or(0)).len().max(8)
-            + PARENTHESES
-            + 1;
-    let has_adversaries = nodes.iter().any(|node| node.adversary.is_some());
-    // A node that misbehaves for a moment doesn't get a column, which would take the room of the
-    // reputation's bar.
-    let is_for_good = |node: &Node| {
-        node.adversary.is_some() && snapshot.active_fault(FaultKind::Other, node.index).is_none()
-    };
-    let hostile_columns = if nodes.iter().any(is_for_good) { 10 } else { 0 };
-    let groups = nodes
-        .iter()
-        .filter_map(|node| node.group.as_deref())
-        .map(width)
-        .max()
-        .map_or(0, |group| group.clamp(5, 12) + 3);
-    let tries = |node: &Node| {
-        node.mining.filter(|_| node.is_running()).map_or(0, |mining| mining.tries_per_second)
-    };
-    let all_tries = nodes.iter().map(tries).fold(0, u64::saturating_add);
-    // The shares matter where they differ.
-    let speeds: SmallSet<u64> = nodes.iter().map(tries).filter(|tries| *tries > 0).collect();
-    let peak = nodes.iter().flat_map(last_minute).max().unwrap_or(0);
-    let rates = format::BYTES_WIDTH + 2;
-    let is_watch = snapshot.kind == RunKind::Watch;
-    let has_restarted =
-        |node: &Node| node.record.as_ref().is_some_and(|record| record.restarts > 0);
-    let restarts_priority = if nodes.iter().any(has_restarted) { 6 } else { SAYS_NOTHING + 1 };
-    let lag_priority =
-        if is_watch && nodes.iter().any(|node| node.state >= NodeState::Syncing && node.lag > 0) {
-            5
-        } else {
-            SAYS_NOTHING
+/// Returns a node's mining power in hashes per second, which is 0 while it isn't running.
+fn hash_rate(node: &Node) -> u64 {
+    match node.mining {
+        Some(mining) if node.is_running() => mining.tries_per_second,
+        _ => 0,
+    }
+}
+
+fn has_restarted(node: &Node) -> bool {
+    node.record.as_ref().is_some_and(|record| record.restarts > 0)
+}
+
+/// The columns of the node table, each wide enough for the values of all nodes. A column that
+/// doesn't apply to the run has width 0, which hides it.
+struct NodeColumns {
+    name: Column,
+    state: Column,
+    uptime: Column,
+    restarts: Column,
+    height: Column,
+    lag: Column,
+    peers: Column,
+    attackers: Column,
+    reputation: Column,
+    rate_in: Column,
+    rate_out: Column,
+    traffic: Column,
+    power: Column,
+    balance: Column,
+    group: Column,
+    tip: Column,
+    /// The combined mining power of all running nodes, in hashes per second.
+    total_hash_rate: u64,
+    /// The highest traffic of any node in the last minute, in bytes per second. All sparklines are
+    /// scaled to it.
+    peak_traffic: u64,
+}
+
+impl NodeColumns {
+    fn new(snapshot: &Snapshot) -> Self {
+        let nodes = &snapshot.nodes;
+        let is_watch = snapshot.kind == RunKind::Watch;
+        let has_chain = !snapshot.is_chainless;
+        let [name, state] = name_and_state(nodes, 0);
+        let rate_width = format::BYTES_WIDTH + 2;
+        let traffic_width = width_if(!is_watch, table::SPARKLINE + 3);
+
+        Self {
+            name,
+            state,
+            uptime: Column::number(7, "up", width_if(is_watch, 8)),
+            restarts: restarts_column(snapshot),
+            height: height_column(snapshot),
+            lag: lag_column(snapshot),
+            peers: Column::number(2, "peers", 6),
+            attackers: attackers_column(snapshot),
+            reputation: reputation_column(snapshot),
+            rate_in: Column::number(4, "in/s", rate_width),
+            rate_out: Column::number(4, "out/s", rate_width),
+            traffic: Column::text(5, "  last minute", traffic_width),
+            power: power_column(snapshot),
+            balance: balance_column(snapshot),
+            group: group_column(nodes),
+            tip: Column::text(10, "  block id", width_if(has_chain && !is_watch, 11)),
+            total_hash_rate: nodes.iter().map(hash_rate).fold(0, u64::saturating_add),
+            peak_traffic: nodes.iter().flat_map(last_minute).max().unwrap_or(0),
+        }
+    }
+
+    /// Returns the cells of one node's row, from left to right.
+    fn cells<'a>(&self, ctx: &RenderContext<'_>, (node, reputation): Row<'a>) -> [Cell<'a>; 16] {
+        let theme = ctx.theme;
+        let name_style = ctx.name_style(&node.name);
+        let is_current = matches!(node.lasting(()), Known::Now(()));
+        let number_style = if is_current { theme.text } else { theme.label };
+        let traffic_style = if name_style == theme.text { theme.link } else { name_style };
+        let tip_style = node.branch.map_or(theme.label, |branch| theme.branch(branch).1);
+
+        let uptime = ctx.snapshot.clock.elapsed.saturating_sub(node.started_at);
+        let (bytes_in, bytes_out) = node.rate();
+        let attackers = ctx.snapshot.adversary_peers(node) as u64;
+        let power = hash_rate(node) as f64 * 100.0 / self.total_hash_rate as f64;
+        let group = node.group.as_deref().unwrap_or_default();
+        let reputation = match reputation {
+            Some(value) => self.reputation.centered(value, reputation_style(theme, value)),
+            None => self.reputation.cell("", number_style),
         };
-    move |ctx, (node, reputation)| {
-        let (theme, color) = (ctx.theme, ctx.name_style(&node.name));
-        let (_, word, state_style) = ctx.node_state(node);
-        let word = match (ctx.condition(node), node.synced_percent()) {
+
+        [
+            self.name.marked(ctx.node_symbol(node), &node.name, name_style.bold()),
+            self.state_cell(ctx, node),
+            self.uptime.cell(passing_text(node, format::duration(uptime)), number_style),
+            self.restarts_cell(ctx, node),
+            self.height.cell(lasting_text(node, format::exact(node.height)), number_style),
+            self.lag.cell(unless_zero(node.lag, format::count(node.lag)), number_style),
+            self.peers.cell(passing_text(node, node.peers.len().to_string()), number_style),
+            self.attackers.cell(unless_zero(attackers, attackers.to_string()), theme.bad),
+            reputation,
+            self.rate_in.cell(passing_text(node, bandwidth::rate(node, bytes_in)), number_style),
+            self.rate_out.cell(passing_text(node, bandwidth::rate(node, bytes_out)), number_style),
+            self.traffic.sparkline(last_minute(node).collect(), self.peak_traffic, traffic_style),
+            self.power.cell(unless_zero(hash_rate(node), format!("{power:.0}%")), number_style),
+            self.balance.cell(lasting_text(node, format::coins(node.balance)), number_style),
+            self.group.cell(format!("  {group}"), theme.label),
+            self.tip.cell(format!("  {}", short_id(&node.tip)), tip_style),
+        ]
+    }
+
+    fn state_cell<'a>(&self, ctx: &RenderContext<'_>, node: &Node) -> Cell<'a> {
+        let (_, word, style) = ctx.node_state(node);
+        let text = match (ctx.condition(node), node.synced_percent()) {
             (Condition::Syncing, Some(percent)) => format!("sync {percent}%"),
             _ => word.to_owned(),
         };
-        let numbers =
-            if matches!(node.lasting(()), Known::Now(())) { theme.text } else { theme.label };
-        // The row of a node that doesn't run says so, and needs no question mark in every column.
-        let shown = |value: Known<String>| match value {
-            Known::Old(text) | Known::Now(text) if text.is_empty() => text,
-            Known::Unknown if !node.is_silent => String::new(),
-            value => known_text(value),
-        };
-        let running = |text: String| shown(node.passing(text));
-        let started = |text: String| shown(node.lasting(text));
-        let [watched, unwatched] = [is_watch, !is_watch].map(usize::from);
-        let chain = usize::from(!ctx.snapshot.is_chainless);
-        let uptime = format::duration(ctx.snapshot.clock.elapsed.saturating_sub(node.started_at));
-        let restarts = node.record.as_ref().map_or(0, |record| record.restarts);
-        let more = if node.record.as_ref().is_some_and(|record| record.has_more_restarts) {
-            "+"
-        } else {
-            ""
-        };
-        let unless_zero = |count: u64, text: String| if count > 0 { text } else { String::new() };
-        let hostile = ctx.snapshot.adversary_peers(node) as u64;
-        let tip_style = node.branch.map_or(theme.label, |branch| theme.branch(branch).1);
-        let power = format!("{:.0}%", tries(node) as f64 * 100.0 / all_tries as f64);
-        let reputations = Column::number(
-            if has_adversaries { 1 } else { 3 },
-            "reputation",
-            REPUTATION_NUMBER + WATCHED_BAR * watched,
-        );
-        [
-            name.marked(ctx.node_symbol(node), &node.name, color.bold()),
-            state.cell(word, state_style),
-            Column::number(7, "up", 8 * watched).cell(running(uptime), numbers),
-            Column::number(restarts_priority, "restarts", 10 * watched).cell(
-                node.record.as_ref().map(|_| format!("{restarts}{more}")).unwrap_or_default(),
-                if restarts > 0 { theme.warn } else { theme.label },
-            ),
-            Column::number(0, "height", (heights + watched) * chain)
-                .cell(started(format::exact(node.height)), numbers),
-            Column::number(lag_priority, "behind", 8 * chain)
-                .cell(unless_zero(node.lag, format::count(node.lag)), numbers),
-            Column::number(2, "peers", 6).cell(running(node.peers.len().to_string()), numbers),
-            Column::number(2, "attackers", hostile_columns)
-                .cell(unless_zero(hostile, hostile.to_string()), theme.bad),
-            reputation.map_or(reputations.cell("", numbers), |value| {
-                reputations.centered(value, reputation_style(theme, value))
-            }),
-            Column::number(4, "in/s", rates)
-                .cell(running(bandwidth::rate(node, node.rate().0)), numbers),
-            Column::number(4, "out/s", rates)
-                .cell(running(bandwidth::rate(node, node.rate().1)), numbers),
-            Column::text(5, "  last minute", (table::SPARKLINE + 3) * unwatched).sparkline(
-                last_minute(node).collect(),
-                peak,
-                if color == theme.text { theme.link } else { color },
-            ),
-            Column::number(if speeds.len() > 1 { 0 } else { 8 }, "power", 6 * unwatched * chain)
-                .cell(unless_zero(tries(node), power), numbers),
-            Column::number(9, "balance", balances * chain)
-                .cell(started(format::coins(node.balance)), numbers),
-            Column::text(6, "  group", groups)
-                .cell(format!("  {}", node.group.as_deref().unwrap_or_default()), theme.label),
-            Column::text(10, "  block id", 11 * unwatched * chain)
-                .cell(format!("  {}", short_id(&node.tip)), tip_style),
-        ]
+        self.state.cell(text, style)
     }
+
+    fn restarts_cell<'a>(&self, ctx: &RenderContext<'_>, node: &Node) -> Cell<'a> {
+        let text = match &node.record {
+            Some(record) if record.has_more_restarts => format!("{}+", record.restarts),
+            Some(record) => record.restarts.to_string(),
+            None => String::new(),
+        };
+        let style = if has_restarted(node) { ctx.theme.warn } else { ctx.theme.label };
+        self.restarts.cell(text, style)
+    }
+}
+
+/// Returns `width` if a column is shown, and otherwise 0, which hides it.
+fn width_if(is_shown: bool, width: usize) -> usize {
+    if is_shown { width } else { 0 }
+}
+
+fn restarts_column(snapshot: &Snapshot) -> Column {
+    let priority = if snapshot.nodes.iter().any(has_restarted) { 6 } else { SAYS_NOTHING + 1 };
+    Column::number(priority, "restarts", width_if(snapshot.kind == RunKind::Watch, 10))
+}
+
+fn height_column(snapshot: &Snapshot) -> Column {
+    let highest = snapshot.nodes.iter().map(|node| node.height).max().unwrap_or(0);
+    let margin = usize::from(snapshot.kind == RunKind::Watch);
+    let width = format::exact(highest).len().max(5) + PARENTHESES + margin;
+    Column::number(0, "height", width_if(!snapshot.is_chainless, width))
+}
+
+fn lag_column(snapshot: &Snapshot) -> Column {
+    let is_behind = |node: &Node| node.state >= NodeState::Syncing && node.lag > 0;
+    let matters = snapshot.kind == RunKind::Watch && snapshot.nodes.iter().any(is_behind);
+    let priority = if matters { 5 } else { SAYS_NOTHING };
+    Column::number(priority, "behind", width_if(!snapshot.is_chainless, 8))
+}
+
+fn attackers_column(snapshot: &Snapshot) -> Column {
+    // A node that misbehaves only for the length of a fault doesn't get a column, which would take
+    // the room of the reputation's bar.
+    let has_permanent_adversary = snapshot.nodes.iter().any(|node| {
+        node.adversary.is_some() && snapshot.active_fault(FaultKind::Other, node.index).is_none()
+    });
+    Column::number(2, "attackers", width_if(has_permanent_adversary, 10))
+}
+
+fn reputation_column(snapshot: &Snapshot) -> Column {
+    let has_adversaries = snapshot.nodes.iter().any(|node| node.adversary.is_some());
+    let priority = if has_adversaries { 1 } else { 3 };
+    let bar = width_if(snapshot.kind == RunKind::Watch, WATCHED_BAR);
+    Column::number(priority, "reputation", REPUTATION_NUMBER + bar)
+}
+
+fn power_column(snapshot: &Snapshot) -> Column {
+    // The shares of mining power are always shown if they differ.
+    let distinct_rates: SmallSet<u64> =
+        snapshot.nodes.iter().map(hash_rate).filter(|rate| *rate > 0).collect();
+    let priority = if distinct_rates.len() > 1 { 0 } else { 8 };
+    let is_shown = snapshot.kind != RunKind::Watch && !snapshot.is_chainless;
+    Column::number(priority, "power", width_if(is_shown, 6))
+}
+
+fn balance_column(snapshot: &Snapshot) -> Column {
+    let highest = snapshot.nodes.iter().map(|node| node.balance).max().unwrap_or(0);
+    let width = format::coins(highest).len().max(8) + PARENTHESES + 1;
+    Column::number(9, "balance", width_if(!snapshot.is_chainless, width))
+}
+
+fn group_column(nodes: &[Node]) -> Column {
+    let longest = nodes.iter().filter_map(|node| node.group.as_deref()).map(width).max();
+    Column::text(6, "  group", longest.map_or(0, |longest| longest.clamp(5, 12) + 3))
+}
+
+/// Returns the cell text for a value that exists only while a node runs, such as its peer count.
+fn passing_text(node: &Node, text: String) -> String {
+    cell_text(node, node.passing(text))
+}
+
+/// Returns the cell text for a value that a node keeps when it stops, such as its height.
+fn lasting_text(node: &Node, text: String) -> String {
+    cell_text(node, node.lasting(text))
+}
+
+fn cell_text(node: &Node, value: Known<String>) -> String {
+    match value {
+        Known::Old(text) | Known::Now(text) if text.is_empty() => text,
+        // The row of a node that doesn't run says so, and needs no question mark in every column.
+        Known::Unknown if !node.is_silent => String::new(),
+        value => known_text(value),
+    }
+}
+
+fn unless_zero(count: u64, text: String) -> String {
+    if count > 0 { text } else { String::new() }
 }
 
 /// Columns for the last half hour of watched nodes, with its margins.
@@ -356,70 +451,85 @@ impl Nodes {
     pub(crate) fn draw_rows(&mut self, ctx: &mut RenderContext<'_>, area: Rect) -> SharedRows {
         let nodes = &ctx.snapshot.nodes;
         let mut drawn = SharedRows::new();
-        let Some(first) = nodes.first().filter(|_| !area.is_empty()) else { return drawn };
-        let cells = cells(ctx.snapshot);
-        // The last column does not touch the frame.
+        let Some(first) = nodes.first() else { return drawn };
+        if area.is_empty() {
+            return drawn;
+        }
+
+        let theme = ctx.theme;
+        let ui = ctx.ui;
+        let node_columns = NodeColumns::new(ctx.snapshot);
         let (area, strips) = layout::left(area, area.width - strip_columns(ctx, area));
+
+        // The last column does not touch the frame.
         let room = usize::from(area.width).saturating_sub(SIGN + 1);
         // Whoever runs a protocol watches its values, so they come before all columns that can be
         // left out.
-        let (required, _) = table::fit(&cells(ctx, (first, None)), &self.0.hidden, 0);
-        let values = values::Columns::new(
-            ctx.snapshot,
-            room.saturating_sub(required.iter().map(|column| column.width).sum()),
-        );
-        let (mut columns, free) =
-            table::fit(&cells(ctx, (first, None)), &self.0.hidden, room - values.width());
+        let sample_row = node_columns.cells(ctx, (first, None));
+        let (required, _) = table::fit(&sample_row, &self.0.hidden, 0);
+        let required_width: usize = required.iter().map(|column| column.width).sum();
+        let values = values::Columns::new(ctx.snapshot, room.saturating_sub(required_width));
+        let (mut columns, free) = table::fit(&sample_row, &self.0.hidden, room - values.width());
         if columns[REPUTATION].width > 0 {
             columns[REPUTATION].width += free.min(MAX_BAR);
         }
-        let (header, list) =
-            layout::top(area, u16::from(area.height > 2 || usize::from(area.height) > nodes.len()));
+
+        let has_header = area.height > 2 || usize::from(area.height) > nodes.len();
+        let (header, list) = layout::top(area, u16::from(has_header));
         table::header(ctx, header, SIGN, &columns, self.0.sorted_column());
-        let (theme, ui) = (ctx.theme, ctx.ui);
-        values.header(
-            ctx.line(header).skip(SIGN + columns.iter().map(|column| column.width).sum::<usize>()),
-            theme,
-        );
+        let table_width: usize = columns.iter().map(|column| column.width).sum();
+        values.header(ctx.line(header).skip(SIGN + table_width), theme);
         let strip_at = |row: Rect| layout::inset(Rect { y: row.y, height: row.height, ..strips });
         track_record::header(ctx, strip_at(header));
+
         let rows = self.rows(ui);
         if rows.is_empty() {
             ctx.placeholder(list, "no match; Esc clears the filter");
             return drawn;
         }
+
         let is_trouble: Vec<bool> =
             rows.iter().map(|(node, _)| ctx.condition(node).is_trouble()).collect();
         let folded = self.0.scroll.fold(selected_row(&rows, ui), list.height.into(), &is_trouble);
         ctx.mark_hidden(folded.hidden);
+
+        let name_and_state_width = (SIGN + columns[0].width + columns[1].width) as u16;
         for (at, position) in layout::rows(list, folded.shown) {
-            let index = rows[position].0.index;
-            let cells = cells(ctx, rows[position]);
+            let (node, _) = rows[position];
+            let cells = node_columns.cells(ctx, rows[position]);
             let mut writer = ctx.line(at);
             writer.skip(SIGN);
             table::row(&mut writer, theme, &columns, cells);
-            values.row(&mut writer, theme, rows[position].0);
-            let seen = ctx.ui.past().and_then(|past| past.records.get(&rows[position].0.index));
-            if let Some(record) = seen.or(rows[position].0.record.as_ref()) {
+            values.row(&mut writer, theme, node);
+
+            let seen = ui.past().and_then(|past| past.records.get(&node.index));
+            if let Some(record) = seen.or(node.record.as_ref()) {
                 track_record::draw(ctx, strip_at(at), record);
             }
-            let numbers = layout::left(at, (SIGN + columns[0].width + columns[1].width) as u16).1;
-            draw_cause(ctx, numbers, rows[position].0);
-            ctx.finish_row(
-                at.union(Rect { y: at.y, height: 1, ..strips }),
-                index == ui.node,
-                Hit::Node(index),
-            );
-            let sign = if ui.here().marked.contains(&index) {
-                Some("*")
-            } else {
-                (ui.here().link_to == Some(index)).then_some("=")
-            };
-            if let Some((cell, sign)) = ctx.buf.cell_mut(at.as_position()).zip(sign) {
+            let (_, numbers) = layout::left(at, name_and_state_width);
+            draw_cause(ctx, numbers, node);
+
+            let whole_row = at.union(Rect { y: at.y, height: 1, ..strips });
+            ctx.finish_row(whole_row, node.index == ui.node, Hit::Node(node.index));
+            if let Some(sign) = row_sign(ui, node.index)
+                && let Some(cell) = ctx.buf.cell_mut(at.as_position())
+            {
                 cell.set_symbol(sign);
             }
-            drawn.push((at.y, index));
+            drawn.push((at.y, node.index));
         }
         drawn
+    }
+}
+
+/// Returns the sign at the start of a node's row: `*` if the user has marked the node, and `=` if
+/// it is the other end of the selected link.
+fn row_sign(ui: &UiState, node: u32) -> Option<&'static str> {
+    if ui.here().marked.contains(&node) {
+        Some("*")
+    } else if ui.here().link_to == Some(node) {
+        Some("=")
+    } else {
+        None
     }
 }

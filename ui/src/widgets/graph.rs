@@ -40,51 +40,98 @@ pub(crate) struct GraphRow {
     pub cells: Vec<(Connector, usize)>,
 }
 
-/// Arranges items with the position of their parents, which come before them. The first row is that
-/// of the last item. `lane` returns the preferred lane of an item.
-pub(crate) fn graph(parents: &[Option<usize>], lane: impl Fn(usize) -> usize) -> Vec<GraphRow> {
-    // In each lane, the end of the line and its start, which is a child of the end.
-    let mut lanes: Vec<Option<(usize, usize)>> = Vec::new();
-    let row = |item: usize| {
-        let is_joined = |line: &Option<(usize, usize)>| line.is_some_and(|(end, _)| end == item);
-        let is_free = |lane: usize| lanes.get(lane).is_none_or(Option::is_none);
-        let preferred = lane(item).min(MAX_LANES - 1);
-        let own = match lanes.iter().position(is_joined) {
-            Some(first) if preferred >= first || !is_free(preferred) => first,
-            Some(_) => preferred,
-            None => (preferred..).find(|lane| is_free(*lane)).unwrap_or(preferred),
+/// Lays out a tree as rows of connecting lines, from the last item to the first.
+///
+/// `parents` holds the position of each item's parent, which must come before the item.
+/// `preferred_lane` returns the lane that an item should take if it can.
+pub(crate) fn graph(
+    parents: &[Option<usize>],
+    preferred_lane: impl Fn(usize) -> usize,
+) -> Vec<GraphRow> {
+    let mut lanes = Lanes::default();
+    let mut rows = Vec::with_capacity(parents.len());
+    for (item, parent) in parents.iter().enumerate().rev() {
+        let lane = lanes.claim(item, preferred_lane(item).min(MAX_LANES - 1));
+        rows.push(lanes.row(item, lane));
+        lanes.advance(item, lane, parent.filter(|parent| *parent < item));
+    }
+    rows
+}
+
+/// A line that runs down from an item's row and has not reached the row of its parent yet.
+#[derive(Clone, Copy)]
+struct Edge {
+    child: usize,
+    parent: usize,
+}
+
+/// The edge that each lane carries into the next row, from left to right.
+#[derive(Default)]
+struct Lanes(Vec<Option<Edge>>);
+
+impl Lanes {
+    fn is_free(&self, lane: usize) -> bool {
+        self.0.get(lane).is_none_or(Option::is_none)
+    }
+
+    /// Returns the lanes whose edges end at `item`, from left to right.
+    fn leading_to(&self, item: usize) -> impl DoubleEndedIterator<Item = usize> {
+        (0..self.0.len()).filter(move |lane| self.0[*lane].is_some_and(|edge| edge.parent == item))
+    }
+
+    /// Chooses the lane of `item`, and adds lanes if that one doesn't exist yet.
+    fn claim(&mut self, item: usize, preferred: usize) -> usize {
+        let leftmost_child = self.leading_to(item).next();
+        let lane = match leftmost_child {
+            // Edges can only bend to the left, so an item is never to the right of a child.
+            Some(leftmost) if preferred < leftmost && self.is_free(preferred) => preferred,
+            Some(leftmost) => leftmost,
+            None => (preferred..).find(|lane| self.is_free(*lane)).unwrap_or(preferred),
         };
-        if lanes.len() <= own {
-            lanes.resize(own + 1, None);
+        if self.0.len() <= lane {
+            self.0.resize(lane + 1, None);
         }
-        let last = lanes.iter().rposition(is_joined).unwrap_or(own).max(own);
-        let last_child = lanes[last].map_or(item, |(_, child)| child);
+        lane
+    }
+
+    /// Returns the row of `item`, which is in lane `own`. Each lane takes two cells: one for its
+    /// edge, and one for the gap to the next lane.
+    fn row(&self, item: usize, own: usize) -> GraphRow {
+        // A horizontal line runs from the item to the rightmost edge that ends at it, and belongs
+        // to the child of that edge.
+        let rightmost = self.leading_to(item).next_back().unwrap_or(own).max(own);
+        let rightmost_child = self.0[rightmost].map_or(item, |edge| edge.child);
+
         let mut cells = Vec::with_capacity(2 * MAX_LANES);
-        for (lane, line) in lanes.iter().enumerate().take(MAX_LANES) {
-            let is_between = own < lane && lane < last;
-            cells.push(match line {
+        for (lane, edge) in self.0.iter().enumerate().take(MAX_LANES) {
+            let is_crossed = own < lane && lane < rightmost;
+            cells.push(match edge {
                 _ if lane == own => (Connector::None, item),
-                Some((end, child)) if *end == item => {
-                    (if lane == last { Connector::Corner } else { Connector::Joint }, *child)
-                }
-                Some((_, child)) => {
-                    (if is_between { Connector::Crossing } else { Connector::Vertical }, *child)
-                }
-                None => {
-                    (if is_between { Connector::Horizontal } else { Connector::None }, last_child)
-                }
+                Some(edge) if lane == rightmost => (Connector::Corner, edge.child),
+                Some(edge) if edge.parent == item => (Connector::Joint, edge.child),
+                Some(edge) if is_crossed => (Connector::Crossing, edge.child),
+                Some(edge) => (Connector::Vertical, edge.child),
+                None if is_crossed => (Connector::Horizontal, rightmost_child),
+                None => (Connector::None, rightmost_child),
             });
-            cells.push((
-                if own <= lane && lane < last { Connector::Horizontal } else { Connector::None },
-                last_child,
-            ));
+
+            let is_gap_crossed = (own..rightmost).contains(&lane);
+            let gap = if is_gap_crossed { Connector::Horizontal } else { Connector::None };
+            cells.push((gap, rightmost_child));
         }
-        lanes.iter_mut().filter(|line| is_joined(line)).for_each(|line| *line = None);
-        lanes[own] = parents[item].filter(|parent| *parent < item).map(|parent| (parent, item));
-        while lanes.pop_if(|line| line.is_none()).is_some() {}
         GraphRow { column: own.min(MAX_LANES - 1) * 2, cells }
-    };
-    (0..parents.len()).rev().map(row).collect()
+    }
+
+    /// Ends the edges that lead to `item`, and starts the edge to its parent in lane `own`.
+    fn advance(&mut self, item: usize, own: usize, parent: Option<usize>) {
+        for lane in &mut self.0 {
+            lane.take_if(|edge| edge.parent == item);
+        }
+        self.0[own] = parent.map(|parent| Edge { child: item, parent });
+        while let Some(None) = self.0.last() {
+            self.0.pop();
+        }
+    }
 }
 
 #[cfg(test)]

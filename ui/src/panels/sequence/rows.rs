@@ -57,10 +57,10 @@ impl<'a> Lanes<'a> {
     }
 
     fn with_margin(names: &'a [String], area: Rect, margin: u16) -> Self {
-        let count = names.len() as u16;
-        let (first, all) = (area.x + margin, u32::from(area.width.saturating_sub(2 * margin + 1)));
-        let x =
-            |index: u32| first + (all * index / u32::from(count.saturating_sub(1).max(1))) as u16;
+        let first = area.x + margin;
+        let first_to_last = u32::from(area.width.saturating_sub(2 * margin + 1));
+        let gaps = u32::from((names.len() as u16).saturating_sub(1).max(1));
+        let x = |index: u32| first + (first_to_last * index / gaps) as u16;
         Self {
             nodes: (0..).zip(names).map(|(index, name)| (name.as_str(), x(index))).collect(),
             left: area.x,
@@ -89,15 +89,17 @@ impl<'a> Lanes<'a> {
     }
 
     pub(super) fn draw_lifelines(&self, ctx: &mut RenderContext<'_>, row: Rect) {
-        let (symbol, style) = (ctx.glyphs.border.vertical_left, ctx.theme.border);
-        self.nodes
-            .iter()
-            .for_each(|(_, x)| fill(ctx, span(row, *x, self.right.min(x + 1)), symbol, style));
+        let symbol = ctx.glyphs.border.vertical_left;
+        let style = ctx.theme.border;
+        for (_, x) in &self.nodes {
+            fill(ctx, span(row, *x, self.right.min(x + 1)), symbol, style);
+        }
     }
 
     pub(super) fn draw_entry(&self, ctx: &mut RenderContext<'_>, row: Rect, entry: &SequenceEntry) {
-        let (theme, whole, (label, data)) =
-            (ctx.theme, span(row, self.left, self.right), entry.label());
+        let theme = ctx.theme;
+        let whole = span(row, self.left, self.right);
+        let (label, data) = entry.label();
         match entry {
             SequenceEntry::Message(message) if message.frames.len() > 1 => {
                 let times = ctx.glyphs.set.choose("×", "x");
@@ -134,7 +136,8 @@ impl<'a> Lanes<'a> {
         mark: &Mark,
         label: &str,
     ) {
-        let (theme, Some(x)) = (ctx.theme, self.x(node)) else { return };
+        let Some(x) = self.x(node) else { return };
+        let theme = ctx.theme;
         let (text, style) = match mark {
             Mark::Values { before_restart: None, .. } => {
                 (label.to_owned(), ctx.name_style(node).bold())
@@ -165,6 +168,8 @@ impl<'a> Lanes<'a> {
             .put(&text, if has_background { style.patch(theme.selection) } else { style });
     }
 
+    /// Draws a message as an arrow from its sender to each recipient, with a label. The line is
+    /// dashed if `is_late`, which is for a delayed arrival in a row of its own.
     fn draw_arrow(
         &self,
         ctx: &mut RenderContext<'_>,
@@ -173,111 +178,195 @@ impl<'a> Lanes<'a> {
         (kind, data): (&str, &str),
         is_late: bool,
     ) {
-        let (theme, set, color) = (ctx.theme, ctx.glyphs.set, ctx.name_style(&message.from));
-        let sender = self.x(&message.from);
-        let heads =
-            message.deliveries().filter_map(|(node, delivery)| Some((self.x(node)?, delivery)));
-        let heads: Vec<(u16, Delivery)> = heads.filter(|(x, _)| Some(*x) != sender).collect();
-        let Some(own) = sender.or(heads.first().map(|(x, _)| *x)) else { return };
-        let is_lost = message.loss.is_some()
-            && message.deliveries().all(|(_, delivery)| delivery == Delivery::Lost);
-        // An end that has no column is beside the one that has, and the label names it.
-        let beside =
-            if self.right - own > own - self.left { own + STUB } else { own.saturating_sub(STUB) }
-                .clamp(self.left, self.right);
-        let (start, heads, kind) = match sender {
-            None => {
-                (beside, heads[..1].to_vec(), format!("{kind} from {}", ctx.name(&message.from).0))
-            }
-            Some(_) if heads.is_empty() => {
-                let to = match message.to.as_deref() {
-                    None => "all",
-                    Some(_) if message.is_for_many() => "others",
-                    Some(to) if to == message.from => "itself",
-                    Some(to) => ctx.name(to).0,
-                };
-                let delivery = message
-                    .deliveries()
-                    .next()
-                    .map_or(Delivery::UnderWay, |(_, delivery)| delivery);
-                (own, vec![(beside, delivery)], format!("{kind} to {to}"))
-            }
-            Some(_) => (own, heads, kind.to_owned()),
-        };
-        let (from, to) =
-            heads.iter().fold((start, start), |(from, to), (x, _)| (from.min(*x), to.max(*x)));
-        fill(
-            ctx,
-            span(row, from + 1, to),
-            if is_late { set.choose("╌", "~") } else { set.choose("─", "-") },
-            color,
-        );
+        let Some(arrow) = self.arrow(ctx, message, kind) else { return };
+        let set = ctx.glyphs.set;
+        let color = ctx.name_style(&message.from);
 
-        // The label is between the sender and the next head.
-        let next = heads
-            .iter()
-            .map(|(x, _)| *x)
-            .min_by_key(|x| (*x < start, x.abs_diff(start)))
-            .unwrap_or(start);
-        let whole = format!("{kind} {data}");
-        let (whole, inside) =
-            (whole.trim_end(), start.abs_diff(next).saturating_sub(AROUND_LABEL + 1));
-        let sides = [span(row, self.left, from), span(row, to + 1, self.right)];
-        let outside = sides[usize::from(sides[1].width >= sides[0].width)];
-        // What does not fit on the arrow goes beside it, if there is more room.
-        let (on_arrow, next_to_it) = match inside.checked_sub(columns(&kind)) {
-            None if outside.width > inside => ("", whole),
-            Some(rest) if columns(whole) > inside && outside.width > rest => (kind.as_str(), data),
-            _ => (whole, ""),
-        };
-        let mut write = |area: Rect, text: &str, is_at_end: bool, style: Style| {
-            let length = usize::from(area.width).saturating_sub(2).min(width(text));
-            if length > 0 {
-                let mut writer = ctx.line(area);
-                let writer = if is_at_end { writer.end_at(length + 2) } else { &mut writer };
-                match text
-                    .strip_prefix(&kind)
-                    .filter(|_| !message.frames.is_empty() && kind.len() < length)
-                {
-                    Some(summary) => writer.put(" ", style).put(&kind, theme.title).left(
-                        length - width(&kind),
-                        summary,
-                        theme.label,
-                    ),
-                    None => writer.put(" ", style).left(
-                        length,
-                        text,
-                        if message.frames.is_empty() { style } else { theme.title },
-                    ),
-                }
-                .put(" ", style);
-            }
-        };
-        write(
-            span(row, start.min(next) + 3, start.max(next).saturating_sub(2)),
-            on_arrow,
-            next < start,
-            if is_lost { theme.label } else { theme.text },
-        );
-        write(
-            outside,
-            next_to_it,
-            outside.x < from,
-            if on_arrow.is_empty() && !is_lost { theme.text } else { theme.label },
-        );
+        let line = if is_late { set.choose("╌", "~") } else { set.choose("─", "-") };
+        fill(ctx, span(row, arrow.left() + 1, arrow.right()), line, color);
+        self.draw_label(ctx, row, message, &arrow, data);
 
-        if message.is_for_many() && sender.is_some() {
-            fill(ctx, span(row, start, start + 1), ctx.glyphs.ok, color);
+        if message.is_for_many() && self.x(&message.from).is_some() {
+            fill(ctx, span(row, arrow.tail, arrow.tail + 1), ctx.glyphs.ok, color);
         }
-        for (x, delivery) in heads {
-            let side = usize::from(x > start);
-            let (symbol, style) = match delivery {
-                Delivery::Arrived => (set.choose(["◀", "▶"], ["<", ">"])[side], color),
-                Delivery::UnderWay => (set.choose(["◁", "▷"], ["(", ")"])[side], color),
-                Delivery::Lost => (ctx.glyphs.down, theme.bad),
+        for head in &arrow.heads {
+            let points_right = head.x > arrow.tail;
+            let (symbol, style) = match (head.delivery, points_right) {
+                (Delivery::Arrived, false) => (set.choose("◀", "<"), color),
+                (Delivery::Arrived, true) => (set.choose("▶", ">"), color),
+                (Delivery::UnderWay, false) => (set.choose("◁", "("), color),
+                (Delivery::UnderWay, true) => (set.choose("▷", ")"), color),
+                (Delivery::Lost, _) => (ctx.glyphs.down, ctx.theme.bad),
             };
-            let x = if x > start { x - 1 } else { x + 1 };
+            // The head stops one column short of the recipient's lifeline.
+            let x = if points_right { head.x - 1 } else { head.x + 1 };
             fill(ctx, span(row, x, self.right.min(x + 1)), symbol, style);
         }
+    }
+
+    /// Lays out the arrow of a message, or returns `None` if neither its sender nor any recipient
+    /// is shown. If only one side is shown, the arrow is a stub and its title names the other side.
+    fn arrow(
+        &self,
+        ctx: &RenderContext<'_>,
+        message: &SequenceMessage,
+        kind: &str,
+    ) -> Option<Arrow> {
+        let sender = self.x(&message.from);
+        let heads: Vec<Head> = message
+            .deliveries()
+            .filter_map(|(node, delivery)| Some(Head { x: self.x(node)?, delivery }))
+            .filter(|head| Some(head.x) != sender)
+            .collect();
+
+        let Some(tail) = sender else {
+            let head = *heads.first()?;
+            let title = format!("{kind} from {}", ctx.name(&message.from).0);
+            return Some(Arrow { tail: self.stub_end(head.x), heads: vec![head], title });
+        };
+        if !heads.is_empty() {
+            return Some(Arrow { tail, heads, title: kind.to_owned() });
+        }
+
+        let recipient = match message.to.as_deref() {
+            None => "all",
+            Some(_) if message.is_for_many() => "others",
+            Some(to) if to == message.from => "itself",
+            Some(to) => ctx.name(to).0,
+        };
+        let delivery =
+            message.deliveries().next().map_or(Delivery::UnderWay, |(_, delivery)| delivery);
+        let head = Head { x: self.stub_end(tail), delivery };
+        Some(Arrow { tail, heads: vec![head], title: format!("{kind} to {recipient}") })
+    }
+
+    /// Returns the column where a stub arrow at the lifeline `x` ends, on the side with more room.
+    fn stub_end(&self, x: u16) -> u16 {
+        let has_more_room_right = self.right - x > x - self.left;
+        let end = if has_more_room_right { x + STUB } else { x.saturating_sub(STUB) };
+        end.clamp(self.left, self.right)
+    }
+
+    /// Draws an arrow's title and the message's `data` on the arrow. What does not fit there goes
+    /// beside the arrow, if there is more room.
+    fn draw_label(
+        &self,
+        ctx: &mut RenderContext<'_>,
+        row: Rect,
+        message: &SequenceMessage,
+        arrow: &Arrow,
+        data: &str,
+    ) {
+        let theme = ctx.theme;
+        let head = arrow.labeled_head();
+        let inside = span(row, arrow.tail.min(head) + 3, arrow.tail.max(head).saturating_sub(2));
+        let room_inside = arrow.tail.abs_diff(head).saturating_sub(AROUND_LABEL + 1);
+        let left_side = span(row, self.left, arrow.left());
+        let right_side = span(row, arrow.right() + 1, self.right);
+        let outside = if right_side.width >= left_side.width { right_side } else { left_side };
+
+        let whole = format!("{} {data}", arrow.title);
+        let whole = whole.trim_end();
+        let (inside_text, outside_text) = match room_inside.checked_sub(columns(&arrow.title)) {
+            None if outside.width > room_inside => ("", whole),
+            Some(room_for_data)
+                if columns(whole) > room_inside && outside.width > room_for_data =>
+            {
+                (arrow.title.as_str(), data)
+            }
+            _ => (whole, ""),
+        };
+
+        let is_lost = message.loss.is_some()
+            && message.deliveries().all(|(_, delivery)| delivery == Delivery::Lost);
+        let style = if is_lost { theme.label } else { theme.text };
+        let title = (!message.frames.is_empty()).then_some(arrow.title.as_str());
+        // The text inside stays near the tail, and the text outside stays near the arrow.
+        let parts = [
+            LabelPart {
+                area: inside,
+                text: inside_text,
+                is_right_aligned: head < arrow.tail,
+                style,
+            },
+            LabelPart {
+                area: outside,
+                text: outside_text,
+                is_right_aligned: outside.x < arrow.left(),
+                style: if inside_text.is_empty() { style } else { theme.label },
+            },
+        ];
+        for part in parts {
+            part.draw(ctx, title);
+        }
+    }
+}
+
+/// The position of a message's arrow within its row.
+struct Arrow {
+    /// The column where the arrow starts.
+    tail: u16,
+    heads: Vec<Head>,
+    /// The start of the arrow's label: the kind of message, and any end that has no lifeline.
+    title: String,
+}
+
+/// The end of an arrow at one recipient.
+#[derive(Clone, Copy)]
+struct Head {
+    x: u16,
+    delivery: Delivery,
+}
+
+impl Arrow {
+    fn left(&self) -> u16 {
+        self.heads.iter().map(|head| head.x).fold(self.tail, u16::min)
+    }
+
+    fn right(&self) -> u16 {
+        self.heads.iter().map(|head| head.x).fold(self.tail, u16::max)
+    }
+
+    /// Returns the column of the head that the label leads up to: the nearest one to the right of
+    /// the tail, or else the nearest one to the left.
+    fn labeled_head(&self) -> u16 {
+        let heads = self.heads.iter().map(|head| head.x);
+        heads.min_by_key(|x| (*x < self.tail, x.abs_diff(self.tail))).unwrap_or(self.tail)
+    }
+}
+
+/// The part of a message's label that is on its arrow, or the part that is beside it.
+struct LabelPart<'a> {
+    area: Rect,
+    text: &'a str,
+    is_right_aligned: bool,
+    style: Style,
+}
+
+impl LabelPart<'_> {
+    /// Draws the text with a space on either side. `wire_title` is the arrow's title if the message
+    /// consists of captured frames, and is then emphasized.
+    fn draw(&self, ctx: &mut RenderContext<'_>, wire_title: Option<&str>) {
+        let length = usize::from(self.area.width).saturating_sub(2).min(width(self.text));
+        if length == 0 {
+            return;
+        }
+
+        let theme = ctx.theme;
+        let mut writer = ctx.line(self.area);
+        if self.is_right_aligned {
+            writer.end_at(length + 2);
+        }
+        writer.put(" ", self.style);
+        if let Some(title) = wire_title
+            && let Some(summary) = self.text.strip_prefix(title)
+            && title.len() < length
+        {
+            writer.put(title, theme.title).left(length - width(title), summary, theme.label);
+        } else {
+            let style = if wire_title.is_some() { theme.title } else { self.style };
+            writer.left(length, self.text, style);
+        }
+        writer.put(" ", self.style);
     }
 }

@@ -1,7 +1,9 @@
-//! The numbers of a note that are about the network. They stand out at the start of its legend.
+//! Network statistics that a story's note mentions, such as `12 nodes` or `80 ms`. They are
+//! highlighted at the start of the topology's legend.
 //!
-//! Each is counted in the snapshot that the picture shows, so a number that differs from the note's
-//! is never marked.
+//! Each candidate is computed from the snapshot on the screen and shown only if the note mentions
+//! the same value, so a number that differs from the note's is never highlighted. The hop count is
+//! the exception: the snapshot doesn't have it, so it is read from the note.
 
 use super::links::{self, Kind};
 use crate::canvas::layout;
@@ -15,156 +17,217 @@ use rumormill_scenario::state::model::{Link, Node};
 use rumormill_scenario::values::format;
 use std::time::Duration;
 
-/// No note names a longer path.
+/// The largest hop count that is recognized in a note.
 const MAX_HOPS: u64 = 64;
-/// Columns between two counts.
+/// Blank columns between two counts in the legend.
 const GAP: usize = 2;
 
+/// A legend entry for one network statistic, such as `12 nodes`.
 pub(crate) struct Count {
+    /// What a story's note has to mention for this entry to be shown.
     subject: Subject,
-    symbol: (&'static str, Style),
+    symbol: &'static str,
+    symbol_style: Style,
     pub text: String,
 }
 
-/// Those that the note names.
+impl Count {
+    fn new(subject: Subject, (symbol, symbol_style): (&'static str, Style), text: String) -> Self {
+        Self { subject, symbol, symbol_style, text }
+    }
+
+    /// Returns the columns that the entry takes in the legend, including the gap after it.
+    fn width(&self) -> usize {
+        width(self.symbol) + 1 + width(&self.text) + GAP
+    }
+}
+
+/// Returns the network statistics that the current note mentions, in the order of the legend.
 pub(crate) fn named(ctx: &RenderContext<'_>) -> Vec<Count> {
-    if ctx.spotlight.subjects().next().is_none() {
+    if ctx.spotlight.mentions().is_empty() {
         return Vec::new();
     }
 
-    let mut counts = of_nodes(ctx);
-    counts.extend(of_links(ctx));
-    counts.extend(typical_hops(ctx));
-    counts.retain(|count| ctx.spotlight.names(&count.subject));
-    counts
+    let tally = NodeTally::of(&ctx.snapshot.nodes);
+    let mut candidates = vec![
+        running_nodes(ctx, tally.running),
+        regions(ctx, tally.regions),
+        nodes_in_condition(ctx, Condition::Down, tally.down),
+        nodes_in_condition(ctx, Condition::Adversary, tally.adversaries),
+        nodes_in_condition(ctx, Condition::Alone, tally.alone),
+        punched_links(ctx),
+    ];
+    candidates.extend(peers_of_selected_node(ctx));
+    candidates.extend(highest_latency(ctx));
+    candidates.extend(typical_hops(ctx));
+
+    candidates.retain(|count| ctx.spotlight.names(&count.subject));
+    candidates
 }
 
-fn nodes(count: usize) -> String {
+/// The number of nodes in each state that a note can mention, and the number of their regions.
+#[derive(Default)]
+struct NodeTally {
+    running: usize,
+    down: usize,
+    /// The number of running nodes that misbehave.
+    adversaries: usize,
+    /// The number of running, honest nodes that have no peers.
+    alone: usize,
+    regions: usize,
+}
+
+impl NodeTally {
+    fn of(nodes: &[Node]) -> Self {
+        let mut tally = Self::default();
+        let mut groups = SmallSet::new();
+        for node in nodes {
+            groups.extend(node.group.clone());
+            if !node.is_running() {
+                tally.down += 1;
+                continue;
+            }
+
+            tally.running += 1;
+            if node.adversary.is_some() {
+                tally.adversaries += 1;
+            } else if node.peers.is_empty() {
+                tally.alone += 1;
+            }
+        }
+        tally.regions = groups.len();
+        tally
+    }
+}
+
+fn running_nodes(ctx: &RenderContext<'_>, count: usize) -> Count {
+    let text = node_count_text(count);
+    Count::new(Subject::Value(text.clone()), (ctx.glyphs.ok, ctx.theme.text), text)
+}
+
+fn regions(ctx: &RenderContext<'_>, count: usize) -> Count {
+    let text = format::plural(count as u64, "region", "regions");
+    let symbol = ctx.glyphs.set.choose("▭", "[]");
+    Count::new(Subject::Value(text.clone()), (symbol, ctx.theme.text), text)
+}
+
+fn nodes_in_condition(ctx: &RenderContext<'_>, condition: Condition, count: usize) -> Count {
+    // A note says only `3 nodes`, while the legend also says what is special about them.
+    let subject = Subject::Value(node_count_text(count));
+    let text = super::legend::describe(condition, count as u64);
+    Count::new(subject, ctx.look(condition), text)
+}
+
+/// Counts the links that were opened by NAT hole punching.
+fn punched_links(ctx: &RenderContext<'_>) -> Count {
+    let count = links::existing(ctx).iter().filter(|(link, _)| link.is_punched).count();
+    let text = format!("{} punched", format::plural(count as u64, "link", "links"));
+    Count::new(Subject::Figure(StageFigure::Punched), (ctx.glyphs.router, ctx.theme.text), text)
+}
+
+fn peers_of_selected_node(ctx: &RenderContext<'_>) -> Option<Count> {
+    let node = node_with_named_peers(ctx)?;
+    let peers = peer_count_text(node);
+    let text = format!("{peers} of {}", node.name);
+    Some(Count::new(Subject::Value(peers), Kind::Named.sample(ctx), text))
+}
+
+fn highest_latency(ctx: &RenderContext<'_>) -> Option<Count> {
+    let range = LatencyRange::of(&ctx.snapshot.links)?;
+    let latency = format::millis(range.max);
+    let (kind, text) = if range.is_uniform() {
+        (Kind::Normal, format!("{latency} on each link"))
+    } else {
+        (Kind::Selected, format!("{latency} on the slowest link"))
+    };
+    Some(Count::new(Subject::Value(latency), kind.sample(ctx), text))
+}
+
+/// Returns the legend entry for the hops that a block needs to reach every node, as the median over
+/// all blocks. Only the story knows that number, so it is read from the note. If the note has
+/// several hop counts, the smallest is used.
+fn typical_hops(ctx: &RenderContext<'_>) -> Option<Count> {
+    let count = ctx.spotlight.subjects().filter_map(parse_hop_count).min()?;
+    let hops = hop_count_text(count);
+    let text = format!("all within {hops}");
+    Some(Count::new(Subject::Value(hops), (ctx.glyphs.arrow, ctx.theme.text), text))
+}
+
+/// Returns the number in a mention such as `3 hops`, or `None` if it is not a hop count.
+fn parse_hop_count(subject: &Subject) -> Option<u64> {
+    let Subject::Value(text) = subject else { return None };
+    let (number, _noun) = text.split_once(' ')?;
+    let count = number.parse().ok()?;
+    let is_hop_count = (1..=MAX_HOPS).contains(&count) && *text == hop_count_text(count);
+    is_hop_count.then_some(count)
+}
+
+fn node_count_text(count: usize) -> String {
     format::plural(count as u64, "node", "nodes")
 }
 
-fn of_nodes(ctx: &RenderContext<'_>) -> Vec<Count> {
-    let mut running = 0;
-    let mut adversaries = 0;
-    let mut alone = 0;
-    let mut groups = SmallSet::new();
-    for node in &ctx.snapshot.nodes {
-        groups.extend(node.group.clone());
-        if node.is_running() {
-            running += 1;
-            adversaries += usize::from(node.adversary.is_some());
-            alone += usize::from(node.adversary.is_none() && node.peers.is_empty());
-        }
-    }
-
-    let regions = format::plural(groups.len() as u64, "region", "regions");
-    let mut counts = vec![
-        Count {
-            subject: Subject::Value(nodes(running)),
-            symbol: (ctx.glyphs.ok, ctx.theme.text),
-            text: nodes(running),
-        },
-        Count {
-            subject: Subject::Value(regions.clone()),
-            symbol: (ctx.glyphs.set.choose("▭", "[]"), ctx.theme.text),
-            text: regions,
-        },
-    ];
-
-    let down = ctx.snapshot.nodes.len() - running;
-    for (condition, count) in
-        [(Condition::Down, down), (Condition::Adversary, adversaries), (Condition::Alone, alone)]
-    {
-        let text = super::legend::describe(condition, count as u64);
-        counts.push(Count {
-            subject: Subject::Value(nodes(count)),
-            symbol: ctx.look(condition),
-            text,
-        });
-    }
-    counts
+fn hop_count_text(count: u64) -> String {
+    format::plural(count, "hop", "hops")
 }
 
-fn of_links(ctx: &RenderContext<'_>) -> Vec<Count> {
-    let punched = links::existing(ctx).iter().filter(|(link, _)| link.is_punched).count();
-    let text = format!("{} punched", format::plural(punched as u64, "link", "links"));
-    let mut counts = vec![Count {
-        subject: Subject::Figure(StageFigure::Punched),
-        symbol: (ctx.glyphs.router, ctx.theme.text),
-        text,
-    }];
-
-    if let Some(node) = node_with_named_peers(ctx) {
-        let text = format!("{} of {}", peers(node), node.name);
-        counts.push(Count {
-            subject: Subject::Value(peers(node)),
-            symbol: Kind::Named.sample(ctx),
-            text,
-        });
-    }
-
-    if let Some((least, most)) = latencies(ctx) {
-        let (kind, place) =
-            if least == most { (Kind::Normal, "each") } else { (Kind::Selected, "the slowest") };
-        let time = format::millis(most);
-        counts.push(Count {
-            text: format!("{time} on {place} link"),
-            subject: Subject::Value(time),
-            symbol: kind.sample(ctx),
-        });
-    }
-    counts
+fn peer_count_text(node: &Node) -> String {
+    let count = node.peers.iter().filter(|peer| peer.is_ready).count();
+    format::plural(count as u64, "peer", "peers")
 }
 
-/// The median of all blocks. Only the story knows it, so it is taken from the note.
-fn typical_hops(ctx: &RenderContext<'_>) -> Option<Count> {
-    for count in 1..=MAX_HOPS {
-        let hops = format::plural(count, "hop", "hops");
-        let subject = Subject::Value(hops.clone());
-        if ctx.spotlight.names(&subject) {
-            return Some(Count {
-                subject,
-                symbol: (ctx.glyphs.arrow, ctx.theme.text),
-                text: format!("all within {hops}"),
-            });
-        }
-    }
-    None
-}
-
-fn peers(node: &Node) -> String {
-    format::plural(node.peers.iter().filter(|peer| peer.is_ready).count() as u64, "peer", "peers")
-}
-
-/// The node that the story has selected, if the note says how many peers it has.
+/// Returns the node that the story has selected (by default the first), if the current note
+/// mentions how many peers it has.
 pub(crate) fn node_with_named_peers<'a>(ctx: &RenderContext<'a>) -> Option<&'a Node> {
-    let node = ctx.snapshot.node(ctx.poster?.subject.unwrap_or(0))?;
-    ctx.spotlight.names(&Subject::Value(peers(node))).then_some(node)
+    let selected = ctx.poster?.subject.unwrap_or(0);
+    let node = ctx.snapshot.node(selected)?;
+    let is_mentioned = ctx.spotlight.names(&Subject::Value(peer_count_text(node)));
+    is_mentioned.then_some(node)
 }
 
-/// The least and the greatest latency of any link.
-fn latencies(ctx: &RenderContext<'_>) -> Option<(Duration, Duration)> {
-    let all = ctx.snapshot.links.iter().filter_map(Link::latency);
-    all.clone().min().zip(all.max())
+/// The lowest and the highest latency among the links of the network.
+struct LatencyRange {
+    min: Duration,
+    max: Duration,
 }
 
-/// The latency of the slowest links, if the note names it and other links are faster.
+impl LatencyRange {
+    /// Finds the range of the links' latencies, or returns `None` if no link has a known latency.
+    fn of(links: &[Link]) -> Option<Self> {
+        let latencies = links.iter().filter_map(Link::latency);
+        Some(Self { min: latencies.clone().min()?, max: latencies.max()? })
+    }
+
+    fn is_uniform(&self) -> bool {
+        self.min == self.max
+    }
+}
+
+/// Returns the latency of the slowest links, if the current note mentions it and other links are
+/// faster.
 pub(super) fn named_latency(ctx: &RenderContext<'_>) -> Option<Duration> {
-    let (least, most) = latencies(ctx)?;
-    (least < most && ctx.spotlight.names(&Subject::Value(format::millis(most)))).then_some(most)
+    let range = LatencyRange::of(&ctx.snapshot.links)?;
+    if range.is_uniform() {
+        return None;
+    }
+
+    let is_mentioned = ctx.spotlight.names(&Subject::Value(format::millis(range.max)));
+    is_mentioned.then_some(range.max)
 }
 
-/// Returns what they leave of the row.
+/// Draws the counts from the left of `row`, skipping any that don't fit, and returns the unused
+/// part of the row.
 pub(crate) fn draw(ctx: &mut RenderContext<'_>, row: Rect, counts: &[Count]) -> Rect {
     let mut rest = row;
-    for Count { subject, symbol, text } in counts {
-        let columns = width(symbol.0) + 1 + width(text) + GAP;
+    for count in counts {
+        let columns = count.width();
         if rest.is_empty() || columns > rest.width.into() {
             continue;
         }
 
-        let style = ctx.spot(subject, ctx.theme.accent);
-        ctx.line(rest).skip(1).put(symbol.0, symbol.1).skip(1).put(text, style);
+        let style = ctx.spot(&count.subject, ctx.theme.accent);
+        let mut writer = ctx.line(rest);
+        writer.skip(1).put(count.symbol, count.symbol_style);
+        writer.skip(1).put(&count.text, style);
         rest = layout::left(rest, columns as u16).1;
     }
     rest
