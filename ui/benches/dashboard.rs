@@ -19,8 +19,8 @@ fn mean_time(mut round: impl FnMut(u32)) -> Duration {
     start.elapsed() / ROUNDS
 }
 
-/// The time of a snapshot of nodes with six peers each, which have a common chain or each its own
-/// branch.
+/// Returns the mean time to take a snapshot of nodes with six peers each, which either share one
+/// chain or each have their own branch.
 fn snapshot(nodes: u32, has_branches: bool) -> Duration {
     let mut run = Run::new(nodes);
     for node in 0..nodes {
@@ -40,7 +40,8 @@ fn snapshot(nodes: u32, has_branches: bool) -> Duration {
     mean_time(|round| drop(black_box(run.snapshot(12_000 + u64::from(round)))))
 }
 
-/// The time of a frame while the user scrolls through a block.
+/// Returns the mean time to draw a frame while the user scrolls through a block with that many
+/// transactions.
 fn frame(transactions: u32) -> Duration {
     let mut snapshot = snapshots::cluster(8, snapshots::TICK);
     let block = snapshot.chain.last_mut().expect("the sample has blocks");
@@ -60,7 +61,7 @@ fn frame(transactions: u32) -> Duration {
     mean_time(|_| press(KeyCode::PageDown))
 }
 
-/// The time from a key to its frame in the slowest view, on a large screen.
+/// Returns the mean time from a key press to its frame in the slowest view, on a large screen.
 fn key_press(nodes: u32) -> Duration {
     let mut app =
         App::new(Options { theme: ThemeName::Dark, colors: ColorDepth::Rgb, ..Options::default() });

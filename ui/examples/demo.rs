@@ -22,7 +22,8 @@ use model::{ClockMode, FaultKind, FaultLine, Snapshot, UserCommand};
 const INTERVAL: Duration = Duration::from_millis(250);
 
 struct SampleRun {
-    /// Returns the network after a number of seconds.
+    /// A function that returns the sample network's snapshot at a given number of seconds into the
+    /// run.
     network: Box<dyn Fn(u64) -> Snapshot>,
     elapsed: Duration,
     last_update: Instant,

@@ -1,4 +1,5 @@
-//! Names the views and their panels, for keys, state and panels, which lead to them.
+//! The identifiers of the views and their panels. They are separate from `views` because the keys,
+//! the state and the panels refer to them.
 
 /// The number of a panel in its view.
 pub(crate) type Panel = u8;
@@ -23,7 +24,7 @@ pub(crate) enum ViewId {
 impl ViewId {
     pub(crate) const ALL: &[Self] = <Self as strum::VariantArray>::VARIANTS;
 
-    /// The key that opens it.
+    /// Returns the digit key that opens the view.
     pub(crate) const fn digit(self) -> char {
         (b'1' + self as u8) as char
     }
@@ -32,7 +33,7 @@ impl ViewId {
         self.into_str()
     }
 
-    /// What it shows, for the list of keys.
+    /// Returns a description of what the view shows, for the list of keys.
     pub(crate) const fn help(self) -> &'static str {
         match self {
             Self::Cluster => {
@@ -62,12 +63,12 @@ impl ViewId {
         }
     }
 
-    /// The view with a name, in any case.
+    /// Finds a view by its name, ignoring case.
     pub(crate) fn find(name: &str) -> Option<Self> {
         Self::ALL.iter().copied().find(|view| view.name().eq_ignore_ascii_case(name))
     }
 
-    /// The number of its panels.
+    /// Returns the number of the view's panels that can get the focus.
     pub(crate) const fn panels(self) -> Panel {
         match self {
             Self::Cluster | Self::Node => 6,

@@ -10,26 +10,28 @@ use ratatui::style::Style;
 use ratatui::widgets::{Clear, Widget as _};
 use rumormill_scenario::state::model::{ProblemKind, Severity};
 
-/// What was drawn and announced last.
+/// The screen reader's state: where the last frame drew its parts, and what was last announced.
 #[derive(Default)]
 pub(super) struct Announced {
-    /// Where the selected row is.
+    /// The screen area of the selected row.
     pub selection: Option<Rect>,
-    /// The page below the tabs.
+    /// The screen area of the page below the tabs.
     pub page: Rect,
-    /// Where messages and explanations are.
+    /// The screen area of the line for messages and explanations.
     pub messages: Rect,
-    /// The texts that the page draws as pictures.
+    /// Text equivalents of what the page draws as pictures, each with its screen area.
     pub transcript: Vec<(Rect, String)>,
     view: Option<ViewId>,
-    /// What the status and the worst problem were about.
+    /// The status text (without numbers) and the kind of the worst problem at the last
+    /// announcement, used to detect changes.
     topic: Option<(String, Option<ProblemKind>)>,
     is_asking: bool,
 }
 
 impl App {
-    /// What a screen reader announces after the dashboard was drawn into `buf`: a new status or
-    /// problem and, after a key, what it has opened or selected. Empty if there is nothing new.
+    /// Returns the text for a screen reader after the dashboard was drawn into `buf`: a new status
+    /// or problem and, after a key press, what the key opened or selected. Empty if there is
+    /// nothing new.
     pub fn announcement(&mut self, buf: &Buffer, after_key: bool) -> String {
         let buf = &self.transcribe(buf);
         let last = &mut self.announced;
@@ -61,7 +63,7 @@ impl App {
         let status = assessment.status();
         let problem = assessment.problems().first().map(|group| &group.problem);
         let problem = problem.filter(|problem| problem.severity > Severity::Notice);
-        // Its numbers change with each block.
+        // Ignore the numbers in the status, which change with each block.
         let words = status
             .text
             .replace(|character: char| character.is_ascii_digit() || character == ',', "");
@@ -74,8 +76,8 @@ impl App {
         parts.join(". ")
     }
 
-    /// The screen that the dashboard was last drawn into, as text. Unlike [`plain_text`], it
-    /// includes the large digits of a stage.
+    /// Returns the screen that the dashboard was last drawn into, as text. Unlike [`plain_text`],
+    /// it includes the large digits of a stage.
     pub fn text(&self, buf: &Buffer) -> String {
         plain_text(&self.transcribe(buf), buf.area)
     }
@@ -90,7 +92,7 @@ impl App {
     }
 }
 
-/// The text in a part of the screen, without frames, curves and bars.
+/// Returns the text in an area of the screen, without frames, curves and bars.
 pub fn plain_text(buf: &Buffer, area: Rect) -> String {
     let area = area.intersection(buf.area);
     let is_drawing = |symbol: &str| {

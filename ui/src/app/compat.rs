@@ -1,5 +1,5 @@
-//! The methods that return a released command. Their callers declare nothing, so the method that
-//! they call stands for that.
+//! The released methods of `App`, which return the older command types. Their callers don't declare
+//! which commands they support, so that is inferred from the method that they call.
 
 use super::App;
 use crate::keys::{Gesture, Input};
@@ -8,9 +8,10 @@ use rumormill_scenario::state::model::{
 };
 use std::sync::Arc;
 
-/// What a program that takes a [`RunCommand`] gets for a command, while this snapshot is shown.
+/// Converts a command to the released [`RunCommand`] type, given the snapshot on the screen.
+/// Returns `None` if it has no equivalent.
 pub(crate) fn to_run_command(command: HostCommand, shown: &Snapshot) -> Option<RunCommand> {
-    // It has to pass a `UserCommand` on to a class.
+    // A program that hosts a class has to pass a `UserCommand` on to it.
     if Host::deduced_from(shown).kind == HostKind::Class {
         return command.into_user_command(shown.next_index()).map(RunCommand::User);
     }
@@ -24,33 +25,37 @@ impl App {
         to_run_command(self.command_for(gesture)?, self.shown())
     }
 
-    /// The command that autoplay has for the run, once. Ask for it after
+    /// Takes the pending command that autoplay wants to send to the run, if any. Call it after
     /// [`animate`](Self::animate).
     pub const fn take_due_command(&mut self) -> Option<UserCommand> {
         let Some(slide) = self.due_slide.take() else { return None };
         Some(UserCommand::Slide(slide))
     }
 
-    /// [`set_run_snapshot`](Self::set_run_snapshot) without the further facts, so the Sync view
-    /// shows less.
+    /// Shows a newer snapshot, like [`set_run_snapshot`](Self::set_run_snapshot) but without a
+    /// `RunSnapshot`'s extra details, so the Sync view shows less. Returns whether the screen
+    /// changes.
     #[deprecated(since = "0.1.6", note = "use `set_run_snapshot`")]
     pub fn set_snapshot(&mut self, snapshot: Arc<Snapshot>) -> bool {
         self.set_run_snapshot(snapshot.into())
     }
 
-    /// [`respond`](Self::respond) for an input.
+    /// Handles a key, a mouse event or a paste, and returns the command for the run, if any. See
+    /// [`respond`](Self::respond).
     #[deprecated(since = "0.1.6", note = "use `respond`")]
     pub fn handle(&mut self, input: &Input) -> Option<UserCommand> {
         self.user_command_for(&input.clone().into())
     }
 
-    /// [`respond`](Self::respond) for a [`Gesture::Action`].
+    /// Performs the action with this name, and returns the command for the run, if any. See
+    /// [`respond`](Self::respond) and [`Gesture::Action`].
     #[deprecated(since = "0.1.6", note = "use `respond`")]
     pub fn trigger(&mut self, name: &str) -> Option<UserCommand> {
         self.user_command_for(&Gesture::Action(name.to_owned()))
     }
 
-    /// [`respond`](Self::respond) for a [`Gesture::Command`].
+    /// Runs `text` as if it were typed on the command line, and returns the command for the run, if
+    /// any. See [`respond`](Self::respond) and [`Gesture::Command`].
     #[deprecated(since = "0.1.6", note = "use `respond`")]
     pub fn run_command(&mut self, text: &str) -> Option<UserCommand> {
         self.user_command_for(&Gesture::Command(text.to_owned()))

@@ -1,5 +1,5 @@
-//! For controls outside the dashboard, such as the buttons of a page. Unlike keys, they do the same
-//! whatever the user is typing.
+//! The API for controls outside the dashboard, such as the buttons of a web page. Unlike keys, they
+//! have the same effect whatever the user is typing.
 
 use super::App;
 use crate::input::command_line;
@@ -11,7 +11,7 @@ use crate::state::pacing::Approach;
 use rumormill_scenario::state::model::HostCommand;
 
 impl App {
-    /// The actions that apply to the current view, by their names in the configuration.
+    /// Returns the actions that apply to the current view, by their names in the configuration.
     pub fn actions(&self) -> impl Iterator<Item = String> {
         self.applicable().map(Action::name)
     }
@@ -32,30 +32,34 @@ impl App {
         self.apply(outcome.unwrap_or_else(Outcome::Rejected))
     }
 
-    /// The text in the panel `hash`, while that is on the screen. A phone needs a field of the page
-    /// to show its keyboard.
+    /// Returns the editable text of the stage's `hash` panel, while that panel is on the screen. A
+    /// web page mirrors it in an input field, which a phone needs to show its keyboard.
     pub fn hashed_text(&self) -> Option<&str> {
         self.stage.hashed_text(&self.ui)
     }
 
-    /// Replaces that text. One that is too long leaves it empty.
+    /// Replaces the editable text of the stage's `hash` panel. A text that is too long leaves it
+    /// empty.
     pub fn set_hashed_text(&mut self, text: &str) {
         self.playback.stop_autoplay();
         let outcome = self.stage.set_hashed_text(text);
         self.apply(outcome);
     }
 
-    /// Whether the presenter has gone on from a note, and the next one is not there yet.
+    /// Returns whether the presenter has advanced past a note and the run has not reached the next
+    /// one yet.
     pub fn approaches_slide(&self) -> bool {
         self.playback.approach(&self.ui.snapshot).is_some()
     }
 
-    /// Whether they have also asked to skip the time until then.
+    /// Returns whether the presenter has asked to fast-forward to the next slide, which has not
+    /// been reached yet.
     pub fn skips_to_slide(&self) -> bool {
         self.playback.approach(&self.ui.snapshot) == Some(Approach::Skipping)
     }
 
-    /// Whether the stage is shown in place of the views, on a screen that has room for it.
+    /// Returns whether the stage (the presentation screen of a demo or lesson) is shown in place of
+    /// the views, provided that the screen has room for it.
     pub fn is_on_stage(&self) -> bool {
         self.ui.stage().is_some()
     }

@@ -28,15 +28,16 @@ impl App {
         }
     }
 
-    /// Draws the dashboard for a terminal, which has a cursor of its own. Returns where that
-    /// belongs while the user types.
+    /// Draws the dashboard for a terminal, which has a cursor of its own. Returns the position for
+    /// that cursor while the user types.
     pub(crate) fn draw_without_cursor(&mut self, area: Rect, buf: &mut Buffer) -> Option<Position> {
         let cursor = self.draw_frame(area, buf);
         let is_visible = self.input_mode().takes_text() && !cursor.is_empty();
         is_visible.then_some(cursor.as_position())
     }
 
-    /// Returns the cell of the cursor, which is empty if no text field was drawn.
+    /// Draws the whole dashboard. Returns the cell of the text cursor, which is empty if no text
+    /// field was drawn.
     fn draw_frame(&mut self, area: Rect, buf: &mut Buffer) -> Rect {
         self.hits.clear();
         self.announced.transcript.clear();
@@ -100,13 +101,15 @@ impl App {
     }
 }
 
-/// What one frame shows.
+/// The state that is needed to draw one frame of the dashboard.
 struct Frame<'a> {
     is_tiny: bool,
     draws_notes: bool,
-    /// The stage, if it is drawn in place of the views.
+    /// The stage (the presentation screen of a demo or lesson), if it is drawn in place of the
+    /// views.
     stage: Option<ShownStage<'a>>,
-    /// Its keys also work on a screen that has no room for it.
+    /// The stage's state, which is needed even on a screen too small for the stage, because its
+    /// keys still work there.
     stage_state: &'a StageState,
     has_footer: bool,
     mode: InputMode,
@@ -117,7 +120,7 @@ struct Frame<'a> {
     notices: &'a Notices,
 }
 
-/// The parts below the header, from the top down.
+/// The areas of the screen below the header, from the top down.
 struct Areas {
     page: Rect,
     messages: Rect,
@@ -125,7 +128,7 @@ struct Areas {
 }
 
 impl Frame<'_> {
-    /// Before the run has any node.
+    /// Draws the startup screen, which is shown until the run has a node.
     fn draw_starting(&mut self, ctx: &mut RenderContext<'_>, area: Rect) {
         footer::starting(ctx, area);
         if ctx.ui.location.shows(Overlay::Help) {
@@ -169,7 +172,8 @@ impl Frame<'_> {
         Areas { page, messages, keys }
     }
 
-    /// Returns the area below it.
+    /// Draws the title or status line, the tabs and a replay's position bar. Returns the area below
+    /// them.
     fn draw_header(&self, ctx: &mut RenderContext<'_>, area: Rect) -> Rect {
         let (status, mut rest) = layout::top(area, 1);
         match self.stage {
@@ -197,7 +201,7 @@ impl Frame<'_> {
         rest
     }
 
-    /// Returns what the note of the story leaves of the page.
+    /// Draws the story's current note, and returns the area that remains for the page.
     fn draw_note(&self, ctx: &mut RenderContext<'_>, page: Rect) -> Rect {
         if self.is_tiny || !self.draws_notes {
             return page;
@@ -239,7 +243,7 @@ impl Frame<'_> {
         footer::messages(ctx, line, notice, explanation.as_deref(), view);
     }
 
-    /// What the word in a newly selected row means.
+    /// Returns the glossary's explanation of the status word in a newly selected row.
     fn explanation(&mut self, ctx: &RenderContext<'_>) -> Option<String> {
         if ctx.ui.location.shows(Overlay::Help) || !self.notices.explains_selection() {
             return None;

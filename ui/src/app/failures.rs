@@ -8,12 +8,12 @@ use crate::style::glyphs::GlyphSet;
 use crate::view_id::ViewId;
 use rumormill_scenario::state::model::{ClockMode, Snapshot};
 
-/// What stands still at a failure.
+/// What is halted when the run has a failure: the run itself, or only the screen.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Halt {
-    /// A simulation and a replay have paused there.
+    /// The run itself has paused at the failure, as simulations and replays do.
     Run,
-    /// Real nodes go on.
+    /// Only the screen freezes at the failure, because real nodes keep running.
     Screen,
 }
 
@@ -41,7 +41,8 @@ pub(super) struct Failures {
 }
 
 impl Failures {
-    /// `None` unless a snapshot adds a failure that is worth stopping at.
+    /// Returns what to halt if the snapshot has a new failure that is worth stopping at, and
+    /// otherwise `None`.
     pub(super) fn halt_at(&mut self, snapshot: &Snapshot) -> Option<Halt> {
         let seen = std::mem::replace(&mut self.seen, snapshot.failures.len());
         let latest = snapshot.failures.get(seen..)?.last()?;
@@ -49,7 +50,7 @@ impl Failures {
             return Some(Halt::Run);
         }
 
-        // Only a diagram would lose what has happened.
+        // Freeze only for a protocol's failure, which would scroll out of the sequence diagram.
         latest.is_of_protocol().then_some(Halt::Screen)
     }
 }

@@ -1,4 +1,5 @@
-//! Whether a key or a paste is text, closes something, or has an action. Text never acts as keys.
+//! Keyboard input: decides whether a key or a paste is text, closes something, or triggers an
+//! action. Text never acts as keys.
 
 use super::App;
 use super::notices::Description;
@@ -10,12 +11,13 @@ use crate::state::Switching;
 use rumormill_scenario::state::model::{CommandSet, HostCommand};
 
 impl App {
-    /// Whether a key requests to suspend the process (Ctrl-Z).
+    /// Returns whether a key requests to suspend the process (Ctrl-Z).
     pub fn is_suspend(&self, input: &Input) -> bool {
         self.is_for_terminal(input, Action::Suspend)
     }
 
-    /// Whether a key has an action that the terminal carries out, even in a text field.
+    /// Returns whether a key is bound to `action`, which the terminal carries out even in a text
+    /// field.
     pub(crate) fn is_for_terminal(&self, input: &Input, action: Action) -> bool {
         let Input::Key(key) = input else { return false };
         !self.is_text(*key)
@@ -26,8 +28,8 @@ impl App {
         key.character().is_some() && self.input_mode().takes_text()
     }
 
-    /// Whether the user has opened something over the view. People leave that as they leave a
-    /// pager, and don't expect it to end the run.
+    /// Returns whether the user has opened an overlay over the view. The quit key then only closes
+    /// it, as in a pager, and doesn't end the run.
     pub(super) fn is_covered(&self) -> bool {
         let has_picker = self.picker.is_some() && self.ui.switching != Switching::BeforeFirstRun;
         let has_description = self.notices.description(&self.ui) == Some(Description::Requested);
@@ -57,7 +59,8 @@ impl App {
         self.type_char(key.character()?)
     }
 
-    /// Also leaves a text on the stage behind this one, so that the next Ctrl-C quits.
+    /// Cancels the open pop-up or text input for Ctrl-C. Also leaves any text field on the stage
+    /// behind it, so that the next Ctrl-C quits.
     fn leave_field(&mut self) -> Option<HostCommand> {
         let command =
             self.act(if self.popup.is_some() { Action::Cancel } else { Action::CancelInput });
@@ -72,8 +75,8 @@ impl App {
         self.act(key.edit_with_alt()?)
     }
 
-    /// Whether a key with Alt is meant for a field. People edit a number with the same habits as a
-    /// text.
+    /// Returns whether a key with Alt is an editing key for the open field. That includes number
+    /// fields, which people edit with the same habits as text.
     #[cfg_attr(
         not(feature = "terminal"),
         allow(dead_code, reason = "only a terminal confuses Alt with Esc")
@@ -84,9 +87,11 @@ impl App {
         edits_number || self.input_mode().takes_text()
     }
 
-    /// Without time, a slide would stay unread forever.
+    /// Returns whether a "next" key press came so soon after a new slide that it was meant for the
+    /// previous one, and should be ignored.
     fn is_meant_for_previous_slide(&self, action: Action) -> bool {
-        // The programs of the first releases may never say that time has passed.
+        // Programs written for the first releases may never report that time has passed, so a slide
+        // would stay unread forever.
         let keeps_time = self.ui.host.commands != CommandSet::Basic;
         action == Action::NextStep && self.playback.has_unread_slide() && keeps_time
     }
@@ -145,7 +150,7 @@ impl Key {
         }
     }
 
-    /// What it does in a text while Alt is held, as in a shell.
+    /// Returns the editing action of this key while Alt is held, as in a shell.
     const fn edit_with_alt(self) -> Option<Action> {
         match (self.code, self.control) {
             (KeyCode::Char('b') | KeyCode::Left, false) => Some(Action::WordLeft),

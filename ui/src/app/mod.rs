@@ -3,12 +3,11 @@
 //!
 //! [`App`] owns the parts of the dashboard, and routes between them. The parts don't know it.
 //!
-//! | What arrives | Where it goes |
-//! |---|---|
-//! | A key | `keyboard` looks up its action, and `route` passes that to one of the `handlers` |
-//! | A click, or a button of a page | `mouse` and `controls` turn it into an action or a selection |
-//! | A snapshot | This file passes it to the playback, which decides what is shown, and that to the `notices`, the `story` and `failures` |
-//! | A request for a frame | `draw`, and `announcement` for screen readers |
+//! - A key: `keyboard` looks up its action, and `route` passes that to one of the `handlers`.
+//! - A click, or a web page's button: `mouse` and `controls` turn it into an action or a selection.
+//! - A snapshot: this file passes it to the playback, which decides what is shown. The shown
+//!   snapshot then goes to the `notices`, the `story` and `failures`.
+//! - A request for a frame: `draw` handles it, and `announcement` serves screen readers.
 
 mod announcement;
 pub(crate) mod compat;
@@ -51,7 +50,8 @@ use std::sync::Arc;
 use std::time::Duration;
 use story::Story;
 
-/// The dashboard.
+/// The dashboard's state machine: it takes snapshots and user input, and produces frames and
+/// commands for the run.
 #[derive(Default)]
 pub struct App {
     theme: Theme,
@@ -59,29 +59,33 @@ pub struct App {
     keys: KeyMap,
     draws_notes: bool,
 
-    /// The shown snapshot, the location and the selection.
+    /// The state that all panels share: the displayed snapshot, the stack of screens and the
+    /// selection.
     ui: UiState,
     pages: Pages,
     stage: StageState,
     playback: Playback,
     typing: Typing,
     popup: Option<PopUp>,
-    /// It covers the whole screen, while the run goes on behind it.
+    /// The preset picker, while it is open. It covers the whole screen, and the run goes on behind
+    /// it.
     picker: Option<Picker>,
     notices: Notices,
     story: Story,
     failures: Failures,
     listener: Listener,
-    /// How many of the host's answers have been taken.
+    /// The number of the host's answers to commands that have already been processed.
     answer_count: usize,
 
     /// The areas of the last frame that react to the mouse.
     hits: Vec<(Rect, Hit)>,
     announced: Announced,
 
-    /// The slide that autoplay wants the run to go to, until it is taken.
+    /// The slide that autoplay wants the run to advance to, kept until the caller collects the
+    /// command.
     due_slide: Option<u32>,
-    /// A text for the clipboard, until it is taken.
+    /// The text that the user has copied, kept until the caller takes it and puts it on the
+    /// clipboard.
     pub copied: Option<String>,
 }
 
@@ -100,8 +104,8 @@ impl App {
         }
     }
 
-    /// Says whether the program can start what the user picks. It then has to ask for the
-    /// [`choice`](Self::choice) after each input.
+    /// Sets whether the program can start another run that the user picks. If it can, it has to
+    /// call [`choice`](Self::choice) after each input.
     pub fn set_switching(&mut self, switching: Switching) {
         self.ui.switching = switching;
         self.picker = (switching == Switching::BeforeFirstRun).then(|| Picker::new(&self.ui));
@@ -111,7 +115,7 @@ impl App {
         self.ui.host.commands = commands;
     }
 
-    /// What the user has picked in place of this run.
+    /// Returns the preset or lesson that the user has picked to replace the current run, if any.
     pub fn choice(&self) -> Option<Choice> {
         self.picker.as_ref()?.choice()
     }
@@ -173,8 +177,8 @@ impl App {
         self.follow_failures();
     }
 
-    /// Does what the new scenes of the story ask for. They wait for somebody who types, because
-    /// another view would close the text.
+    /// Applies the view and selection changes of the story's new scenes. This is deferred while the
+    /// user types, because switching views would close the text input.
     fn follow_story(&mut self) {
         if self.typing.is_active() {
             return;
@@ -187,8 +191,8 @@ impl App {
         }
     }
 
-    /// Opens the failure that the shown snapshot adds, unless that would interrupt somebody who
-    /// types.
+    /// Opens the view of a failure that is new in the displayed snapshot, unless that would
+    /// interrupt the user's input.
     fn follow_failures(&mut self) {
         let Some(halt) = self.failures.halt_at(&self.ui.snapshot) else { return };
         if self.is_asking() {
@@ -203,7 +207,7 @@ impl App {
         self.notices.replace_all(halt.message(&self.ui, &self.keys, self.glyphs.set));
     }
 
-    /// Whether a pop-up, the picker or a text input is open.
+    /// Returns whether a pop-up, the picker or a text input is open.
     fn is_asking(&self) -> bool {
         self.popup.is_some()
             || self.picker.is_some()
@@ -211,7 +215,7 @@ impl App {
             || self.stage.is_asking()
     }
 
-    /// Lets time pass on the screen, for what moves there. Returns whether the screen changes.
+    /// Advances animations and the autoplay timer by `by`. Returns whether the screen changes.
     pub fn animate(&mut self, by: Duration) -> bool {
         self.playback.pass_time(by);
         let has_advanced = self.advance_autoplay(by);
@@ -220,7 +224,8 @@ impl App {
         has_advanced || has_mined || has_spread
     }
 
-    /// Returns whether the screen changes.
+    /// Advances the autoplay timer, unless an overlay or an input is open, and moves to the next
+    /// slide when it is due. Returns whether the screen changes.
     fn advance_autoplay(&mut self, by: Duration) -> bool {
         if self.ui.location.shows(Overlay::Help)
             || self.ui.location.shows(Overlay::Menu)
@@ -236,23 +241,24 @@ impl App {
         true
     }
 
-    /// Whether something moves on the screen.
+    /// Returns whether an animation is running on the screen.
     pub fn is_animated(&self) -> bool {
         self.shows_movement() && self.ui.spread.is_running() || self.stage.is_animated(&self.ui)
     }
 
-    /// Only the topology moves, which is in the first view.
+    /// Returns whether the animated topology is visible, which requires the Cluster view to be
+    /// open, uncovered and not frozen.
     fn shows_movement(&self) -> bool {
         let is_covered = self.ui.location.shows(Overlay::Help) || self.picker.is_some();
         self.ui.view() == ViewId::Cluster && !is_covered && !self.playback.is_frozen()
     }
 
-    /// Whether the picture stands still at a note until somebody goes on.
+    /// Returns whether the presentation is paused at a note, waiting for the user to continue.
     pub fn waits_on_slide(&self) -> bool {
         self.playback.waits_on_slide(&self.ui.snapshot)
     }
 
-    /// Whether the last slide of a lesson is shown, after which nothing comes.
+    /// Returns whether the final slide of a lesson, which gives its answer, is shown.
     pub fn is_at_answer(&self) -> bool {
         playback::is_at_answer(&self.ui.snapshot)
     }
@@ -261,7 +267,7 @@ impl App {
         self.playback.is_autoplaying()
     }
 
-    /// The command that autoplay has for the run, once. Ask for it after
+    /// Takes the pending command that autoplay wants to send to the run, if any. Call it after
     /// [`animate`](Self::animate).
     #[doc(hidden)]
     pub fn due_command(&mut self) -> Option<HostCommand> {
@@ -269,7 +275,7 @@ impl App {
         Some(HostCommand::Playback(PlaybackRequest::Slide(slide)))
     }
 
-    /// What is on the screen, which may be an earlier moment of the run.
+    /// Returns the snapshot on the screen, which may be from an earlier moment of the run.
     pub fn shown(&self) -> &Snapshot {
         &self.ui.snapshot
     }

@@ -70,7 +70,7 @@ impl App {
         None
     }
 
-    /// A click beside the menu closes it.
+    /// Handles a click while the menu is open. A click outside the menu closes it.
     fn click_over_menu(&mut self, position: (u16, u16)) -> Option<HostCommand> {
         match self.hit_at(position, |_| true) {
             Some(Hit::Menu) => None,
@@ -101,7 +101,7 @@ impl App {
         self.act(Action::Menu)
     }
 
-    /// The topmost accepted hit under the mouse.
+    /// Returns the topmost click target at `position` that `accept` approves.
     fn hit_at(&self, position: (u16, u16), accept: impl Fn(Hit) -> bool) -> Option<Hit> {
         self.hits
             .iter()

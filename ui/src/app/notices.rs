@@ -9,12 +9,13 @@ use rumormill_scenario::state::model::{
     Answer, HostCommand, PlaybackRequest, Snapshot, answer_text,
 };
 
-/// For a notice and for the meaning of the selection: six seconds.
+/// How long a notice or the explanation of the selection stays on the screen, in snapshots: six
+/// seconds.
 const NOTICE_SNAPSHOTS: u8 = 24;
-/// For the description of the run, or until a key is pressed: 12 seconds, enough to read three
-/// lines.
+/// How long the run's description is shown at the start unless a key is pressed, in snapshots: 12
+/// seconds, enough to read three lines.
 const INTRODUCTION_SNAPSHOTS: u8 = 48;
-/// For a description that the user has asked for.
+/// How long the run's description stays on the screen when the user has asked for it, in snapshots.
 const REQUESTED_SNAPSHOTS: u8 = u8::MAX;
 
 /// Why the description of the run is shown.
@@ -26,9 +27,9 @@ pub(super) enum Description {
 
 #[derive(Default)]
 pub(super) struct Notices {
-    /// What the last key did, or why it had no effect.
+    /// The message that says what the last key did, or why it had no effect.
     pub message: Option<String>,
-    /// The user has changed the run, and has not seen the result yet.
+    /// Whether the user has sent a command to the run and has not seen its result yet.
     awaits_notice: bool,
     /// The host's answer to the user's command. While it is shown, no other notice takes its place.
     answer: Option<String>,
@@ -38,7 +39,8 @@ pub(super) struct Notices {
 }
 
 impl Notices {
-    /// Counts a snapshot that is about to replace the one in `ui`.
+    /// Counts down the display time of notices, and picks up new ones, as `next` is about to
+    /// replace the snapshot in `ui`.
     pub(super) fn age(&mut self, ui: &UiState, next: &Snapshot) {
         if self.notice_left == 0 {
             self.answer = None;
@@ -46,8 +48,8 @@ impl Notices {
         if next.notice == ui.snapshot.notice || self.answer.is_some() {
             self.notice_left = self.notice_left.saturating_sub(1);
         } else {
-            // On a stage, the notes tell of the story's faults, and the user's own action has the
-            // line while it is followed.
+            // The line isn't free on a stage, whose notes already describe the story's faults, nor
+            // while it shows the progress of the user's own action.
             let is_free = ui.stage().is_none() && ui.play.deeds.progress.is_none();
             let is_wanted = std::mem::take(&mut self.awaits_notice) || is_free;
             self.notice_left = if is_wanted { NOTICE_SNAPSHOTS } else { 0 };
@@ -65,20 +67,21 @@ impl Notices {
         self.explanation_left = self.explanation_left.saturating_sub(1);
     }
 
-    /// Any key ends the message and the description.
+    /// Clears the message and hides the run's description, as any key press does.
     pub(super) fn dismiss(&mut self) {
         self.message = None;
         self.description_left = 0;
     }
 
-    /// Shows a message, and neither the notice nor the description.
+    /// Shows a message, and hides the run's notice and description.
     pub(super) fn replace_all(&mut self, message: String) {
         self.message = Some(message);
         self.notice_left = 0;
         self.description_left = 0;
     }
 
-    /// An earlier notice must not come back after a message.
+    /// Expires the run's notice if a message is shown, so that the older notice doesn't come back
+    /// after it.
     pub(super) const fn prefer_message(&mut self) {
         if self.message.is_some() {
             self.notice_left = 0;
@@ -91,8 +94,9 @@ impl Notices {
         self.notice_left = NOTICE_SNAPSHOTS;
     }
 
-    /// A replay or another program answers only with a notice. One about the pace isn't worth the
-    /// line.
+    /// Prepares to show the run's next notice as the result of `command`, because a replay or
+    /// another program answers only with a notice. Commands that pause, change the speed or go to a
+    /// slide aren't worth one.
     pub(super) fn await_result(&mut self, command: &HostCommand) {
         use PlaybackRequest::{Slide, Speed, TogglePause};
         if self.answer.take().is_some() {
@@ -117,7 +121,8 @@ impl Notices {
         });
     }
 
-    /// The message, the answer, or else the notice of the run.
+    /// Returns the text for the message line: the dashboard's own message, or else the host's
+    /// answer, or else the run's notice.
     pub(super) fn line<'a>(&'a self, snapshot: &'a Snapshot) -> Option<&'a str> {
         if self.message.is_some() || self.notice_left == 0 {
             return self.message.as_deref();
@@ -129,8 +134,8 @@ impl Notices {
         self.description_left = REQUESTED_SNAPSHOTS;
     }
 
-    /// A story or a stage introduces its run itself, so the description then appears only on
-    /// request.
+    /// Returns why the run's description is on the screen, or `None` if it isn't. A run with a
+    /// story or a stage introduces itself, so its description appears only on request.
     pub(super) fn description(&self, ui: &UiState) -> Option<Description> {
         if self.description_left > INTRODUCTION_SNAPSHOTS {
             return Some(Description::Requested);

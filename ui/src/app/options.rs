@@ -10,35 +10,41 @@ use crate::view_id::ViewId;
 use crate::widgets::table::current_title;
 use std::collections::BTreeMap;
 
-/// The starts of the names of terminals whose fonts have no Braille: the consoles of Linux and the
-/// BSDs, and serial ones.
+/// The prefixes of `TERM` for terminals whose fonts have no Braille: the consoles of Linux and the
+/// BSDs, and serial terminals.
 const CONSOLES: [&str; 6] = ["linux", "cons25", "wsvt", "vt1", "vt2", "dumb"];
 
-/// Parts of the names of terminals with all colors. SSH passes on the name, but not `COLORTERM`.
+/// Substrings of `TERM` that identify terminals with 24-bit color. SSH passes on `TERM`, but not
+/// `COLORTERM`.
 const RGB_TERMINALS: [&str; 6] = ["-direct", "alacritty", "foot", "ghostty", "kitty", "wezterm"];
 
 #[derive(Clone, Debug)]
 pub struct Options {
     pub theme: ThemeName,
     pub glyphs: GlyphSet,
-    /// Handle clicks and the wheel. Without it, the terminal selects text with the mouse as usual.
+    /// Whether the dashboard handles clicks and the wheel. If not, the terminal selects text with
+    /// the mouse as usual.
     pub mouse: bool,
     pub keys: KeyMap,
-    /// The columns shown in a table, by its name; see [`tables`]. Other tables show all that fit.
+    /// The columns to show in each table, by the table's name; see [`tables`]. Other tables show
+    /// all columns that fit.
     pub columns: BTreeMap<String, Vec<String>>,
-    /// Most frames in a second.
+    /// The maximum number of frames drawn per second.
     pub frame_rate: u32,
-    /// Draw the note of the story. A browser page shows it by itself.
+    /// Whether the dashboard draws the story's notes. A web page turns this off and shows them
+    /// itself.
     pub notes: bool,
-    /// The themes `dark` and `light` need more than sixteen colors for their palettes.
+    /// The number of colors that the terminal supports. The themes `dark` and `light` need more
+    /// than sixteen for their palettes.
     pub colors: ColorDepth,
-    /// For the times of day of real nodes.
+    /// The time zone in which the times of day of real nodes are shown.
     pub time_zone: TimeZone,
-    /// Go on from the pauses of a story without a key, as a run must that ends by itself.
+    /// Whether a story continues from its pauses without a key press, which a run needs to end by
+    /// itself.
     pub autoplay: bool,
 }
 
-/// The names of the tables whose columns can be chosen, with the titles of these columns.
+/// Returns the names of the tables whose columns can be chosen, with the titles of these columns.
 pub fn tables() -> BTreeMap<&'static str, &'static [&'static str]> {
     let table = |view: &ViewId| {
         view.create().table(&UiState::default()).map(|table| (table.name, table.titles))
@@ -46,7 +52,8 @@ pub fn tables() -> BTreeMap<&'static str, &'static [&'static str]> {
     ViewId::ALL.iter().filter_map(table).collect()
 }
 
-/// Whether one of the [`tables`] has a column with a title, or had one in an earlier release.
+/// Returns whether one of the [`tables`] has a column with this title, or had one in an earlier
+/// release.
 pub fn has_column(table: &str, title: &str) -> bool {
     tables().get(table).is_some_and(|titles| current_title(titles, title).is_some())
 }
@@ -69,8 +76,9 @@ impl Default for Options {
 }
 
 impl Options {
-    /// `NO_COLOR` disables colors, and a locale without UTF-8 or a console without Braille selects
-    /// ASCII symbols. `COLORTERM` and `TERM` tell the number of colors.
+    /// Returns the default options, adapted to the environment. `NO_COLOR` disables colors, and a
+    /// locale without UTF-8 or a console without Braille selects ASCII symbols. `COLORTERM` and
+    /// `TERM` determine the color depth.
     pub fn from_environment() -> Self {
         Self::from_variables(|name| std::env::var(name).ok())
     }

@@ -1,4 +1,4 @@
-//! The way of a key to its effect:
+//! Routes a key press to its effect:
 //!
 //! 1. `keyboard` looks up its [`Action`] among the bindings of the current [`InputMode`].
 //! 2. `route` passes that to the [`Handler`] for what it acts on, together with the state that this
@@ -52,7 +52,8 @@ impl App {
         }
     }
 
-    /// The topmost thing on the screen decides which keys work.
+    /// Returns the input mode, which decides which keys work. It comes from the topmost thing on
+    /// the screen.
     pub(super) fn input_mode(&self) -> InputMode {
         if let Some(picker) = &self.picker {
             picker.mode()
@@ -67,13 +68,13 @@ impl App {
         }
     }
 
-    /// Which keys work while nothing floats above the page.
+    /// Returns the input mode that applies while no pop-up or text input is open over the page.
     pub(super) fn page_mode(&self) -> InputMode {
         if self.ui.location.shows(Overlay::Help) { InputMode::Help } else { self.ui.screen_mode() }
     }
 
-    /// Performs the action that the user has chosen, in place of the last message and the
-    /// description.
+    /// Dismisses the last message and the run's description, and performs the action that the user
+    /// has chosen.
     pub(super) fn act(&mut self, action: Action) -> Option<HostCommand> {
         let was_described = self.notices.description(&self.ui).is_some();
         self.notices.dismiss();
@@ -207,7 +208,7 @@ impl App {
         next
     }
 
-    /// Returns the command for the run, if that is the outcome.
+    /// Carries out a handler's outcome. Returns the command for the run, if the outcome is one.
     pub(super) fn apply(&mut self, outcome: Outcome) -> Option<HostCommand> {
         match outcome {
             Outcome::Nothing => {}
@@ -243,8 +244,8 @@ impl App {
         None
     }
 
-    /// Goes to another screen. The text input, the help and the menu were about the one that is
-    /// left.
+    /// Goes to another screen by calling `go`. First closes the text input, the help and the menu,
+    /// which belong to the screen that is left.
     fn navigate(
         &mut self,
         go: impl FnOnce(&mut Pages, &mut UiState) -> Outcome,
@@ -268,8 +269,8 @@ impl App {
         self.stage.close_input();
     }
 
-    /// Returns what the run has to do after an input: its command, or else a change of the link
-    /// that the user listens to.
+    /// Prepares the screen for the result of `command`, and returns it for the run. Without a
+    /// command, returns any change of the link whose messages the user is viewing.
     fn finish(&mut self, command: Option<HostCommand>) -> Option<HostCommand> {
         let command = command.map(|command| run::with_known_address(command, &self.ui));
         if let Some(command) = &command {
@@ -292,7 +293,8 @@ impl App {
         Some(command)
     }
 
-    /// Ends freezing and going back: a command has its effect on the run now.
+    /// Unfreezes the screen and returns from the past, so that the user sees the effect of a
+    /// command.
     fn show_present(&mut self) {
         if let Some(snapshot) = self.playback.return_to_present() {
             self.show(snapshot);

@@ -12,17 +12,18 @@ use rumormill_scenario::{Moment, Scene};
 
 #[derive(Default)]
 pub(super) struct Story {
-    /// The number of scenes that were played or skipped.
+    /// The number of the story's scenes that have been played or skipped.
     scenes: usize,
-    /// The user chose what is shown, so the story does not change it.
+    /// Whether the user has chosen the view, in which case the story does not change it.
     has_own_view: bool,
-    /// The story has left the stage for a view, and returns with its next panels.
+    /// Whether the story has left the stage for a view, and should return at its next scene with
+    /// stage panels.
     returns_to_stage: bool,
 }
 
 impl Story {
-    /// The scenes that a snapshot adds. They are skipped for good while the user has chosen the
-    /// view.
+    /// Returns the story's scenes that are new in a snapshot. They are skipped for good while the
+    /// user has chosen the view.
     pub(super) fn scenes_to_play<'a>(&mut self, snapshot: &'a Snapshot) -> &'a [Moment] {
         let first_new = self.scenes.saturating_sub(snapshot.unlisted_scenes);
         self.scenes = snapshot.unlisted_scenes + snapshot.story.len();
@@ -47,7 +48,8 @@ impl Story {
         }
     }
 
-    /// Notes what an action says about the user's wishes, before its handler performs it.
+    /// Records whether an action takes control of the view from the story or hands it back. Called
+    /// before the action's handler runs.
     pub(super) const fn note_action(&mut self, action: Action) {
         use Action::*;
         match action {
@@ -57,7 +59,7 @@ impl Story {
         }
     }
 
-    /// The story takes over again whenever a move ends on the stage.
+    /// Hands control of the view back to the story if the user has navigated to the stage.
     pub(super) fn note_location(&mut self, ui: &UiState) {
         if ui.stage().is_some() {
             self.returns_to_stage = false;

@@ -2,20 +2,20 @@
 
 use ratatui::layout::{Margin, Rect};
 
-/// The layout for the size of the screen.
+/// The screen's size class, which determines the layout.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Size {
-    /// The status line and one list.
+    /// The layout for the smallest screens: the status line and one list.
     Tiny,
-    /// Lists below each other, without frames.
+    /// The layout for medium screens: lists stacked vertically, without frames.
     Compact,
-    /// Frames side by side.
+    /// The layout for large screens: framed panels side by side.
     Full,
 }
 
-/// Minimum width and height.
+/// The minimum screen width and height for the compact layout.
 const COMPACT: (u16, u16) = (60, 15);
-/// Minimum width and height.
+/// The minimum screen width and height for the full layout.
 const FULL: (u16, u16) = (100, 30);
 
 impl Size {
@@ -29,24 +29,24 @@ impl Size {
         }
     }
 
-    /// Rows that the frame of a panel takes.
+    /// Returns the number of rows that the frame of a panel takes.
     pub(crate) fn border_rows(self) -> u16 {
         if self == Self::Full { 2 } else { 1 }
     }
 }
 
-/// The upper `rows` rows and the rest.
+/// Splits an area into its upper `rows` rows and the rest.
 pub(crate) fn top(area: Rect, rows: u16) -> (Rect, Rect) {
     let rows = rows.min(area.height);
     (Rect { height: rows, ..area }, Rect { y: area.y + rows, height: area.height - rows, ..area })
 }
 
-/// The rest and the lower `rows` rows.
+/// Splits off the lower `rows` rows of an area. Returns the rest first, and then those rows.
 pub(crate) fn bottom(area: Rect, rows: u16) -> (Rect, Rect) {
     top(area, area.height - rows.min(area.height))
 }
 
-/// The left `columns` columns and the rest.
+/// Splits an area into its left `columns` columns and the rest.
 pub(crate) fn left(area: Rect, columns: u16) -> (Rect, Rect) {
     let columns = columns.min(area.width);
     (
@@ -55,18 +55,18 @@ pub(crate) fn left(area: Rect, columns: u16) -> (Rect, Rect) {
     )
 }
 
-/// An area without its first and last column, so that text does not touch a frame.
+/// Returns an area without its first and last column, so that text does not touch a frame.
 pub(crate) fn inset(area: Rect) -> Rect {
     area.inner(Margin::new(1, 0))
 }
 
-/// A row of an area; empty if the area is not high enough.
+/// Returns one row of an area, which is empty if the area is not high enough.
 pub(crate) fn row(area: Rect, index: usize) -> Rect {
     let index = index.min(usize::from(area.height)) as u16;
     Rect { y: area.y + index, height: u16::from(index < area.height), ..area }
 }
 
-/// Successive rows of a list, each with the position of its item.
+/// Pairs the successive rows of `list` with the positions of the items to draw in them.
 pub(crate) fn rows(
     list: Rect,
     positions: impl IntoIterator<Item = usize>,

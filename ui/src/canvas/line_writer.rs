@@ -13,9 +13,9 @@ use std::borrow::Cow;
 use std::net::{IpAddr, SocketAddr};
 use unicode_segmentation::UnicodeSegmentation as _;
 
-/// Whether a character is left out. Besides unprintable ones, those are the characters that join or
-/// restyle their neighbors: terminals disagree about the width of the result, which would shift
-/// columns. An emoji is therefore drawn in its plain form.
+/// Returns whether a character is left out when text is drawn. That applies to unprintable
+/// characters, and to those that join or restyle their neighbors: terminals disagree about the
+/// width of the result, which would shift columns. An emoji is therefore drawn in its plain form.
 fn is_omitted(character: char) -> bool {
     let is_joiner = matches!(character, '\u{200c}' | '\u{200d}');
     let is_variation_selector =
@@ -31,12 +31,12 @@ fn is_omitted(character: char) -> bool {
         || is_flag_tag
 }
 
-/// The characters of a text that are drawn.
+/// Returns a text without the characters that are never drawn.
 fn visible(text: &str) -> Cow<'_, str> {
     if text.contains(is_omitted) { text.replace(is_omitted, "").into() } else { text.into() }
 }
 
-/// The number of columns that a text takes on the screen.
+/// Returns the number of columns that a text takes on the screen.
 pub(crate) fn width(text: &str) -> usize {
     if text.bytes().all(|byte| byte.is_ascii_graphic() || byte == b' ') {
         return text.len();
@@ -45,8 +45,8 @@ pub(crate) fn width(text: &str) -> usize {
     visible(text).graphemes(true).map(|grapheme| usize::from(grapheme.cell_width())).sum()
 }
 
-/// Shortens an address that is too wide from its beginning, which the machines on one network
-/// share. Other names stay as they are.
+/// Shortens an IP address that is wider than `columns` by cutting off its beginning, which the
+/// machines on one network share. Other names stay as they are.
 pub(crate) fn fit_address<'a>(name: &'a str, columns: usize, ellipsis: &str) -> Cow<'a, str> {
     let is_address = name.parse::<SocketAddr>().is_ok() || name.parse::<IpAddr>().is_ok();
     if !is_address || width(name) <= columns {
@@ -68,7 +68,7 @@ pub(crate) fn fit_address<'a>(name: &'a str, columns: usize, ellipsis: &str) -> 
     }
 }
 
-/// The longest end of a text that fits into `columns`.
+/// Returns the longest suffix of a text that fits into `columns`.
 pub(crate) fn last_columns(text: &str, columns: usize) -> &str {
     let mut used = 0;
     for (byte, grapheme) in text.grapheme_indices(true).rev() {
@@ -80,7 +80,8 @@ pub(crate) fn last_columns(text: &str, columns: usize) -> &str {
     text
 }
 
-/// Whether the word after a space is a unit, which belongs to the number before it: `14 s`
+/// Returns whether the word after a space is a unit that belongs to the number before it, as in
+/// `14 s`.
 fn is_before_unit(text: &str, space: usize) -> bool {
     let unit =
         text[space + 1..].split(' ').next().unwrap_or_default().trim_end_matches(['.', ',', ';']);
@@ -117,7 +118,7 @@ pub(crate) fn wrap(text: &str, columns: usize) -> Vec<&str> {
     lines
 }
 
-/// A cell that is filled from below, by one to eight eighths.
+/// The block characters that fill a cell from below, by one to eight eighths.
 pub(crate) const EIGHTHS: [&str; 8] = ["▁", "▂", "▃", "▄", "▅", "▆", "▇", "█"];
 
 pub(crate) struct LineWriter<'a> {
@@ -130,19 +131,19 @@ pub(crate) struct LineWriter<'a> {
 }
 
 impl<'a> LineWriter<'a> {
-    /// Writes into the first row of `area`.
+    /// Creates a writer for the first row of `area`.
     pub(crate) fn new(buf: &'a mut Buffer, area: Rect, glyphs: &'a Glyphs) -> Self {
         let area = area.intersection(buf.area);
         let end = if area.height == 0 { area.x } else { area.right() };
         Self { buf, x: area.x, y: area.y, start: area.x, end, glyphs }
     }
 
-    /// The number of free columns.
+    /// Returns the number of columns left in the row.
     pub(crate) fn room(&self) -> usize {
         usize::from(self.end.saturating_sub(self.x))
     }
 
-    /// The cells that `write` fills.
+    /// Calls `write`, and returns the cells that it filled.
     pub(crate) fn area_of(&mut self, write: impl FnOnce(&mut Self) -> &mut Self) -> Rect {
         let start = self.x;
         write(self);
@@ -156,7 +157,7 @@ impl<'a> LineWriter<'a> {
         self
     }
 
-    /// Writes a left-aligned cell.
+    /// Writes a text left-aligned in a field that is `columns` wide.
     pub(crate) fn left(&mut self, columns: usize, text: &str, style: Style) -> &mut Self {
         let columns = columns.min(self.room());
         let start = self.x;
@@ -165,7 +166,7 @@ impl<'a> LineWriter<'a> {
         self
     }
 
-    /// Writes a right-aligned cell.
+    /// Writes a text right-aligned in a field that is `columns` wide.
     pub(crate) fn right(&mut self, columns: usize, text: &str, style: Style) -> &mut Self {
         let columns = columns.min(self.room());
         let padding = columns.saturating_sub(width(text));
@@ -177,21 +178,22 @@ impl<'a> LineWriter<'a> {
         self
     }
 
-    /// Moves forward to `columns` before the right edge.
+    /// Moves the write position forward to `columns` before the right edge.
     pub(crate) fn end_at(&mut self, columns: usize) -> &mut Self {
         let x = self.end.saturating_sub(u16::try_from(columns).unwrap_or(u16::MAX));
         self.x = self.x.max(x);
         self
     }
 
-    /// Moves forward to a column, counted from the start of the row.
+    /// Moves the write position forward to a column, counted from the start of the row.
     pub(crate) fn column(&mut self, column: usize) -> &mut Self {
         let x = self.start.saturating_add(u16::try_from(column).unwrap_or(u16::MAX)).min(self.end);
         self.x = self.x.max(x);
         self
     }
 
-    /// Draws a bar, `columns` wide including its ends: `━━━╸────` or `[|||   ]`. A value above zero fills at least half a cell.
+    /// Draws a bar, `columns` wide including its ends: `━━━╸────` or `[|||   ]`. A value above zero
+    /// fills at least half a cell.
     pub(crate) fn bar(
         &mut self,
         columns: usize,
@@ -245,8 +247,8 @@ impl<'a> LineWriter<'a> {
         self
     }
 
-    /// Draws the last `columns` values, newest on the right. It leaves a gap above `max`, so that
-    /// rows stay apart.
+    /// Draws a sparkline of the last `columns` values, newest on the right. Even `max` doesn't fill
+    /// its cell, so that rows stay apart.
     pub(crate) fn sparkline(
         &mut self,
         columns: usize,

@@ -1,5 +1,5 @@
-//! Reads the arguments of a command, finds the nodes and peers that they name, and says what is
-//! wrong with the others.
+//! Parses the arguments of a `:` command, resolves the nodes and peers that they name, and explains
+//! invalid ones.
 
 use super::fault_keys::LINK_FAULT;
 use super::outcome::Outcome;
@@ -13,7 +13,7 @@ use rumormill_scenario::values::{self, LinkChange};
 use std::net::{Ipv4Addr, SocketAddr};
 use std::time::Duration;
 
-/// What a command expects of a word.
+/// The type of argument that a `:` command expects.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Kind {
     Node,
@@ -25,7 +25,7 @@ pub(super) enum Kind {
     Coins,
     Number,
     Topology,
-    /// One of a few that the command lists.
+    /// A keyword from the command's fixed list, such as `on` or `off`.
     Word,
 }
 
@@ -34,13 +34,12 @@ impl Kind {
         matches!(self, Self::Node | Self::Peer | Self::Ban)
     }
 
-    /// Why a word is not of this kind.
+    /// Returns an error message that explains why `word` is not a valid argument of this kind.
     pub(super) fn explain(self, word: &str, ui: &UiState) -> String {
-        let (node, digits) = (
-            ui.snapshot.node_name(ui.node),
-            word.trim_end_matches(|unit: char| !unit.is_ascii_digit()),
-        );
-        let (number, has_unit) = (digits.parse::<f64>().ok(), digits.len() < word.len());
+        let node = ui.snapshot.node_name(ui.node);
+        let digits = word.trim_end_matches(|unit: char| !unit.is_ascii_digit());
+        let number = digits.parse::<f64>().ok();
+        let has_unit = digits.len() < word.len();
         match (self, number) {
             (Self::Node, _) => format!("there is no node {word}"),
             (Self::Peer, _) => format!(
@@ -84,11 +83,12 @@ pub(super) fn is_numeric(word: &str) -> bool {
     word.trim_start_matches(['-', '.', '#']).starts_with(|digit: char| digit.is_ascii_digit())
 }
 
-/// The words after a command. Their order matters only between words of the same kind.
+/// The unparsed arguments of a `:` command. Their order matters only between words of the same
+/// kind.
 pub(super) struct Arguments<'a> {
     pub words: Vec<&'a str>,
     pub ui: &'a UiState,
-    /// What the command has looked for in vain.
+    /// The kinds of argument that the command looked for but didn't find.
     missing: Vec<Kind>,
 }
 
@@ -97,7 +97,8 @@ impl<'a> Arguments<'a> {
         Self { words, ui, missing: Vec::new() }
     }
 
-    /// Removes the first word that `parse` accepts.
+    /// Removes the first word that `parse` accepts, and returns its value. If there is none,
+    /// records `kind` as missing.
     pub(super) fn take<T>(
         &mut self,
         kind: Kind,
@@ -114,8 +115,9 @@ impl<'a> Arguments<'a> {
         Some(value)
     }
 
-    /// The word that is left over because it is not what the command has looked for, and what that
-    /// was. A word that begins with a digit was probably meant as a value, and any other as a name.
+    /// Returns the leftover word that is probably a mistyped argument, and the kind of argument
+    /// that was expected. A word that begins with a digit was probably meant as a value, and any
+    /// other as a name.
     pub(super) fn mistake(&self) -> Option<(Kind, &'a str)> {
         let [name, value] = [true, false]
             .map(|is_name| self.missing.iter().copied().find(|kind| kind.is_name() == is_name));
@@ -123,7 +125,7 @@ impl<'a> Arguments<'a> {
         numeric.or(name.zip(self.words.first().copied())).or(value.zip(self.words.last().copied()))
     }
 
-    /// Removes a word. Returns whether it was there.
+    /// Removes `word` from the arguments. Returns whether it was there.
     pub(super) fn take_word(&mut self, word: &str) -> bool {
         let position = self.words.iter().position(|typed| *typed == word);
         position.map(|position| self.words.remove(position)).is_some()
@@ -133,7 +135,7 @@ impl<'a> Arguments<'a> {
         self.take(Kind::Node, find_node).unwrap_or(self.ui.node)
     }
 
-    /// Two nodes, or the selected one and another.
+    /// Takes two nodes from the arguments. If only one is named, pairs the selected node with it.
     pub(super) fn pair(&mut self) -> Option<(u32, u32)> {
         let first = self.take(Kind::Node, find_node)?;
         Some(
@@ -146,7 +148,8 @@ impl<'a> Arguments<'a> {
         std::iter::from_fn(|| self.take(Kind::Node, find_nodes)).flatten().collect()
     }
 
-    /// The last argument of `command` as an address, which can be the name of a node.
+    /// Takes the last argument of `command` as an address, which can also be a port or the name of
+    /// a node.
     pub(super) fn address(&mut self, command: &str) -> Result<String, String> {
         match self.words.pop() {
             Some(text)
@@ -162,7 +165,8 @@ impl<'a> Arguments<'a> {
         }
     }
 
-    /// The id and the name of a peer of the selected node.
+    /// Takes an argument that names a peer of the selected node, and returns the peer's id and
+    /// name.
     pub(super) fn peer(&mut self) -> Result<(String, String), String> {
         let peer = self.take(Kind::Peer, |text, ui| {
             find_peer(text, ui).map(|peer| (peer.id.clone(), peer.name.clone()))
@@ -172,7 +176,8 @@ impl<'a> Arguments<'a> {
         })
     }
 
-    /// The id and the name of a peer or an IP address that the selected node has banned.
+    /// Takes an argument that names a peer or an IP address banned by the selected node, and
+    /// returns its id and name.
     pub(super) fn ban(&mut self) -> Result<(String, String), String> {
         let find = |text: &str, ui: &UiState| {
             let bans = &ui.selected_node()?.bans;
@@ -190,8 +195,8 @@ impl<'a> Arguments<'a> {
         self.take(Kind::Duration, parse_duration).or(default)
     }
 
-    /// Takes the nodes before the change, because the start of an id can look like a value:
-    /// `1234d`.
+    /// Parses the arguments of a link fault, and returns the command that injects it. The nodes are
+    /// taken before the change, because the start of an id can look like a value: `1234d`.
     pub(super) fn link(
         &mut self,
         change: fn(&mut Self) -> Result<LinkChange, &'static str>,
@@ -205,12 +210,13 @@ impl<'a> Arguments<'a> {
     }
 }
 
-/// Units can be typed in any case, so `M` is a minute.
+/// Parses a duration above zero. Units can be typed in any case, so `M` is a minute.
 pub(super) fn parse_duration(text: &str, _: &UiState) -> Option<Duration> {
     values::parse_duration(&text.to_lowercase()).filter(|duration| !duration.is_zero())
 }
 
-/// Parts per million. The sign is required, so that `1` does not lose every packet.
+/// Parses a percentage into parts per million. The `%` sign is required, so that `1` does not lose
+/// every packet.
 pub(super) fn parse_share(text: &str, _: &UiState) -> Option<u32> {
     if !text.ends_with('%') {
         return None;
@@ -218,12 +224,13 @@ pub(super) fn parse_share(text: &str, _: &UiState) -> Option<u32> {
     values::parse_share(text)
 }
 
-/// A share above zero, in parts per million.
+/// Parses a percentage above zero into parts per million.
 pub(super) fn parse_percent(text: &str, ui: &UiState) -> Option<u32> {
     parse_share(text, ui).filter(|parts| *parts > 0)
 }
 
-/// Bytes per second. `/s` is optional, and `50k` and `50kb` are short for `50kB`.
+/// Parses a data rate into bytes per second. `/s` is optional, and `50k` and `50kb` are short for
+/// `50kB`.
 pub(super) fn parse_rate(text: &str, _: &UiState) -> Option<u64> {
     let size = Some(text.strip_suffix("/s").unwrap_or(text))
         .filter(|size| size.ends_with(char::is_alphabetic))?;
@@ -231,19 +238,20 @@ pub(super) fn parse_rate(text: &str, _: &UiState) -> Option<u64> {
     values::parse_size(size).or_else(in_bytes).filter(|rate| *rate > 0)
 }
 
-/// Whether a text is the start of an id, with or without its leading zeros.
+/// Returns whether a text is a prefix of an id. Leading zeros are ignored, and at least four other
+/// digits are required.
 pub(super) fn starts_id(text: &str, id: &str) -> bool {
     let text = text.trim_start_matches('0');
     text.len() >= 4 && id.trim_start_matches('0').starts_with(text)
 }
 
-/// Whether a text is a name. The name of a node on this machine can be its port, for which the
-/// colon is optional.
+/// Returns whether a typed text matches a name, ignoring case. A node on this machine can be named
+/// after its port, as in `:8081`, and the colon is then optional.
 fn is_name(text: &str, name: &str) -> bool {
     name.eq_ignore_ascii_case(text) || name.strip_prefix(':') == Some(text)
 }
 
-/// Whether a text is an address, or the port of one on loopback.
+/// Returns whether a typed text matches an address, or just its port if it is a loopback address.
 fn is_address(text: &str, address: &str) -> bool {
     let is_port =
         |address: SocketAddr| address.ip().is_loopback() && is_name(text, &address_name(address));
@@ -270,8 +278,9 @@ pub(super) fn find_node(text: &str, ui: &UiState) -> Option<u32> {
         .map(|node| node.index)
 }
 
-/// What a node can dial for the name of another node, or of one of its present or former peers. A
-/// cluster knows its own names.
+/// Resolves the name of a node, or of one of the selected node's present or former peers, to an
+/// address that can be dialed. A cluster's node names are kept, because the cluster resolves them
+/// itself.
 pub(crate) fn find_address(text: &str, ui: &UiState) -> Option<String> {
     if let Some(node) = ui.snapshot.nodes.iter().find(|node| node.name.eq_ignore_ascii_case(text)) {
         return Some(
@@ -285,7 +294,7 @@ pub(crate) fn find_address(text: &str, ui: &UiState) -> Option<String> {
     row.address().map(str::to_owned)
 }
 
-/// A node, or a range of nodes as in a preset: `n3..n6`
+/// Resolves a node, or a range of nodes as in a preset (`n3..n6`), to their indices.
 fn find_nodes(text: &str, ui: &UiState) -> Option<Vec<u32>> {
     let range = parse_node_range(text, |name| find_node(name, ui)).ok()?;
     Some(
@@ -298,14 +307,14 @@ fn find_nodes(text: &str, ui: &UiState) -> Option<Vec<u32>> {
     )
 }
 
-/// A connected peer of the selected node.
+/// Finds the connected peer of the selected node that a text names.
 pub(super) fn find_peer<'a>(text: &str, ui: &'a UiState) -> Option<&'a Peer> {
     let peers: Vec<&Peer> = ui.selected_node()?.peers.iter().collect();
     find_among(text, &peers)
 }
 
-/// The peer that a text names. A port comes first, because it is easy to find a key whose id begins
-/// with its digits.
+/// Finds the peer that a text names by name, address, port or id prefix. A port takes precedence,
+/// because it is easy to generate a key whose id begins with its digits.
 pub(super) fn find_among<'a>(text: &str, peers: &[&'a Peer]) -> Option<&'a Peer> {
     let name = port_name(text).unwrap_or_else(|| text.to_owned());
     let named = peers.iter().find(|peer| peer.name == name);
@@ -318,7 +327,7 @@ pub(super) fn find_among<'a>(text: &str, peers: &[&'a Peer]) -> Option<&'a Peer>
         .copied()
 }
 
-/// What a node without a name is called that listens on this port of this machine.
+/// Returns the display name of an unnamed node that listens on this port of this machine.
 pub(super) fn port_name(port: &str) -> Option<String> {
     Some(address_name((Ipv4Addr::LOCALHOST, port.parse().ok()?).into()))
 }

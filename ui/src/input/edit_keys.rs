@@ -10,28 +10,32 @@ use rumormill_scenario::state::model::{FaultRequest, HostCommand, Snapshot};
 use rumormill_scenario::values::{Selection, format};
 use std::time::Duration;
 
-/// What a pop-up suggests as a node's share of the hash power, in parts per million.
+/// The default share of the hash power in the pop-up that changes a node's power, in parts per
+/// million.
 const HASH_POWER: u32 = 300_000;
-/// The same for a double spend: three times what the others have, which wins in a few blocks.
+/// The default share of the hash power for a double-spending attacker, in parts per million: three
+/// times what the others have, which wins in a few blocks.
 const ATTACK_POWER: u32 = 750_000;
-/// How many blocks behind that attacker gives up. With that power, one in 2,000 ever falls so far
-/// behind.
+/// The number of blocks behind at which a double-spending attacker gives up. With [`ATTACK_POWER`],
+/// one in 2,000 ever falls so far behind.
 const GIVE_UP: u32 = 6;
-/// How long that attacker leaves its payment confirmed, so that an audience sees the victim get
-/// paid. Its lead only grows meanwhile.
+/// How long a double-spending attacker leaves its payment confirmed, so that an audience sees the
+/// victim get paid. Its lead only grows meanwhile.
 const PAID_TIME: Duration = Duration::from_secs(6);
 
-/// Seconds that a newcomer's download should take.
+/// The number of seconds that a newly added node should take to download the chain.
 const DOWNLOAD_SECONDS: u64 = 8;
-/// Bytes of a header, roughly.
+/// The approximate size of a block header in bytes.
 const HEADER_SIZE: u64 = 160;
-/// Bytes per second for its pings and the payments of a quiet cluster.
+/// The bandwidth allowed for a newly added node's pings and the payments of a quiet cluster, in
+/// bytes per second.
 const OTHER_TRAFFIC: u64 = 500;
-/// With less, a link would take too long over the handshake.
+/// The lowest bandwidth limit for a newly added node's links, in bytes per second. With less, the
+/// handshake would take too long.
 const MIN_BANDWIDTH: u64 = 1_000;
 
-/// Handles one of these keys. They apply to the selected node, and to the marked one or the other
-/// end of the selected link.
+/// Handles a key that adds or removes a node or link, changes hash power, or starts a double spend.
+/// It applies to the selected node, and to the marked one or the other end of the selected link.
 pub(crate) fn outcome(action: Action, ui: &UiState) -> Outcome {
     let (snapshot, node) = (&*ui.snapshot, ui.node);
     let name = |node| snapshot.node_name(node);
@@ -77,8 +81,8 @@ pub(crate) fn outcome(action: Action, ui: &UiState) -> Outcome {
     }
 }
 
-/// The bytes per second from each of its peers with which a newcomer can be watched as it catches
-/// up.
+/// Returns the bandwidth limit per peer, in bytes per second, at which a new node catches up slowly
+/// enough to be watched.
 fn download_rate(snapshot: &Snapshot, peers: u64) -> u64 {
     let sizes: Vec<u64> =
         snapshot.chain.iter().map(|block| block.size).filter(|size| *size > 0).collect();
@@ -93,7 +97,7 @@ fn download_rate(snapshot: &Snapshot, peers: u64) -> u64 {
     rate.max(MIN_BANDWIDTH)
 }
 
-/// The blocks of as long a time as a download should take.
+/// Returns the number of blocks that were mined in the last [`DOWNLOAD_SECONDS`].
 fn recent_blocks(snapshot: &Snapshot) -> u64 {
     let is_recent = |age: Duration| age.as_secs() < DOWNLOAD_SECONDS;
     snapshot.chain.iter().filter(|block| is_recent(block.age_at(snapshot.clock.elapsed))).count()

@@ -12,19 +12,20 @@ use rumormill_scenario::state::model::{
 use rumormill_scenario::values::LinkChange;
 use std::time::Duration;
 
-/// Nodes named in the title of a pop-up; the others are counted.
+/// The maximum number of nodes named in the title of a pop-up. The others are only counted.
 const MAX_NAMES: usize = 5;
 
-/// How long faults of a node last, unless the user changes it.
+/// The default duration of a fault that affects a node.
 pub(crate) const NODE_FAULT: Option<Duration> = Some(Duration::from_secs(30));
 
-/// The same for faults of links.
+/// The default duration of a fault that affects links.
 pub(crate) const LINK_FAULT: Option<Duration> = Some(Duration::from_secs(60));
 
-/// Enough for a single node to lose some races, although it applies in only one direction.
+/// The default latency that a single node adds to its own links. It is enough to lose some mining
+/// races, although it applies in only one direction.
 const OWN_LATENCY: Duration = Duration::from_millis(500);
 
-/// Whether a fault pauses a node.
+/// Returns whether a pause fault is in effect on a node.
 pub(crate) fn active_pause(ui: &UiState, node: u32) -> bool {
     ui.snapshot.active_fault(FaultKind::Pause, node).is_some()
 }
@@ -117,7 +118,8 @@ pub(crate) fn outcome(action: Action, ui: &UiState, link: Result<Option<u32>, St
     }
 }
 
-/// Separates the marked nodes, or else the selected one, from the others.
+/// Opens the pop-up for a partition that separates the marked nodes, or else the selected one, from
+/// the others.
 fn partition(ui: &UiState, selected: u32) -> Outcome {
     let snapshot = &*ui.snapshot;
     let mut group: Vec<u32> =

@@ -44,7 +44,7 @@ pub(crate) fn works_now(action: Action, ui: &UiState) -> bool {
     }
 }
 
-/// The action that brings the selected node back, if it is down or paused.
+/// Returns the action that brings the selected node back, if it is down or paused.
 pub(crate) fn remedy(ui: &UiState) -> Option<Action> {
     if !ui.selected_node()?.is_running() {
         return Some(Action::Restart);
@@ -60,7 +60,8 @@ fn would_end(action: Action, ui: &UiState) -> bool {
     }
 }
 
-/// The members of a class only take commands from their own users.
+/// Returns whether a node can take commands: it is running, not paused, and not a member of a
+/// class, which only obeys its own user.
 fn takes_commands(ui: &UiState, node: &Node) -> bool {
     let is_member =
         ui.snapshot.ranking.iter().flatten().any(|standing| standing.node == node.index);

@@ -8,8 +8,8 @@ use crate::view_id::ViewId;
 use rumormill_scenario::state::model::{HostCommand, Relay, RelayKind, RunSnapshot, Snapshot};
 use std::sync::Arc;
 
-/// A handler changes its own state, and returns whatever else has to happen. `App::apply` carries
-/// that out.
+/// What the dashboard has to do after a handler has changed its own state. `App::apply` carries it
+/// out.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) enum Outcome {
     Nothing,
@@ -23,20 +23,20 @@ pub(crate) enum Outcome {
     Leave,
     /// Return to the first screen.
     LeaveAll,
-    /// Show another moment of the run.
+    /// Show this snapshot, which is from another moment of the run.
     Show(RunSnapshot),
-    /// The same as the key of an action.
+    /// Perform an action, as if its key had been pressed.
     Perform(Action),
     Send(HostCommand),
-    /// Ask for details first.
+    /// Open a pop-up that asks the user for details.
     Prompt(PopUp),
-    /// Open the line for rumors in the Node view.
+    /// Open the input line for rumors in the Node view.
     Chat,
-    /// Put the selection into the clipboard, if there is one.
+    /// Copy the selection's text to the clipboard, if anything is selected.
     Copy(Option<String>),
-    /// What the key has done, for the user.
+    /// Show a message that tells the user what the key has done.
     Done(String),
-    /// The reason, for the user.
+    /// Show a message that tells the user why the key or command was rejected.
     Rejected(String),
 }
 
@@ -45,7 +45,8 @@ impl Outcome {
         Self::Open(Screen::View(view))
     }
 
-    /// Opens the path of a message, or the reorg that it stands for.
+    /// Returns the outcome that opens a relayed message's path through the network, or its details
+    /// if it is a reorg.
     pub(crate) fn open_relay(relay: Option<&Relay>, snapshot: &Snapshot) -> Self {
         let Some(relay) = relay else { return Self::Nothing };
         if relay.kind != RelayKind::Reorg {

@@ -12,14 +12,15 @@ use rumormill_scenario::state::model::{
 use rumormill_scenario::state::{fee_warning, lag_warning};
 use rumormill_scenario::values::{self, format};
 
-/// Digits of an account that the user confirms. A key for the 8 digits of a short id can be found
-/// by trying.
+/// The number of an account's hex digits that the user is shown to confirm a payment. The 8 digits
+/// of a short id could be matched by brute force.
 const CONFIRMED_DIGITS: usize = 16;
 
 struct Receiver {
-    /// 64 hex digits.
+    /// The receiver's account, as 64 hex digits.
     account: String,
-    /// It was found by what a peer says about itself, or by digits that can be a port.
+    /// Whether the user has to confirm the receiver, because it was matched by a name that a peer
+    /// claims for itself, or by digits that could also be a port.
     is_claim: bool,
 }
 
@@ -51,12 +52,13 @@ pub(super) fn parse(arguments: &mut Arguments<'_>) -> Result<Outcome, String> {
     }
 }
 
-/// Whether a word can only be meant as a payer or a receiver.
+/// Returns whether a word can only be meant as a payer or a receiver, and not as an amount.
 fn is_name(word: &str, ui: &UiState) -> bool {
     parse_amount(word, ui).is_none() && (!is_numeric(word) || find_receiver(word, ui).is_some())
 }
 
-/// The first 8 or more digits of a known id are not an amount, although they can look like one.
+/// Parses an amount into hundredths of a coin. Rejects the first 8 or more digits of a known id,
+/// although they can look like an amount.
 fn parse_amount(word: &str, ui: &UiState) -> Option<u64> {
     if word.len() >= 8 && find_receiver(word, ui).is_some() {
         return None;
@@ -71,13 +73,14 @@ fn parse_amount_unless_port(word: &str, ui: &UiState) -> Option<u64> {
     parse_amount(word, ui)
 }
 
-/// Hundredths of a coin.
+/// Parses a positive number of coins into hundredths of a coin.
 fn parse_coins(text: &str) -> Option<u64> {
     values::parse_coins(text).ok().filter(|amount| *amount > 0)
 }
 
-/// Digits that can be a port name the receiver with that port. Any other match needs a
-/// confirmation, because the user may mean a peer that has left.
+/// Resolves a text to the receiver of a payment. Digits that can be a port name the receiver with
+/// that port. Any other match for them needs a confirmation, because the user may mean a peer that
+/// has left.
 fn find_receiver(text: &str, ui: &UiState) -> Option<Receiver> {
     if text.parse::<u16>().is_err() {
         return find_account(text, ui);
@@ -89,7 +92,8 @@ fn find_by_port(port: &str, ui: &UiState) -> Option<Receiver> {
     find_account(&port_name(port)?, ui)
 }
 
-/// The id of a node or peer is also its account.
+/// Resolves a full account, or the name of a node or peer, to a receiver. The id of a node or peer
+/// is also its account.
 fn find_account(text: &str, ui: &UiState) -> Option<Receiver> {
     let is_account = text.len() == 64 && text.bytes().all(|digit| digit.is_ascii_hexdigit());
     if is_account {
@@ -106,14 +110,14 @@ fn find_account(text: &str, ui: &UiState) -> Option<Receiver> {
     Some(Receiver { account: peer.id.clone(), is_claim: !starts_id(text, &peer.id) })
 }
 
-/// The connected peers of the selected node, and then those that have left. An account receives
-/// coins while its owner is away.
+/// Returns the peers that the selected node can pay: the connected ones, and then those that have
+/// left. An account receives coins while its owner is away.
 pub(super) fn payable_peers(ui: &UiState) -> Vec<&Peer> {
     let rows = ui.selected_node().map(PeerRow::all).unwrap_or_default();
     rows.into_iter().filter_map(PeerRow::last_seen).collect()
 }
 
-/// Pays, or first asks if that may be a mistake.
+/// Returns the command for a payment, or a confirmation pop-up if the payment may be a mistake.
 fn pay(ui: &UiState, node: u32, name: &str, amount: u64, fee: u64) -> Result<Outcome, String> {
     let Receiver { account, is_claim } =
         find_receiver(name, ui).ok_or_else(|| unknown_receiver(ui, name))?;
@@ -141,7 +145,8 @@ fn pay(ui: &UiState, node: u32, name: &str, amount: u64, fee: u64) -> Result<Out
     Ok(if warnings.is_empty() { Outcome::Send(command) } else { ask(title, command, warnings) })
 }
 
-/// Why a payment of a node may be a mistake. `fee` is `None` unless the user has chosen it.
+/// Returns the reasons why a node's payment may be a mistake. `fee` is `None` unless the user has
+/// chosen it.
 fn warnings(snapshot: &Snapshot, node: u32, amount: u64, fee: Option<u64>) -> Vec<String> {
     let Some(node) = snapshot.node(node) else { return Vec::new() };
     let others = snapshot.payments.iter().filter(|payment| {
@@ -151,7 +156,7 @@ fn warnings(snapshot: &Snapshot, node: u32, amount: u64, fee: Option<u64>) -> Ve
         fee_warning(amount, fee, others.map(|payment| payment.transfer.fee).collect())
     });
     let capitalize = |text: String| text[..1].to_uppercase() + &text[1..];
-    // Of a node that is in sync, the target is only what a peer claims.
+    // For a node that is in sync, the target height is only what a peer claims.
     let of_lag =
         lag_warning(node.height, node.sync.target).filter(|_| node.sync.phase != SyncPhase::Synced);
     of_lag.into_iter().chain(of_fee).map(capitalize).collect()
@@ -174,8 +179,8 @@ fn unknown_receiver(ui: &UiState, name: &str) -> String {
     format!("{mistake}: name a node or peer{example}, or an account of 64 digits")
 }
 
-/// The form for a payment of the selected node. If it proposes a peer as the receiver, it opens on
-/// the amount.
+/// Creates the form for a payment from the selected node. If `peer` is proposed as the receiver,
+/// the form opens on the amount.
 pub(crate) fn form(ui: &UiState, peer: Option<&Peer>) -> PopUp {
     let receiver = peer.map(|peer| peer.name.clone()).unwrap_or_default();
     let fields =
@@ -191,7 +196,7 @@ pub(crate) fn form(ui: &UiState, peer: Option<&Peer>) -> PopUp {
     form
 }
 
-/// The form for a higher fee.
+/// Opens the form that raises the fee of a pending payment.
 pub(crate) fn bump(snapshot: &Snapshot, payment: &Payment) -> Result<Outcome, String> {
     let (node, transfer) = replacement(snapshot, payment, "bump")?;
     let title = format!("Bump {}", describe(snapshot, payment));
@@ -225,7 +230,7 @@ pub(crate) fn cancel(snapshot: &Snapshot, payment: &Payment) -> Result<Outcome, 
     Ok(ask(title, command, warnings(snapshot, node, 0, None)))
 }
 
-/// `4ab6c1d0 of 12.50 to bob`
+/// Describes a payment in a few words, as in `4ab6c1d0 of 12.50 to bob`.
 fn describe(snapshot: &Snapshot, Payment { id, transfer, .. }: &Payment) -> String {
     match transfer.is_cancellation() {
         true => format!("the cancellation {}", id.short()),
@@ -238,7 +243,8 @@ fn describe(snapshot: &Snapshot, Payment { id, transfer, .. }: &Payment) -> Stri
     }
 }
 
-/// The payment that a cancellation cancels, if it is known. Any other payment stands for itself.
+/// Returns the payment that a cancellation cancels, if it is known. Any other payment is returned
+/// as it is.
 pub(crate) fn original<'a>(snapshot: &'a Snapshot, payment: &'a Payment) -> &'a Payment {
     snapshot
         .versions(payment)
@@ -252,8 +258,8 @@ fn open_version<'a>(snapshot: &'a Snapshot, payment: &Payment) -> Option<&'a Pay
     snapshot.versions(payment).into_iter().rfind(|version| version.status.is_open())
 }
 
-/// The node that can replace a payment, and the payment with the lowest fee that replaces all its
-/// versions. `verb` is the command that does the same for other payers.
+/// Returns the node that can replace a payment, and the transfer with the lowest fee that replaces
+/// all its versions. `verb` is the wallet command that an error suggests if the payer isn't a node.
 fn replacement(
     snapshot: &Snapshot,
     payment: &Payment,

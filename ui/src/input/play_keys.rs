@@ -12,8 +12,8 @@ use rumormill_scenario::state::model::{
 };
 use std::time::Duration;
 
-/// Enough for a single node to be banned even if its reputation is good, and only one side can
-/// dial.
+/// The default duration of a single node's misbehavior. It is long enough to get banned even with a
+/// good reputation, and even if only one side can dial.
 const UNTIL_BANNED: Duration = Duration::from_secs(60);
 
 const fn misconduct_of(action: Action) -> Option<Misconduct> {
@@ -25,7 +25,8 @@ const fn misconduct_of(action: Action) -> Option<Misconduct> {
     }
 }
 
-/// Whether one of these actions would take itself back.
+/// Returns whether a misbehavior or stop-mining action is already in effect, so that choosing it
+/// again would undo it.
 pub(crate) fn is_in_effect(action: Action, ui: &UiState) -> bool {
     let Some(node) = ui.selected_node() else { return false };
     match (action, misconduct_of(action)) {
@@ -41,7 +42,7 @@ pub(crate) fn is_in_effect(action: Action, ui: &UiState) -> bool {
     }
 }
 
-/// The command of one of these actions, with its default arguments.
+/// Returns the command for a misbehavior or mining action, with its default arguments.
 fn command(action: Action, ui: &UiState) -> HostCommand {
     let node = ui.node;
     let is_in_effect = is_in_effect(action, ui);

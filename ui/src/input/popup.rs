@@ -17,22 +17,22 @@ enum Unit {
     Blocks,
     /// Thousands of bytes per second.
     Kilobytes,
-    /// Run time, with the label of an unlimited duration if it can have one.
+    /// A duration in seconds of run time, with the label for "unlimited" if that is allowed.
     Seconds(Option<&'static str>),
-    /// Not a number but a word.
+    /// A text field for a single word.
     Text,
-    /// Several words.
+    /// A text field that also accepts spaces.
     Sentence,
-    /// 1 for something that is shown, 0 if it is hidden.
+    /// A visibility toggle: 1 if the item is shown, and 0 if it is hidden.
     Column,
 }
 
-/// In seconds.
+/// The durations that the arrow keys step through in a pop-up, in seconds.
 const DURATIONS: &[u64] = &[5, 10, 20, 30, 60, 120, 300, 600, 1_800, 3_600];
 
 impl Unit {
-    /// The values that the arrow keys step through, and the highest value that can be typed. All
-    /// are within the limits of a fault.
+    /// Returns the values that the arrow keys step through, and the highest value that can be
+    /// typed. All are within the limits of a fault.
     const fn values(self) -> (&'static [u64], u64) {
         match self {
             Self::Milliseconds => (
@@ -50,31 +50,33 @@ impl Unit {
     }
 }
 
-/// An input field.
+/// An input field of a pop-up.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Field {
     pub name: Cow<'static, str>,
     unit: Unit,
-    /// `None`: unlimited, which only a duration can be.
+    /// The value of a numeric field. `None` for a text field, and for an unlimited duration.
     value: Option<u64>,
-    /// The value was typed. The first digit replaces a default, the next ones are appended.
+    /// Whether the user has typed the value. The first digit replaces a default, and later ones are
+    /// appended.
     typed: bool,
     pub line: InputLine,
-    /// Its text is a proposal, which typing replaces.
+    /// Whether the field's text is only a suggestion, which typing replaces.
     pub is_proposal: bool,
-    /// What is wrong with it, until it is changed.
+    /// The field's validation error, shown until the field is changed.
     pub error: Option<String>,
 }
 
-/// What is wrong with a pop-up.
+/// A validation error in a pop-up.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct Mistake {
-    /// The name of the field; `None` for the selected one.
+    /// The name of the field with the error, or `None` for the selected field.
     pub field: Option<&'static str>,
     pub text: String,
 }
 
-/// Packet loss is counted in parts per million.
+/// The number of parts per million in one percent. Packet loss and hash power are stored in parts
+/// per million.
 const PARTS_PER_PERCENT: u32 = 10_000;
 
 impl Field {
@@ -158,8 +160,8 @@ impl Field {
         }
     }
 
-    /// Takes all of a text or nothing, because leaving out a space or a decimal point would change
-    /// its meaning.
+    /// Pastes all of a text into the field, or nothing, because leaving out a space or a decimal
+    /// point would change its meaning.
     fn paste(&mut self, text: &str) {
         let text = text.trim();
         let (_, highest) = self.unit.values();
@@ -189,7 +191,7 @@ impl Field {
     }
 }
 
-/// What a fault does, and the field for its strength if it has one.
+/// Returns a fault's help sentence, and the field for its strength if it has one.
 fn details(fault: &Fault) -> (&'static str, Option<Field>) {
     match fault {
         Fault::Kill(_) => ("Killed like kill -9, then restarted from its saved data", None),
@@ -217,7 +219,8 @@ fn details(fault: &Fault) -> (&'static str, Option<Field>) {
     }
 }
 
-/// The same for a double spend, in which the attacker may borrow a share of the hash power.
+/// Returns the help sentence and the fields for a double spend, in which the attacker may borrow a
+/// share of the hash power.
 fn race_details(attempt: &DoubleSpend, share: Option<u32>) -> (&'static str, Vec<Field>) {
     let confirmations =
         Field::new("victim waits", Unit::Blocks, Some(attempt.confirmations.into()));
@@ -237,30 +240,33 @@ fn race_details(attempt: &DoubleSpend, share: Option<u32>) -> (&'static str, Vec
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct PopUp {
-    /// The action and its target.
+    /// The pop-up's title, which names the action and its target.
     pub title: String,
-    /// What the action does, in one sentence.
+    /// One sentence that explains what the pop-up's action does.
     pub help: &'static str,
-    /// Why the action may be a mistake, in one sentence each.
+    /// The reasons why the pop-up's action may be a mistake, one sentence each.
     pub warnings: Vec<String>,
-    /// `None` if it chooses what is shown. Of a form, the command that its texts change, if it has
-    /// one yet.
+    /// The command that the pop-up's fields fill in. `None` if the pop-up only chooses what is
+    /// shown, or is a form that has no command yet.
     command: Option<HostCommand>,
-    /// Whether its texts are checked before anything is sent.
+    /// Whether the pop-up is a payment form, whose text fields are validated before anything is
+    /// sent.
     pub is_form: bool,
     pub fields: Vec<Field>,
-    /// Position of the field that the keys change.
+    /// The position of the field that has the keyboard focus.
     pub selected: usize,
 }
 
 impl PopUp {
-    /// Asks for the details of a command. The values of `command` are the defaults.
+    /// Creates a pop-up that asks for the details of a command. The values of `command` are the
+    /// defaults.
     pub(crate) fn new(title: String, command: HostCommand) -> Self {
         let (help, fields) = Self::fields_of(command.clone());
         Self { title, help, command: Some(command), fields, ..Self::default() }
     }
 
-    /// The same for a fault of a single node, which always has an end.
+    /// Creates a pop-up for a fault that a single node applies to itself, whose duration cannot be
+    /// unlimited.
     pub(crate) fn for_own_node(title: &str, help: &'static str, command: HostCommand) -> Self {
         let mut popup = Self { help, ..Self::new(title.to_owned(), command) };
         if let Some(lasts) = popup.fields.last_mut() {
@@ -269,7 +275,7 @@ impl PopUp {
         popup
     }
 
-    /// What a command does, and the fields for its details.
+    /// Returns a command's help sentence, and the fields for its details.
     fn fields_of(mut command: HostCommand) -> (&'static str, Vec<Field>) {
         let (help, detail) = match &command {
             HostCommand::Fault(FaultRequest::Inject(fault)) => details(&fault.kind),
@@ -325,14 +331,15 @@ impl PopUp {
         (help, detail.into_iter().chain(lasts).collect())
     }
 
-    /// Asks which columns to show.
+    /// Creates a pop-up that asks which of a table's columns to show.
     pub(crate) fn columns(table: &Table) -> Self {
         let columns =
             table.titles.iter().map(|title| ((*title).to_owned(), !table.hidden.contains(title)));
         Self::choices("Columns", "As many of the shown ones as fit are drawn", columns)
     }
 
-    /// Asks what to show. Each choice has a name, and whether it is shown so far.
+    /// Creates a pop-up of shown/hidden toggles. Each choice is a name, and whether it is currently
+    /// shown.
     pub(crate) fn choices(
         title: &str,
         help: &'static str,
@@ -344,14 +351,14 @@ impl PopUp {
         Self { title: title.to_owned(), help, fields, ..Self::default() }
     }
 
-    /// Also asks for a text.
+    /// Adds a text field with a default value to the pop-up.
     pub(crate) fn with_text(mut self, name: &'static str, text: impl Into<String>) -> Self {
         self.fields
             .push(Field { line: InputLine::new(text), ..Field::new(name, Unit::Text, None) });
         self
     }
 
-    /// Asks for texts, given by their names and defaults.
+    /// Creates a form with text fields, given by their names and defaults.
     pub(crate) fn form(
         title: String,
         help: &'static str,
@@ -362,7 +369,7 @@ impl PopUp {
         texts.into_iter().fold(form, |form, (name, text)| form.with_text(name, text))
     }
 
-    /// The text in a field of a form.
+    /// Returns the contents of the text field with this name, or an empty string if there is none.
     pub(crate) fn text(&self, name: &str) -> &str {
         self.fields
             .iter()
@@ -370,12 +377,13 @@ impl PopUp {
             .map_or("", |field| field.line.text())
     }
 
-    /// The names of its [choices](Self::choices) that are hidden.
+    /// Returns the names of the pop-up's [choices](Self::choices) that are set to hidden.
     pub(crate) fn hidden(&self) -> impl Iterator<Item = &str> {
         self.fields.iter().filter(|field| field.value == Some(0)).map(|field| &*field.name)
     }
 
-    /// Handles an action other than confirming or cancelling.
+    /// Handles an action that edits a field or selects another one. Confirming and cancelling are
+    /// handled elsewhere.
     pub(crate) fn perform(&mut self, action: Action) {
         let count = self.fields.len();
         let Some(field) = self.fields.get_mut(self.selected) else { return };
@@ -393,7 +401,7 @@ impl PopUp {
         }
     }
 
-    /// Whether the selected field takes any character.
+    /// Returns whether the selected field is a text field.
     pub(crate) fn takes_text(&self) -> bool {
         self.fields.get(self.selected).is_some_and(Field::is_text)
     }
@@ -416,8 +424,8 @@ impl PopUp {
         }
     }
 
-    /// Selects the next text that is still empty, or asks for the selected one. Returns false if
-    /// all are filled in.
+    /// Selects the next empty text field, or shows an error if the selected one is empty. Returns
+    /// false if all are filled in.
     pub(crate) fn go_to_empty_field(&mut self) -> bool {
         let count = self.fields.len();
         let mut positions = (0..count).map(|steps| (self.selected + steps) % count);
@@ -433,7 +441,7 @@ impl PopUp {
         true
     }
 
-    /// Shows a mistake at its field, and selects that.
+    /// Shows a validation error at its field, and selects that field.
     pub(crate) fn reject(&mut self, mistake: Mistake) {
         for field in &mut self.fields {
             field.error = None;
@@ -445,17 +453,17 @@ impl PopUp {
         }
     }
 
-    /// What is wrong with one of its fields.
+    /// Returns the validation error of one of the pop-up's fields, if any.
     pub(crate) fn error(&self) -> Option<&str> {
         self.fields.iter().find_map(|field| field.error.as_deref())
     }
 
-    /// The value of a field, at least 1.
+    /// Returns the value of the numeric field with this name, raised to at least 1.
     fn number(&self, name: &str) -> Option<u64> {
         self.fields.iter().find(|field| field.name == name)?.value.map(|value| value.max(1))
     }
 
-    /// The command with the current values.
+    /// Returns the pop-up's command, filled in with the current values of its fields.
     pub(crate) fn command(&self) -> Option<HostCommand> {
         let mut command = self.command.clone()?;
         if let Some(duration) = command.duration_mut() {
@@ -500,7 +508,7 @@ impl PopUp {
         Some(command)
     }
 
-    /// Everything in one line, for small screens: `Kill n3: lasts 30 s?`.
+    /// Returns the whole pop-up as one line, for small screens: `Kill n3: lasts 30 s?`.
     pub(crate) fn line(&self) -> String {
         let fields: Vec<_> =
             self.fields.iter().map(|field| format!("{} {}", field.name, field.text())).collect();

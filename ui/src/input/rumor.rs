@@ -14,7 +14,7 @@ use std::collections::VecDeque;
 #[derive(Default)]
 pub(crate) struct RumorLine {
     pub line: InputLine,
-    /// The texts that the node hasn't answered yet, oldest first.
+    /// The sent rumors that the node hasn't accepted or refused yet, oldest first.
     unanswered: VecDeque<String>,
 }
 
@@ -46,7 +46,8 @@ impl RumorLine {
     }
 }
 
-/// A program that takes only the commands of earlier releases gets their test message.
+/// Opens the input for a rumor: the chat line for a single node, and otherwise a pop-up. A host
+/// that takes only the commands of earlier releases is asked for a test message instead.
 pub(crate) fn prompt(ui: &UiState) -> Outcome {
     let command = HostCommand::Node(ui.node, NodeRequest::Rumor { text: String::new() });
     if !ui.host.takes(&command) {
@@ -70,7 +71,7 @@ pub(crate) fn check_length(text: &str) -> Result<(), String> {
     }
 }
 
-/// `publish [NODE] [TEXT]`
+/// Parses the arguments of `:publish [NODE] [TEXT]`.
 pub(super) fn parse(arguments: &mut Arguments<'_>) -> Result<Outcome, String> {
     let node = take_sender(arguments)?;
     if arguments.words.is_empty() {
@@ -82,7 +83,8 @@ pub(super) fn parse(arguments: &mut Arguments<'_>) -> Result<Outcome, String> {
     Ok(Outcome::Send(HostCommand::Node(node, NodeRequest::Rumor { text })))
 }
 
-/// Only the first word can be the sender, because a rumor may well be about a node.
+/// Takes the sending node from a rumor's arguments, defaulting to the selected node. Only the first
+/// word can be the sender, because a rumor may well be about a node.
 fn take_sender(arguments: &mut Arguments<'_>) -> Result<u32, String> {
     let ui = arguments.ui;
     let Some(&first) = arguments.words.first() else { return Ok(ui.node) };

@@ -26,7 +26,7 @@ const fn key(code: KeyCode) -> Key {
     Key { code, control: false }
 }
 
-/// A binding that works everywhere.
+/// Creates a key binding that works everywhere.
 const fn bind(action: Action, name: &'static str, keys: &'static [Key]) -> KeyBinding {
     KeyBinding {
         action,
@@ -41,27 +41,27 @@ const fn bind(action: Action, name: &'static str, keys: &'static [Key]) -> KeyBi
     }
 }
 
-/// A binding that the footer shows too.
+/// Creates a key binding that the footer also shows.
 const fn hint(action: Action, name: &'static str, keys: &'static [Key]) -> KeyBinding {
     KeyBinding { in_footer: true, ..bind(action, name, keys) }
 }
 
-/// A fault of the selected node or of its links.
+/// Creates the key binding for a fault of the selected node or of its links.
 const fn fault(action: Action, name: &'static str, keys: &'static [Key]) -> KeyBinding {
     hint(action, name, keys).views(FAULT_VIEWS).needs(Capability::NetworkFaults)
 }
 
-/// A fault of a single node.
+/// Creates the key binding for a fault that a single node applies to itself.
 const fn own_fault(action: Action, name: &'static str, keys: &'static [Key]) -> KeyBinding {
     bind(action, name, keys).views(&[ViewId::Node, ViewId::Peers]).needs(Capability::OwnFaults)
 }
 
-/// It has no key, and is chosen from the menu.
+/// Creates the binding for a kind of misbehavior, which has no key and is chosen from the menu.
 const fn misconduct(action: Action, name: &'static str) -> KeyBinding {
     bind(action, name, &[]).views(FAULT_VIEWS).needs(Capability::ClusterFaults)
 }
 
-/// A lasting change of a cluster.
+/// Creates the key binding for a permanent change to a cluster.
 const fn edit(action: Action, name: &'static str, keys: &'static [Key]) -> KeyBinding {
     bind(action, name, keys).views(&[ViewId::Cluster]).needs(Capability::ClusterFaults)
 }
@@ -78,12 +78,12 @@ const fn stage(action: Action, name: &'static str, keys: &'static [Key]) -> KeyB
     hint(action, name, keys).scope(Scope::Stage).requires(Requires::Stage)
 }
 
-/// A key that edits a text.
+/// Creates a key binding for editing text.
 const fn text(action: Action, name: &'static str, keys: &'static [Key]) -> KeyBinding {
     bind(action, name, keys).scope(Scope::Text)
 }
 
-/// A key of the Peers view that the Node view has too.
+/// Creates the Node view's copy of a key binding of the Peers view.
 const fn node_peer(action: Action, name: &'static str, keys: &'static [Key]) -> KeyBinding {
     bind(action, name, keys).views(&[ViewId::Node]).needs(Capability::NodeRequests)
 }
@@ -97,7 +97,7 @@ impl KeyBinding {
         self.scope(Views(views))
     }
 
-    /// Works in these views if faults can be injected.
+    /// Restricts the binding to these views, and to hosts that can inject faults.
     const fn faults(self, views: &'static [ViewId]) -> Self {
         self.views(views).needs(Capability::Faults)
     }
@@ -114,7 +114,7 @@ impl KeyBinding {
         Self { help, ..self }
     }
 
-    /// Lists it in the menu, with a sentence on what to watch for.
+    /// Lists the binding in the menu, with a sentence on what to watch for.
     const fn menu(self, group: Group, label: &'static str, advice: &'static str) -> Self {
         Self {
             menu: Some(MenuEntry { group, wording: Wording { label, advice }, opposite: None }),
@@ -122,7 +122,7 @@ impl KeyBinding {
         }
     }
 
-    /// What the menu says while the action would take itself back.
+    /// Sets the menu's alternative wording, which is used while choosing the action would undo it.
     const fn or(self, label: &'static str, advice: &'static str) -> Self {
         let Some(entry) = self.menu else { panic!("the binding isn't in the menu") };
         Self {
@@ -140,9 +140,9 @@ const OWN_REFORM: &str = "Your reputation recovers slowly, and any ban has to ru
 
 /// Views with a selected node whose links can be changed.
 const FAULT_VIEWS: &[ViewId] = &[ViewId::Cluster, ViewId::Node, ViewId::Peers];
-/// Views in which the arrow keys go to another panel.
+/// The views in which the left and right arrow keys go to another panel.
 const PANEL_VIEWS: &[ViewId] = &[ViewId::Cluster, ViewId::Faults];
-/// Views in which they go to another node.
+/// The views in which the left and right arrow keys go to another node.
 const NODE_VIEWS: &[ViewId] =
     &[ViewId::Node, ViewId::Peers, ViewId::Messages, ViewId::Sync, ViewId::Chain, ViewId::Logs];
 
@@ -171,8 +171,9 @@ static VIEW_KEYS: [Key; ViewId::ALL.len()] = {
     keys
 };
 
-/// What the footer of a first view or of the diagram offers, as far as there is room. These views
-/// have too many keys to list them in the order of the table.
+/// Returns the actions for the footer of the Cluster view, the Node view or the sequence diagram,
+/// most important first. These have too many keys to list in the order of the table. Returns `None`
+/// where that order is used.
 pub(crate) fn main_actions(
     mode: InputMode,
     is_replay: bool,

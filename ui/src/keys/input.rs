@@ -3,7 +3,7 @@
 use crate::style::glyphs::GlyphSet;
 use std::str::FromStr;
 
-/// A key that is not necessarily a character.
+/// A key on the keyboard, without modifiers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum KeyCode {
     Char(char),
@@ -22,7 +22,7 @@ pub enum KeyCode {
     End,
     PageUp,
     PageDown,
-    /// F1 to F12.
+    /// A function key, F1 to F12.
     F(u8),
 }
 
@@ -33,7 +33,8 @@ pub struct Key {
     pub control: bool,
 }
 
-/// An input. Columns and rows begin at 0.
+/// An input event: a key press, a click, a turn of the wheel or a paste. Columns and rows begin
+/// at 0.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Input {
     Key(Key),
@@ -47,15 +48,16 @@ pub enum Input {
 #[non_exhaustive]
 pub enum Gesture {
     Input(Input),
-    /// Selects what is there, and opens its menu.
+    /// A right click, which selects what is under the mouse and opens its menu.
     RightClick {
         column: u16,
         row: u16,
     },
-    /// A control outside the dashboard performs one of the [`actions`](crate::App::actions),
-    /// whatever the user is typing.
+    /// One of the [`actions`](crate::App::actions), by name, triggered by a control outside the
+    /// dashboard. It works whatever the user is typing.
     Action(String),
-    /// The same for a text as the command line takes it.
+    /// A text to run as on the command line, sent by a control outside the dashboard. It works
+    /// whatever the user is typing.
     Command(String),
     /// A key with Alt. In a text field, some move or delete by words, as in a shell. All others do
     /// nothing.
@@ -91,7 +93,7 @@ const KEY_NAMES: [(KeyCode, &str, &str); 16] = [
 impl FromStr for Key {
     type Err = String;
 
-    /// Reads `x`, `Ctrl-U`, `PgUp` or `F5`.
+    /// Parses the name of a key, such as `x`, `Ctrl-U`, `PgUp` or `F5`.
     fn from_str(text: &str) -> Result<Self, String> {
         let (control, name) = text.strip_prefix("Ctrl-").map_or((false, text), |name| (true, name));
         let mut characters = name.chars();
@@ -121,7 +123,7 @@ impl FromStr for Key {
 }
 
 impl Key {
-    /// `Ctrl-C`, `↑`
+    /// Returns the key's label for the screen, such as `Ctrl-C` or `↑`.
     pub(crate) fn label(self, set: GlyphSet) -> String {
         let name = match (KEY_NAMES.iter().find(|(known, ..)| *known == self.code), self.code) {
             (Some((_, name, symbol)), _) => set.choose(*symbol, *name).to_owned(),

@@ -9,7 +9,8 @@ use std::fmt::Write as _;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Section {
-    /// These actions' names say what they do, so they need no table.
+    /// The section for navigation keys. Their actions' names say what they do, so they get a list
+    /// instead of a table.
     Navigation,
     Everywhere,
     Time,
@@ -17,7 +18,8 @@ enum Section {
     Stage,
 }
 
-/// A binding is listed once, in the first section that it belongs in.
+/// The sections of the key reference, in order. A binding is listed once, in the first section that
+/// it belongs in.
 const SECTIONS: &[Section] = &[
     Section::Navigation,
     Section::Everywhere,
@@ -35,7 +37,8 @@ const SECTIONS: &[Section] = &[
 ];
 
 impl Section {
-    /// `None` for the fixed keys of text inputs and pop-ups.
+    /// Returns the section of the key reference that lists a binding, or `None` for the fixed keys
+    /// of text inputs and pop-ups.
     fn of(binding: &KeyBinding) -> Option<Self> {
         SECTIONS.iter().copied().find(|section| section.fits(binding))
     }
@@ -114,7 +117,7 @@ fn keys_as_code(binding: &KeyBinding) -> String {
     format!("`{}`", labels.replace(' ', "` `").replace('|', "\\|"))
 }
 
-/// The tables in `docs/reference/keys.md`.
+/// Returns the Markdown tables of key bindings for `docs/reference/keys.md`.
 pub fn key_table_markdown() -> String {
     // Writing into a string cannot fail.
     let mut text = String::new();

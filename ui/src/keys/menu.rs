@@ -1,6 +1,6 @@
 //! What the table of bindings says about an action for the menu.
 
-/// In the order in which the menu lists them.
+/// A group of actions in the menu. The variants are in the order in which the menu lists them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, strum::VariantArray)]
 pub(crate) enum Group {
     Peer,
@@ -22,7 +22,7 @@ impl Group {
     }
 }
 
-/// A few words for a row, and a sentence on what to watch for.
+/// The text of a menu entry: a short label, and a sentence on what to watch for.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Wording {
     pub label: &'static str,
@@ -33,6 +33,7 @@ pub(crate) struct Wording {
 pub(crate) struct MenuEntry {
     pub group: Group,
     pub wording: Wording,
-    /// While the action would take itself back, as for a node that is spamming already.
+    /// The menu entry's wording while choosing the action would undo it, as for a node that is
+    /// already spamming.
     pub opposite: Option<Wording>,
 }

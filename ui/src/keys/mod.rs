@@ -20,7 +20,7 @@ use rumormill_scenario::preset::EngineKind;
 use rumormill_scenario::state::model::{Abilities, Host, HostKind};
 use std::collections::BTreeSet;
 
-/// What a key does.
+/// An action that a key or a menu entry triggers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, strum::IntoStaticStr)]
 #[strum(serialize_all = "kebab-case", const_into_str)]
 pub(crate) enum Action {
@@ -36,7 +36,7 @@ pub(crate) enum Action {
     NextView,
     PreviousView,
     Show(ViewId),
-    /// Returns to the stage of the preset.
+    /// Returns from the views to the stage, the presentation screen of a demo or lesson.
     Stage,
     Up,
     Down,
@@ -66,7 +66,7 @@ pub(crate) enum Action {
     CommandLine,
     NextPanel,
     PreviousPanel,
-    /// Shows only the panel with the focus, or all panels again.
+    /// Toggles between showing only the focused panel and showing all panels.
     Enlarge,
     Copy,
     Columns,
@@ -77,9 +77,9 @@ pub(crate) enum Action {
     /// Switches between the sequence diagram and the relayed messages.
     Diagram,
     AllNodes,
-    /// The first row of a list, or the start of a replay.
+    /// Goes to the first row of a list, or to the start of a replay.
     Home,
-    /// The last row of a list, or the end of a replay.
+    /// Goes to the last row of a list, or to the end of a replay.
     End,
     Kill,
     Restart,
@@ -111,7 +111,7 @@ pub(crate) enum Action {
     Step,
     Faster,
     Slower,
-    /// In a replay or among the last moments of a live run.
+    /// Seeks back a few seconds, in a replay or in the recent history of a live run.
     SeekBack,
     SeekForward,
     /// Shows the description of the run and its notes.
@@ -151,27 +151,28 @@ pub(crate) enum Action {
     NextCause,
     NextStep,
     PreviousStep,
-    /// Starts or stops going from step to step without a key.
+    /// Toggles autoplay, which advances through a story's steps without key presses.
     Autoplay,
-    /// In a copy of blocks, changes the payment of the selected one.
+    /// Edits the payment of the selected block, in a lesson's editable copy of the chain.
     EditPayment,
-    /// Mines that block again.
+    /// Mines the selected block again, in a lesson's editable copy of the chain.
     Remine,
     /// Opens or closes the list of what the selected node, link or peer can do.
     Menu,
-    /// These three begin their misbehavior, or end it.
+    /// Makes the selected node start or stop spamming its peers.
     Spam,
     InvalidBlocks,
     ForgedPayments,
     /// Stops or starts the selected node's mining.
     Mining,
     AllMining,
-    /// Opens or closes the picker.
+    /// Opens or closes the preset picker.
     Presets,
 }
 
 impl Action {
-    /// The name in the configuration: `page-up`, or for a view its name.
+    /// Returns the action's name in the configuration, such as `page-up`. An action that opens a
+    /// view has the view's name.
     pub(crate) fn name(self) -> String {
         if let Self::Show(view) = self {
             view.name().to_lowercase()
@@ -190,66 +191,70 @@ impl Action {
     }
 }
 
-/// Where a key binding works.
+/// The screens or inputs in which a key binding works.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Scope {
-    /// In every view and on the help page.
+    /// The binding works in every view and on the help page.
     Everywhere,
     Views(&'static [ViewId]),
-    /// On a stage, where it overrides the default keys of the first view.
+    /// The binding works on a stage, where it overrides the default keys of the Cluster view.
     Stage,
-    /// While the user types a filter, a command, a rumor or an amount.
+    /// The binding works while the user types a filter, a command, a rumor or an amount.
     Input,
-    /// While the user types a command.
+    /// The binding works while the user types a command.
     CommandLine,
-    /// While the user types any text: a filter, a command, a rumor, or a field of a pop-up.
+    /// The binding works while the user types any text: a filter, a command, a rumor, or a field of
+    /// a pop-up.
     Text,
-    /// While a pop-up is open.
+    /// The binding works while a pop-up is open.
     PopUp,
-    /// While a pop-up is open, and no text is selected in it.
+    /// The binding works while a pop-up is open and its selected field isn't a text field.
     Number,
 }
 
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct KeyBinding {
     pub action: Action,
-    /// Successive bindings with the same name share it in the footer: `↑↓ move`.
+    /// The binding's short label in the footer. Successive bindings with the same name share it:
+    /// `↑↓ move`.
     pub name: &'static str,
-    /// The footer shows the first one. A rare action has none, and is only in the menu.
+    /// The keys that trigger the action, of which the footer shows the first. A rare action has
+    /// none, and is only in the menu.
     pub keys: &'static [Key],
     pub scope: Scope,
     pub requires: Requires,
-    /// One sentence.
+    /// One sentence that describes the binding on the help page.
     pub help: &'static str,
     pub in_footer: bool,
     pub menu: Option<MenuEntry>,
-    /// Whether the user chose its keys.
+    /// Whether the user has configured the binding's keys.
     pub is_custom: bool,
 }
 
-/// What receives the keys.
+/// The part of the dashboard that currently receives key presses.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum InputMode {
     View(ViewId),
-    /// The keys of the first view work there too.
+    /// The stage of a demo or lesson has the keyboard. The keys of the Cluster view work there too.
     Stage,
     Help,
     Filter,
     Command,
-    /// The line below the rumors of a single node.
+    /// The user is typing in the chat line below a single node's rumors.
     Rumor,
-    /// The amount of a payment in a copy of blocks.
+    /// The user is typing a payment's amount, in a lesson's editable copy of the chain.
     Amount,
-    /// The text in the panel `hash`. The arrows still go from step to step.
+    /// The user is typing the text of the stage's `hash` panel. The arrow keys still go from step
+    /// to step.
     HashedText,
     PopUp,
-    /// A pop-up in which a text is selected.
+    /// A pop-up is open, and its selected field is a text field.
     Form,
     Picker,
 }
 
 impl InputMode {
-    /// Whether any character can be typed.
+    /// Returns whether character keys type text in this mode, instead of triggering actions.
     pub(crate) const fn takes_text(self) -> bool {
         matches!(
             self,
@@ -303,35 +308,36 @@ impl KeyBinding {
         }
     }
 
-    /// Whether it takes a key from another binding by design, so that the two don't conflict.
+    /// Returns whether this binding deliberately takes a shared key from `other`, so that the two
+    /// don't conflict.
     fn overrides(&self, other: &Self) -> bool {
         self.scope == Scope::Stage && other.scope != Scope::Stage && !other.is_custom
     }
 
-    /// The key that the footer shows, for a binding that has any. While a view is covered, only one
-    /// key quits.
+    /// Returns the key that the footer shows for this binding, which must have one. While an
+    /// overlay covers the view, only Ctrl-C quits.
     pub(crate) fn main_key(&self, is_covered: bool) -> Key {
         if self.action == Action::Quit && is_covered { CONTROL_C } else { self.keys[0] }
     }
 
-    /// All keys as one text: `↑ k`.
+    /// Returns the labels of all the binding's keys as one text, such as `↑ k`.
     pub(crate) fn key_labels(&self, set: GlyphSet) -> String {
         let labels: Vec<_> = self.keys.iter().map(|key| key.label(set)).collect();
         labels.join(" ")
     }
 }
 
-/// `Cluster, Node, Peers`
+/// Joins the names of views with commas, as in `Cluster, Node, Peers`.
 pub(crate) fn view_names(views: &[ViewId]) -> String {
     let names: Vec<_> = views.iter().map(|view| view.name()).collect();
     names.join(", ")
 }
 
-/// The key bindings with the changes of the user.
+/// The dashboard's key bindings, including the user's changes.
 #[derive(Clone, Debug)]
 pub struct KeyMap(Vec<KeyBinding>);
 
-/// Ctrl-C leaves a text field or a pop-up, and quits everywhere else.
+/// The Ctrl-C key, which leaves a text field or a pop-up, and quits everywhere else.
 pub(crate) const CONTROL_C: Key = Key { code: KeyCode::Char('c'), control: true };
 
 impl Default for KeyMap {
@@ -345,7 +351,7 @@ impl KeyMap {
         &self.0
     }
 
-    /// The action that a key triggers.
+    /// Returns the action that a key triggers in this mode, if any.
     pub(crate) fn lookup(&self, key: Key, mode: InputMode, context: KeyContext) -> Option<Action> {
         let bound = self
             .0
@@ -358,7 +364,7 @@ impl KeyMap {
         Some(winner?.action)
     }
 
-    /// The first key of an action that the run supports.
+    /// Returns the label of an action's first key, if the run supports the action.
     pub(crate) fn label(
         &self,
         action: Action,
@@ -369,7 +375,7 @@ impl KeyMap {
         Some(bindings.find(|binding| binding.action == action)?.keys.first()?.label(set))
     }
 
-    /// The actions that work in a mode.
+    /// Returns the actions that work in an input mode.
     pub(crate) fn enabled(
         &self,
         mode: InputMode,
@@ -381,7 +387,7 @@ impl KeyMap {
             .map(|binding| binding.action)
     }
 
-    /// Why a key does nothing here, although it has an action.
+    /// Returns a message that explains why a bound key does nothing here.
     pub(crate) fn unavailable(
         &self,
         key: Key,
@@ -404,14 +410,15 @@ impl KeyMap {
         Some(format!("{}: {reason}", binding.name))
     }
 
-    /// The bindings whose keys can be changed. While the user types, the keys are fixed.
+    /// Returns the bindings that the user can rebind. The keys of text inputs and pop-ups are
+    /// fixed.
     fn changeable(&mut self) -> impl Iterator<Item = &mut KeyBinding> {
         self.0.iter_mut().filter(|binding| {
             matches!(binding.scope, Scope::Everywhere | Scope::Views(_) | Scope::Stage)
         })
     }
 
-    /// The names of the actions whose keys can be changed.
+    /// Returns the names of the actions whose keys can be changed.
     pub fn actions() -> BTreeSet<String> {
         Self::default().changeable().map(|binding| binding.action.name()).collect()
     }
@@ -434,15 +441,15 @@ impl KeyMap {
         !bindings.is_empty()
     }
 
-    /// A key that triggers two actions in the same place, if there is one, and the names of these
-    /// actions.
+    /// Returns a key that triggers two actions in the same place, if there is one, and the names of
+    /// these actions.
     pub fn conflict(&self) -> Option<(String, [String; 2])> {
         let (key, bindings) = self.ambiguous_key()?;
         Some((key.label(GlyphSet::Ascii), bindings.map(|index| self.0[index].action.name())))
     }
 
-    /// Takes the user's keys away from the actions that have them by default. Call it after the
-    /// last [`set`](Self::set).
+    /// Removes the keys that the user has assigned from the actions that have them by default. Call
+    /// it after the last [`set`](Self::set).
     pub fn resolve_conflicts(&mut self) {
         while let Some((key, bindings)) = self.ambiguous_key()
             && let Some(index) = self.loser(key, bindings)
@@ -458,8 +465,8 @@ impl KeyMap {
         }
     }
 
-    /// Which of two bindings has to give up the key that they share. `None` if only the user can
-    /// decide that.
+    /// Returns which of two bindings has to give up the key that they share, or `None` if only the
+    /// user can decide that.
     fn loser(&self, key: Key, bindings: [usize; 2]) -> Option<usize> {
         if key == CONTROL_C {
             return None;
@@ -470,12 +477,13 @@ impl KeyMap {
         default.or_else(|| bindings.into_iter().find(|index| self.is_additional(*index)))
     }
 
-    /// Whether an earlier binding has the same action.
+    /// Returns whether an earlier binding has the same action as the one at `index`.
     fn is_additional(&self, index: usize) -> bool {
         self.0[..index].iter().any(|earlier| earlier.action == self.0[index].action)
     }
 
-    /// A key that triggers two actions in the same place, and the indices of their bindings.
+    /// Finds a key that triggers two actions in the same place, and returns it with the indices of
+    /// both bindings.
     fn ambiguous_key(&self) -> Option<(Key, [usize; 2])> {
         let cluster = Host::cluster(EngineKind::Simulation, false);
         let staged = |host| KeyContext { host, has_stage: true, has_copied_blocks: false };

@@ -7,7 +7,7 @@ use rumormill_scenario::state::model::{Capability, Host, HostKind, Snapshot};
 pub(crate) struct KeyContext {
     pub host: Host,
     pub has_stage: bool,
-    /// The stage shows a copy of blocks.
+    /// Whether the stage shows an editable copy of the chain's blocks.
     pub has_copied_blocks: bool,
 }
 
@@ -20,19 +20,19 @@ impl KeyContext {
     }
 }
 
-/// What a key binding or a command needs in order to work.
+/// The precondition for a key binding or a command to be available.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Requires {
     Nothing,
-    /// A host with this capability.
+    /// Requires a host with this capability.
     Can(Capability),
     Live,
-    /// A class, live or in a replay.
+    /// Requires a class of students' nodes, live or in a replay.
     Class,
-    /// Nodes in other processes, live or in a replay.
+    /// Requires watched nodes in other processes, live or in a replay.
     Watch,
     Stage,
-    /// A stage that shows a copy of blocks.
+    /// Requires a stage that shows an editable copy of the chain's blocks.
     CopiedBlocks,
 }
 
@@ -50,7 +50,7 @@ impl Requires {
         }
     }
 
-    /// Why the requirement isn't met, or where it is.
+    /// Returns a message that says why the requirement isn't met, or where it would be.
     pub(crate) fn reason(self, context: KeyContext) -> &'static str {
         let host = context.host;
         match self {

@@ -3,7 +3,8 @@
 use super::{Action, KeyBinding};
 
 impl KeyBinding {
-    /// Keys with the same summary share an entry. `None` for those that only the full list has.
+    /// Returns the binding's few words in the short help, or `None` if only the full help lists it.
+    /// Keys with the same summary share an entry.
     pub(crate) fn summary(&self) -> Option<&'static str> {
         use Action::*;
         Some(match self.action {

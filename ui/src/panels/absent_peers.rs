@@ -10,7 +10,8 @@ use rumormill_scenario::state::model::{Absence, EndedBy, Node};
 use rumormill_scenario::values::format;
 use std::time::Duration;
 
-/// What has become of a peer that isn't connected, and why.
+/// Returns the status text of a peer that isn't connected, such as `dialing`, and the reason for it
+/// if one is known.
 pub(super) fn absence<'a>(
     ctx: &RenderContext<'_>,
     node: &'a Node,
@@ -41,7 +42,7 @@ pub(super) fn absence<'a>(
     }
 }
 
-/// When the node dials a peer again: `in 12 s`
+/// Returns when the node will redial an absent peer, as in `in 12 s`.
 pub(super) fn next_attempt(
     ctx: &RenderContext<'_>,
     node: &Node,
@@ -53,7 +54,7 @@ pub(super) fn next_attempt(
         .then(|| format!("in {}", format::duration(wait.max(Duration::from_secs(1)))))
 }
 
-/// The symbol and the style of a row.
+/// Returns the symbol and the style for the row of a peer that isn't connected.
 pub(super) fn marks(
     ctx: &RenderContext<'_>,
     node: &Node,

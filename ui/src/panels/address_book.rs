@@ -1,4 +1,4 @@
-//! The addresses that a node knows, those that fail first.
+//! The address book panel: the addresses that a node knows, with the failing ones first.
 
 use crate::canvas::layout;
 use crate::canvas::line_writer::width;
@@ -12,7 +12,7 @@ use rumormill_scenario::values::format;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-/// Columns between two texts.
+/// The number of blank columns between two columns of the address book.
 const GAP: usize = 2;
 
 pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, node: &Node, scroll: &mut Scroll) {
@@ -41,10 +41,10 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, node: &Node, scroll:
     }
 }
 
-/// How much attention an entry needs, the most first.
+/// The sort rank of an address book entry, with those that need the most attention first.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 enum Attention {
-    /// It has worked before, and fails now.
+    /// The address has worked before, but dialing it now fails.
     Lost,
     NeverReached,
     Connected,
@@ -65,7 +65,7 @@ impl Attention {
     }
 }
 
-/// The columns whose widths depend on the entries.
+/// The address book's columns whose widths depend on the entries.
 struct Columns {
     address: Column,
     name: Column,
@@ -96,7 +96,8 @@ impl Columns {
         }
     }
 
-    /// `passed` is the time since the node has reported the entry.
+    /// Returns the table cells of an address book entry. `passed` is the time since the node
+    /// reported the entry.
     fn cells(
         &self,
         ctx: &RenderContext<'_>,
@@ -151,7 +152,7 @@ fn draw_entries(ctx: &mut RenderContext<'_>, area: Rect, book: &AddressBook, scr
     }
 }
 
-/// `passed` is the time since the node has reported the entry.
+/// Describes when an address last answered. `passed` is the time since the node reported the entry.
 fn last_success(entry: &KnownAddress, passed: Duration) -> String {
     match entry.last_success {
         Some(age) => format!("{} ago", format::duration(age.saturating_add(passed))),

@@ -1,4 +1,4 @@
-//! The traffic of the last minute: received bytes above a line, and sent bytes below it.
+//! The bandwidth chart of the last minute: received bytes above a line, and sent bytes below it.
 
 use crate::canvas::layout;
 use crate::state::RenderContext;
@@ -8,24 +8,26 @@ use ratatui::style::Style;
 use rumormill_scenario::state::model::{Node, Snapshot, TrafficSample};
 use rumormill_scenario::values::format;
 
-/// Seconds on the chart.
+/// The number of seconds that the bandwidth chart covers.
 const SECONDS: usize = 60;
-/// The least bytes per second that fill a chart, so that a single ping does not look like a flood.
+/// The lowest full-scale value of the bandwidth chart, in bytes per second, so that a single ping
+/// does not look like a flood.
 const MIN_SCALE: u64 = 200;
-/// Rows from which the rate has one of its own. With fewer, it is beside the chart.
+/// The minimum chart height at which the rate's label gets a row of its own. With fewer rows, it
+/// goes beside the chart.
 const ROOM_FOR_LABEL: u16 = 3;
 
-/// Bytes per second from which it matters who sends them.
+/// The total traffic, in bytes per second, from which the chart names its main sender.
 const NOTABLE_RATE: u64 = 100_000;
-/// The percentage of them from which one sender is named.
+/// The percentage of all traffic that a node has to send to be named as the main sender.
 const MAIN_SHARE: u64 = 60;
 
-/// The bytes in one direction.
+/// The chart data for the traffic in one direction.
 struct Series {
     symbol: &'static str,
     label: &'static str,
     style: Style,
-    /// One a second, oldest first.
+    /// The traffic samples in bytes per second, one for each second, oldest first.
     rates: Vec<u64>,
 }
 
@@ -77,13 +79,14 @@ impl Series {
     }
 }
 
-/// The cell for a rate of a node or of one of its peers, in bytes per second. It is empty while the
-/// rate is unknown.
+/// Formats a node's or a peer's rate, given in bytes per second, for a table cell. Returns an empty
+/// string while the node's rates are unknown.
 pub(super) fn rate(node: &Node, bytes: u64) -> String {
     if node.lacks_rates { String::new() } else { format::bytes(bytes) }
 }
 
-/// `95% from bob to carol`, if one of several nodes sends most of the traffic at the moment.
+/// Returns a note such as `95% from bob to carol`, if one of several nodes currently sends most of
+/// the traffic.
 fn main_sender(snapshot: &Snapshot) -> Option<String> {
     let all = snapshot.nodes.iter().map(|node| node.rate().1).fold(0, u64::saturating_add);
     if snapshot.nodes.len() < 2 || all < NOTABLE_RATE {
@@ -142,8 +145,8 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, node: Option<&Node>)
     sent.draw(ctx, below, max, Side::Below, half >= ROOM_FOR_LABEL);
 }
 
-/// The highest rate in the seconds of each column of the chart. Columns from before the first
-/// sample are left out.
+/// Resamples per-second rates to the chart's columns, taking the highest rate in each. Columns from
+/// before the first sample are left out.
 fn along_time_axis(rates: &[u64], columns: usize) -> Vec<u64> {
     let highest = |from_right: usize| {
         let (first, end) = (from_right * SECONDS / columns, (from_right + 1) * SECONDS / columns);

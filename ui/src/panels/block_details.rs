@@ -13,15 +13,17 @@ use ratatui::style::Style;
 use rumormill_scenario::state::model::{BlockPlace, ChainBlock, Transfer};
 use rumormill_scenario::values::format;
 
-/// Columns of a label.
+/// The width of the label column in a block's details.
 const LABEL: usize = 12;
 const HASH_DIGITS: usize = 64;
-/// Columns of an amount.
+/// The width of the column for a transaction's amount.
 const AMOUNT: usize = 14;
-/// Smallest number of rows for transactions. With fewer, their titles are omitted.
+/// The minimum number of rows reserved for a block's transactions. Their column titles are shown
+/// only if there are more.
 const MIN_ROWS: u16 = 3;
 
-/// It is open if it has the focus, and otherwise a preview beside the list.
+/// Draws a block's details and transactions: as an open screen if the panel has the focus, and
+/// otherwise as a preview beside the list.
 pub(crate) fn draw(
     ctx: &mut RenderContext<'_>,
     area: Rect,
@@ -113,18 +115,19 @@ pub(crate) fn leading_zeros(hash: &str) -> usize {
     hash.bytes().take_while(|digit| *digit == b'0').count()
 }
 
-/// The highest hash that a block with proof of work may have.
+/// Returns a block's proof-of-work target (the highest hash that it may have) in hex, or `None` if
+/// it has no proof of work.
 pub(crate) fn target(block: &ChainBlock) -> Option<String> {
     block.header?.nonce.and(block.target()).map(|target| target.to_string())
 }
 
-/// Writes a hash into some columns, so that its leading zeros stand out.
+/// Writes a hash into a field that is `columns` wide, and highlights its leading zeros.
 pub(crate) fn put_hash(writer: &mut LineWriter<'_>, theme: &Theme, hash: &str, columns: usize) {
     let (zeros, rest) = hash.split_at(leading_zeros(hash).min(columns));
     writer.put(zeros, theme.ok.bold()).left(columns - zeros.len(), rest, theme.text);
 }
 
-/// Draws the parts of the header that are known, as far as they leave room for some transactions.
+/// Draws the known fields of a block's header, as far as they leave room for some transactions.
 /// Returns the rest of the area.
 fn draw_header(ctx: &mut RenderContext<'_>, area: Rect, block: &ChainBlock) -> Rect {
     let (theme, is_known) = (ctx.theme, block.hashes.0 != Default::default());
@@ -159,7 +162,7 @@ fn draw_header(ctx: &mut RenderContext<'_>, area: Rect, block: &ChainBlock) -> R
     rest
 }
 
-/// Gives the second half of each hash a row of its own.
+/// Splits each hash over two rows, for a narrow panel.
 fn halve_hashes(rows: &[(&'static str, String, bool)]) -> Vec<(&'static str, String, bool)> {
     let mut halved = Vec::new();
     for (label, text, is_hash) in rows {

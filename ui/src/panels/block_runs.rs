@@ -1,4 +1,4 @@
-//! Folds consecutive blocks that have nothing to tell into one row of a single node's list.
+//! Collapses consecutive uneventful blocks into one row of a single node's message list.
 
 use super::feed;
 use crate::state::{RelayKey, RenderContext, UiState, relay_key};
@@ -7,11 +7,12 @@ use rumormill_node::shared_sort::SharedSort;
 use rumormill_scenario::state::model::{BlockPlace, Relay, RelayKind};
 use std::cmp::Reverse;
 
-/// Why a block needs no row of its own. All blocks of a run have the same reason.
+/// Why a block can be collapsed with its neighbors into one row. All blocks in such a row have the
+/// same reason.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Reason {
     Empty,
-    /// The snapshot's chain no longer reaches back to it, so its contents are unknown.
+    /// The block is older than the snapshot's chain, so its contents are unknown.
     Forgotten,
 }
 
@@ -32,12 +33,12 @@ impl Reason {
     }
 }
 
-/// A row of the list: one message, or a run of blocks.
+/// A row of a single node's message list: one message, or a collapsed run of consecutive blocks.
 #[derive(Clone, Copy)]
 pub(super) struct Row<'a> {
-    /// The message, or the newest block of the run.
+    /// The row's message, or the newest block of a collapsed run.
     pub relay: &'a Relay,
-    /// The oldest block of a run.
+    /// The oldest block of a collapsed run, or `None` if the row is a single message.
     start: Option<&'a Relay>,
 }
 
@@ -46,7 +47,8 @@ impl<'a> Row<'a> {
         Self { relay, start: None }
     }
 
-    /// A run grows at its newest end, so its oldest block identifies it.
+    /// Returns the key that identifies the row across snapshots. A run of blocks grows at its
+    /// newest end, so this is the key of its oldest block.
     pub(super) fn key(&self) -> RelayKey {
         relay_key(self.oldest())
     }
@@ -59,7 +61,7 @@ impl<'a> Row<'a> {
         self.start.is_some()
     }
 
-    /// Draws `blocks 54 to 59, empty`.
+    /// Draws a collapsed run of blocks, as in `blocks 54 to 59, empty`.
     pub(super) fn draw_run(&self, ctx: &mut RenderContext<'_>, area: Rect) {
         let theme = ctx.theme;
         let [first, last] =
@@ -74,7 +76,7 @@ impl<'a> Row<'a> {
     }
 }
 
-/// The rows of some messages, with one for each run of blocks.
+/// Turns messages into list rows, collapsing each run of consecutive uneventful blocks into one.
 pub(super) fn fold<'a>(ui: &UiState, newest_first: &[&'a Relay]) -> Vec<Row<'a>> {
     let messages: Vec<_> =
         newest_first.iter().map(|&relay| (relay, Reason::of(ui, relay))).collect();

@@ -9,12 +9,13 @@ use ratatui::style::Style;
 use rumormill_scenario::state::model::{BlockLine, Node};
 use rumormill_scenario::values::format;
 
-/// A text about the content of a block, if its size is known.
+/// Returns `text()` for a fact about a block's content, or `?` if `size` is 0, which means that the
+/// content is unknown.
 pub(crate) fn known(size: u64, text: impl FnOnce() -> String) -> String {
     if size == 0 { "?".to_owned() } else { text() }
 }
 
-/// The blocks of the selected node.
+/// Returns the latest blocks of the selected node's main chain.
 fn blocks(ui: &UiState) -> &[BlockLine] {
     ui.selected_node().map_or(&[], |node| &node.blocks)
 }
@@ -59,7 +60,7 @@ impl Blocks {
                 writer.right(format::BYTES_WIDTH + 2, cells[4], styles[4]);
             }
             writer.right(format::DURATION_WIDTH + 1, cells[5], styles[5]).skip(2);
-            // The name of a node.
+            // The last column needs room for the name of a node.
             if writer.room() >= 4 {
                 writer.put(cells[6], styles[6]);
             }

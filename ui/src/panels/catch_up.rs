@@ -1,5 +1,5 @@
-//! What a node does to catch up: its steps, and what it waits for. If it has nothing to download,
-//! how it last caught up.
+//! The sync progress panel: the steps by which a node catches up, and what it waits for. If the
+//! node has nothing to download, the panel says how it last caught up.
 
 use super::progress::is_syncing;
 use crate::canvas::layout::{self, Size};
@@ -13,30 +13,32 @@ use rumormill_scenario::state::model::{DownloadState, Node, Snapshot, SyncDetail
 use rumormill_scenario::values::format::{self, exact};
 use std::time::Duration;
 
-/// Rows for the sentences below the steps.
+/// The number of rows for the status sentences below the sync steps.
 const SENTENCE_ROWS: u16 = 2;
-/// Columns of the name of a step with its symbol, and those that the text after its bar usually
-/// needs.
+/// The width of a sync step's name, including its symbol.
 const NAME: usize = 20;
+/// The width that the text after a sync step's progress bar usually needs.
 const RESULT: usize = 40;
 const MIN_BAR: usize = 8;
 const MAX_BAR: usize = 60;
 
-/// Whether the node has a download that is more than following the chain.
+/// Returns whether the node is downloading blocks to catch up, as opposed to just following the
+/// chain's tip.
 pub(crate) fn is_catching_up(node: &Node) -> bool {
     is_syncing(node) && node.sync_status() != SyncStatus::InSync
 }
 
 struct Step {
     name: &'static str,
-    /// From 0 to 1.
+    /// The completed fraction of the sync step, from 0 to 1.
     done: f64,
     has_begun: bool,
     result: String,
 }
 
 impl Step {
-    /// A step that goes from the height at which the download began to its target.
+    /// Creates a sync step whose progress is `height` on the way from the download's start height
+    /// to its target.
     fn up_to(node: &Node, name: &'static str, height: u64, has_begun: bool) -> Self {
         let (start, target) = (node.sync.start, node.sync.target);
         if target <= node.height {
@@ -54,7 +56,7 @@ impl Step {
     }
 }
 
-/// The rows that the panel needs.
+/// Returns the number of rows that the sync progress panel needs for a node.
 pub(crate) fn height(size: Size, node: &Node) -> u16 {
     let steps = if is_catching_up(node) { 4 + u16::from(node.sync.state.is_some()) } else { 0 };
     size.border_rows() + steps + SENTENCE_ROWS
@@ -132,8 +134,8 @@ fn headers_step(node: &Node, details: &SyncDetails) -> Step {
     step
 }
 
-/// The blocks that have arrived before one that comes earlier in the chain. The ranges may be older
-/// than the tip.
+/// Counts the downloaded blocks that wait for an earlier block before they can be validated. Blocks
+/// up to the tip are excluded, because the download ranges may be older than it.
 fn waiting_blocks(node: &Node) -> u64 {
     let downloaded =
         node.sync.ranges.iter().filter(|range| range.state == DownloadState::Downloaded);
@@ -142,7 +144,7 @@ fn waiting_blocks(node: &Node) -> u64 {
         .fold(0, u64::saturating_add)
 }
 
-/// `11 peers, which report block 1,912`
+/// Summarizes a node's peers and their heights, as in `11 peers, which report block 1,912`.
 fn describe_peers(node: &Node) -> String {
     let heights = || node.peers.iter().filter(|peer| peer.is_ready).map(|peer| peer.height);
     let (Some(lowest), Some(highest)) = (heights().min(), heights().max()) else {
@@ -177,7 +179,7 @@ fn draw_step(ctx: &mut RenderContext<'_>, area: Rect, step: &Step) {
     ctx.put_with_names(layout::left(area, (NAME + bar + 2) as u16).1, &step.result, theme.text);
 }
 
-/// Why the node gets no further, if it doesn't.
+/// Returns the reason why a node's sync is stalled, or `None` if it isn't.
 fn trouble(snapshot: &Snapshot, node: &Node) -> Option<String> {
     if let Some(reason) =
         node.sync_failure().map(str::to_owned).or_else(|| explain_obstacle(snapshot, node))
@@ -192,7 +194,8 @@ fn trouble(snapshot: &Snapshot, node: &Node) -> Option<String> {
     })
 }
 
-/// `Receiving 31 kB/s. Validation is waiting for block 863, requested 2 s ago from bob.`
+/// Describes what a syncing node is doing, as in `Receiving 31 kB/s. Validation is waiting for
+/// block 863, requested 2 s ago from bob.`
 fn activity(snapshot: &Snapshot, node: &Node, details: &SyncDetails) -> String {
     let mut sentences = Vec::new();
     if !node.lacks_rates {
@@ -219,7 +222,8 @@ fn ago(snapshot: &Snapshot, at: Duration) -> String {
     }
 }
 
-/// A single line has an empty one above it.
+/// Draws wrapped text with colored node names. Text that fits into one line goes into the last row
+/// of `area`.
 fn draw_sentences(ctx: &mut RenderContext<'_>, area: Rect, text: &str, style: Style) {
     let area = if width(text) <= area.width.into() { layout::bottom(area, 1).1 } else { area };
     for (position, line) in wrap(text, area.width.into()).into_iter().enumerate() {

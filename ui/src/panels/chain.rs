@@ -3,12 +3,12 @@
 use super::blocks::known;
 use super::relays::contains;
 use crate::canvas::layout::{self, Size};
-use crate::canvas::line_writer::width;
+use crate::canvas::line_writer::{LineWriter, width};
 use crate::state::{Hit, RenderContext, UiState};
 use crate::style::glyphs::GlyphSet;
 use crate::style::theme::Theme;
 use crate::widgets::frame::filter_note;
-use crate::widgets::graph::graph;
+use crate::widgets::graph::{GraphRow, graph};
 use crate::widgets::list::{Cursor, Scroll};
 use crate::widgets::table::{self, Cell, Column};
 use ratatui::layout::Rect;
@@ -20,7 +20,8 @@ use rumormill_scenario::state::model::{BlockPlace, ChainBlock, Node, Relay, Snap
 use rumormill_scenario::values::format;
 use std::collections::BTreeSet;
 
-/// As many names as fit into `columns`, and the number of the others: `n0 n1 n4 +12`
+/// Lists as many node names as fit into `columns`, followed by the number of the others:
+/// `n0 n1 n4 +12`.
 pub(crate) fn names(snapshot: &Snapshot, nodes: &[u32], columns: usize) -> String {
     let mut text = String::new();
     for (position, index) in nodes.iter().enumerate() {
@@ -38,12 +39,12 @@ pub(crate) fn names(snapshot: &Snapshot, nodes: &[u32], columns: usize) -> Strin
     text
 }
 
-/// The numbers of the branches that tips are on, sorted.
+/// Returns the sorted numbers of the branches that the nodes' tips are on.
 fn branches(snapshot: &Snapshot) -> SmallSet<u8> {
     snapshot.nodes.iter().filter_map(|node| node.branch).collect()
 }
 
-/// Symbol and style of a block.
+/// Returns the symbol and the style of a block in the tree: shared, on a branch, or stale.
 pub(crate) fn marker(theme: &Theme, set: GlyphSet, place: BlockPlace) -> (&'static str, Style) {
     match place {
         BlockPlace::Shared => (set.choose("●", "*"), theme.text),
@@ -56,7 +57,8 @@ fn id((_, block): &(usize, &ChainBlock)) -> String {
     block.id.clone()
 }
 
-/// For each block, whether it is on the main chain of a node.
+/// Returns a flag for each block of the snapshot that says whether it is on the main chain of
+/// `node`.
 pub(crate) fn main_chain(snapshot: &Snapshot, node: &Node) -> Vec<bool> {
     let tip = node.tip.parse().ok();
     let mut next = snapshot.chain.iter().position(|block| Some(block.hashes.0) == tip);
@@ -68,7 +70,7 @@ pub(crate) fn main_chain(snapshot: &Snapshot, node: &Node) -> Vec<bool> {
     main_chain
 }
 
-/// The block tree, the newest block first.
+/// The panel that lists the block tree, the newest block first.
 #[derive(Clone, Default)]
 pub(crate) struct Chain {
     pub filter: String,
@@ -76,8 +78,8 @@ pub(crate) struct Chain {
 }
 
 impl Chain {
-    /// The matching blocks with their positions. If the view shows one node, those of its main
-    /// chain.
+    /// Returns the blocks that match the filter, newest first, with their positions in the
+    /// snapshot. If the view shows one node, only blocks of its main chain are included.
     fn matching<'a>(&self, ui: &'a UiState) -> Vec<(usize, &'a ChainBlock)> {
         let snapshot = &ui.snapshot;
         let matches = |block: &ChainBlock| {
@@ -104,7 +106,7 @@ impl Chain {
         self.cursor.step(by, &self.matching(ui), id);
     }
 
-    /// Selects the block with a short id, or else always the newest one.
+    /// Selects the block with this short id. With `None`, the selection follows the newest block.
     pub(crate) fn select_id(&mut self, id: Option<String>) {
         self.cursor.selected = id;
     }
@@ -116,7 +118,8 @@ impl Chain {
 
     pub(crate) fn draw(&mut self, ctx: &mut RenderContext<'_>, area: Rect) {
         let snapshot = ctx.snapshot;
-        let (blocks, matching) = (&snapshot.chain, self.matching(ctx.ui));
+        let theme = ctx.theme;
+        let matching = self.matching(ctx.ui);
         let header_height = u16::from(area.height > 3);
         let rows = area.height.saturating_sub(Size::of(ctx.buf.area).border_rows() + header_height);
         let (selected, visible) = self.cursor.visible(rows.into(), &matching, id);
@@ -127,125 +130,178 @@ impl Chain {
         ]);
         let inside = ctx.frame(area, "Blocks", &note);
         ctx.mark_cut(&visible, matching.len());
-        if matching.is_empty() {
-            let text = match ctx.ui.here().one_node {
-                _ if !self.filter.is_empty() => "no match; Esc clears the filter",
-                true => "only the genesis block",
-                false => "no blocks yet",
-            };
-            return ctx.placeholder(inside, text);
-        }
-        let branches = branches(snapshot);
-        let lane = |position: usize| match blocks[position].place {
-            BlockPlace::Shared => 0,
-            BlockPlace::Branch(number) => branches.partition_point(|other| *other < number),
-            BlockPlace::Stale => branches.len().max(1),
+        let Some(&(_, newest)) = matching.first() else {
+            return ctx.placeholder(inside, self.placeholder(ctx.ui));
         };
-        let parents: Vec<_> = blocks.iter().map(|block| block.parent).collect();
-        let graph = graph(&parents, lane);
-        // A stale block must not move the columns.
-        let graph_width = graph.iter().map(|row| row.cells.len()).max().unwrap_or(0).max(4);
+
         // Between rows that are not neighbors, lines would lead nowhere.
         let has_lines = self.filter.is_empty() && !ctx.ui.here().one_node;
+        let tree = Tree::new(snapshot, has_lines);
+        let indent = 1 + tree.width;
 
-        let (header, list) = layout::top(inside, header_height);
-        let indent = 1 + graph_width;
-        let cells = cells(blocks);
+        let widths = ColumnWidths::of(&snapshot.chain);
         let room = usize::from(inside.width).saturating_sub(indent);
-        let (mut columns, free) = table::fit(&cells(ctx, matching[0].1, 0), &BTreeSet::new(), room);
+        let sample_row = cells(ctx, newest, &widths, 0);
+        let (mut columns, free) = table::fit(&sample_row, &BTreeSet::new(), room);
         if columns[TIPS].width > 0 {
             columns[TIPS].width += free;
         }
+        let (header, list) = layout::top(inside, header_height);
         table::header(ctx, header, indent, &columns, None);
-        let (theme, set) = (ctx.theme, ctx.glyphs.set);
-        let marker = |position: usize| marker(theme, set, blocks[position].place);
+
         for (at, index) in layout::rows(list, visible) {
             let (position, block) = matching[index];
-            let (symbol, style) = marker(position);
-            let style = if block.place == BlockPlace::Shared {
-                ctx.name_style(&block.miner)
-            } else {
-                style
-            };
-            let lines = &graph[blocks.len() - 1 - position];
-            let cells = cells(ctx, block, columns[TIPS].width);
+            let cells = cells(ctx, block, &widths, columns[TIPS].width);
+            let miner_style = ctx.name_style(&block.miner);
             let mut writer = ctx.line(at);
             writer.skip(1);
-            for column in 0..graph_width {
-                match lines.cells.get(column) {
-                    _ if column == lines.column => writer.put(symbol, style),
-                    Some((line, item)) if has_lines => {
-                        writer.put(line.symbol(set), marker(*item).1)
-                    }
-                    _ => writer.skip(1),
-                };
-            }
+            tree.draw_row(&mut writer, theme, position, miner_style);
             table::row(&mut writer, theme, &columns, cells);
             ctx.finish_row(at, ctx.active && index == selected, Hit::Row(index));
         }
     }
-}
 
-/// Position of the column with the nodes.
-const TIPS: usize = 7;
-
-/// Returns a function for the cells of a block. Their columns have room for those of all blocks.
-/// Its last argument is the width of the last column.
-fn cells<'a>(
-    blocks: &'a [ChainBlock],
-) -> impl Fn(&RenderContext<'_>, &'a ChainBlock, usize) -> [Cell<'a>; 8] {
-    let heights = blocks.last().map_or(0, |block| block.height.to_string().len()).max(6) + 1;
-    let miners = blocks.iter().map(|block| width(&block.miner)).max().unwrap_or(0).clamp(5, 9) + 1;
-    let works =
-        blocks.iter().map(|block| work(Some(block.difficulty)).len()).max().unwrap_or(0).max(4) + 1;
-    move |ctx, block, columns| {
-        let theme = ctx.theme;
-        let (text, title, tips) = match block.place {
-            BlockPlace::Stale => {
-                (theme.label, theme.label, ctx.ui.stale_or_invalid(block).to_owned())
-            }
-            _ => (
-                theme.text,
-                theme.title,
-                names(ctx.snapshot, &block.tip_of, columns.saturating_sub(3)),
-            ),
-        };
-        let (miner, color) = ctx.short_name(&block.miner, miners - 1);
-        let id_style = if let BlockPlace::Branch(number) = block.place {
-            theme.branch(number).1
+    /// Returns the text that the panel shows when it has no block to list.
+    fn placeholder(&self, ui: &UiState) -> &'static str {
+        if !self.filter.is_empty() {
+            "no match; Esc clears the filter"
+        } else if ui.here().one_node {
+            "only the genesis block"
         } else {
-            theme.label
-        };
-        let transactions = known(block.size, || format::count(block.transactions.into()));
-        let size = known(block.size, || format::bytes(block.size));
-        let age = format::duration(block.age_at(ctx.snapshot.clock.elapsed));
-        [
-            Column::number(0, "height", heights).cell(block.height.to_string(), title),
-            Column::text(0, " id", 10).cell(format!(" {}", block.id), id_style),
-            Column::text(2, "miner", miners)
-                .cell(miner, if block.place == BlockPlace::Stale { text } else { color }),
-            Column::number(3, "work", works)
-                .cell(known(block.difficulty, || work(Some(block.difficulty))), text),
-            Column::number(5, "payments", 9).cell(transactions, text),
-            Column::number(6, "size", format::BYTES_WIDTH + 1).cell(size, theme.label),
-            Column::number(4, "age", format::DURATION_WIDTH + 1).cell(age, theme.label),
-            Column::text(1, "  tip of", if ctx.ui.is_single() { 0 } else { 15 })
-                .cell(format!("  {tips}"), text),
-        ]
+            "no blocks yet"
+        }
     }
 }
 
-/// The relay of a block, if it is still in the snapshot.
+/// The graph to the left of the block table, which connects each block with its parent.
+struct Tree<'a> {
+    blocks: &'a [ChainBlock],
+    /// The graph's row for each block, newest first.
+    rows: Vec<GraphRow>,
+    width: usize,
+    /// Whether the connecting lines are drawn, or only the blocks' symbols.
+    has_lines: bool,
+}
+
+impl<'a> Tree<'a> {
+    /// The graph's minimum width, which has room for two lanes, so that a stale block doesn't move
+    /// the table's columns.
+    const MIN_WIDTH: usize = 4;
+
+    fn new(snapshot: &'a Snapshot, has_lines: bool) -> Self {
+        let blocks = &snapshot.chain;
+        let branches = branches(snapshot);
+        let parents: Vec<_> = blocks.iter().map(|block| block.parent).collect();
+        let rows = graph(&parents, |position| match blocks[position].place {
+            BlockPlace::Shared => 0,
+            BlockPlace::Branch(number) => branches.partition_point(|other| *other < number),
+            BlockPlace::Stale => branches.len().max(1),
+        });
+        let widest = rows.iter().map(|row| row.cells.len()).max().unwrap_or(0);
+        Self { blocks, rows, width: widest.max(Self::MIN_WIDTH), has_lines }
+    }
+
+    /// Draws the graph's row for the block at `position`. A block on the shared chain has its
+    /// miner's color, and any other has its branch's.
+    fn draw_row(
+        &self,
+        writer: &mut LineWriter<'_>,
+        theme: &Theme,
+        position: usize,
+        miner_style: Style,
+    ) {
+        let set = writer.glyphs.set;
+        let place = self.blocks[position].place;
+        let (symbol, branch_style) = marker(theme, set, place);
+        let style = if place == BlockPlace::Shared { miner_style } else { branch_style };
+
+        let row = &self.rows[self.blocks.len() - 1 - position];
+        for column in 0..self.width {
+            match row.cells.get(column) {
+                _ if column == row.column => writer.put(symbol, style),
+                Some((line, child)) if self.has_lines => {
+                    let (_, line_style) = marker(theme, set, self.blocks[*child].place);
+                    writer.put(line.symbol(set), line_style)
+                }
+                _ => writer.skip(1),
+            };
+        }
+    }
+}
+
+/// The index of the block table's "tip of" column.
+const TIPS: usize = 7;
+
+/// The widths of the block table's columns that have to fit the values of all blocks.
+struct ColumnWidths {
+    height: usize,
+    miner: usize,
+    work: usize,
+}
+
+impl ColumnWidths {
+    fn of(blocks: &[ChainBlock]) -> Self {
+        let height = blocks.last().map_or(0, |block| block.height.to_string().len());
+        let miner = blocks.iter().map(|block| width(&block.miner)).max().unwrap_or(0);
+        let work = blocks.iter().map(|block| work(Some(block.difficulty)).len()).max().unwrap_or(0);
+        Self { height: height.max(6) + 1, miner: miner.clamp(5, 9) + 1, work: work.max(4) + 1 }
+    }
+}
+
+/// Returns the table cells of a block. `tips_width` is the width of the last column, which lists
+/// the nodes whose tip the block is.
+fn cells<'a>(
+    ctx: &RenderContext<'_>,
+    block: &'a ChainBlock,
+    widths: &ColumnWidths,
+    tips_width: usize,
+) -> [Cell<'a>; 8] {
+    let theme = ctx.theme;
+    let is_stale = block.place == BlockPlace::Stale;
+    let text_style = if is_stale { theme.label } else { theme.text };
+    let height_style = if is_stale { theme.label } else { theme.title };
+    let id_style = match block.place {
+        BlockPlace::Branch(number) => theme.branch(number).1,
+        _ => theme.label,
+    };
+    let (miner, miner_color) = ctx.short_name(&block.miner, widths.miner - 1);
+    let miner_style = if is_stale { theme.label } else { miner_color };
+
+    let difficulty = known(block.difficulty, || work(Some(block.difficulty)));
+    let transactions = known(block.size, || format::count(block.transactions.into()));
+    let size = known(block.size, || format::bytes(block.size));
+    let age = format::duration(block.age_at(ctx.snapshot.clock.elapsed));
+    let tips = if is_stale {
+        ctx.ui.stale_or_invalid(block).to_owned()
+    } else {
+        names(ctx.snapshot, &block.tip_of, tips_width.saturating_sub(3))
+    };
+    let tips_column = Column::text(1, "  tip of", if ctx.ui.is_single() { 0 } else { 15 });
+
+    [
+        Column::number(0, "height", widths.height).cell(block.height.to_string(), height_style),
+        Column::text(0, " id", 10).cell(format!(" {}", block.id), id_style),
+        Column::text(2, "miner", widths.miner).cell(miner, miner_style),
+        Column::number(3, "work", widths.work).cell(difficulty, text_style),
+        Column::number(5, "payments", 9).cell(transactions, text_style),
+        Column::number(6, "size", format::BYTES_WIDTH + 1).cell(size, theme.label),
+        Column::number(4, "age", format::DURATION_WIDTH + 1).cell(age, theme.label),
+        tips_column.cell(format!("  {tips}"), text_style),
+    ]
+}
+
+/// Returns the record of how a block was relayed, if it is still in the snapshot.
 pub(crate) fn relay<'a>(snapshot: &'a Snapshot, block: &ChainBlock) -> Option<&'a Relay> {
     snapshot.relays.iter().map(|relay| &**relay).find(|relay| relay.is_of(block))
 }
 
-/// `5,120`; `--` if it is unknown.
+/// Formats an amount of proof of work, as in `5,120`, or as `--` if it is unknown.
 pub(crate) fn work(work: Option<u64>) -> String {
     work.map_or_else(|| "--".to_owned(), format::exact)
 }
 
-/// The branch that will stay, if it is known: no other one has as much work.
+/// Returns the branch that has strictly more work than any other, or `None` if there is a tie or
+/// some work is unknown.
 pub(crate) fn heaviest_branch(snapshot: &Snapshot) -> Option<u8> {
     let mut works: SmallMap<u8, u64> = SmallMap::new();
     for tip in tips(snapshot) {
@@ -256,10 +312,12 @@ pub(crate) fn heaviest_branch(snapshot: &Snapshot) -> Option<u8> {
     }
     let most = works.values().max()?;
     let mut heaviest = works.iter().filter(|(_, work)| *work == most);
-    heaviest.next().filter(|_| heaviest.next().is_none()).map(|(branch, _)| *branch)
+    let (branch, _) = heaviest.next()?;
+    let is_tied = heaviest.next().is_some();
+    (!is_tied).then_some(*branch)
 }
 
-/// The tips of the running nodes by branch, the highest first, and the work in each branch.
+/// Draws the tips of the running nodes by branch, the highest first, with the work in each branch.
 pub(crate) fn draw_tips(ctx: &mut RenderContext<'_>, area: Rect, scroll: &mut Scroll) {
     let (theme, snapshot) = (ctx.theme, ctx.snapshot);
     let note = match (snapshot.fork(), branches(snapshot).len()) {
@@ -321,7 +379,8 @@ pub(crate) fn draw_tips(ctx: &mut RenderContext<'_>, area: Rect, scroll: &mut Sc
     }
 }
 
-/// The blocks that are tips: by branch, and then those on a common chain.
+/// Returns the blocks that are some node's tip: sorted by branch, and then those on the shared
+/// chain.
 pub(crate) fn tips(snapshot: &Snapshot) -> Vec<&ChainBlock> {
     let mut tips: Vec<_> =
         snapshot.chain.iter().rev().filter(|block| !block.tip_of.is_empty()).collect();

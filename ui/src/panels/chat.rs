@@ -12,12 +12,14 @@ use rumormill_node::proto::rumor::MAX_LENGTH;
 use rumormill_scenario::state::model::Relay;
 use rumormill_scenario::values::format;
 
-/// Rows for rumors in a panel of the usual height. A taller one gives them a third of its rows.
+/// The number of rows for rumors in a chat panel of the usual height. A taller panel gives them a
+/// third of its rows.
 const USUAL_ROWS: usize = 6;
-/// Columns of the longest name that the others are padded to, so that one long name doesn't take
-/// the room of all texts.
+/// The maximum width to which the chat pads senders' names, so that one long name doesn't take the
+/// room of all texts.
 const MAX_PADDED_NAME: usize = 16;
-/// Rows of a panel from which it can spare one for the rule while the user doesn't type.
+/// The minimum panel height at which a separator line is drawn below the chat while the user isn't
+/// typing.
 const ROOM_FOR_RULE: u16 = 7;
 
 /// A rumor that the chat has room for.
@@ -27,21 +29,21 @@ struct Entry<'a> {
     height: u16,
 }
 
-/// The upper part of the panel with the relayed messages. It is empty until there is a rumor, or
-/// the user begins one.
+/// The chat of rumors at the top of a single node's panel of relayed messages. It is empty until
+/// there is a rumor, or the user begins typing one.
 #[derive(Default)]
 pub(super) struct Chat<'a> {
-    /// Oldest first.
+    /// The rumors that the chat shows, oldest first.
     entries: Vec<Entry<'a>>,
     /// The rumor that the user is typing.
     line: Option<&'a InputLine>,
     has_rule: bool,
-    /// The rumors that it has no room for.
+    /// The number of rumors that the chat has no room for.
     hidden: usize,
 }
 
 impl<'a> Chat<'a> {
-    /// Chooses the rumors for a panel with the area `inside`.
+    /// Lays out the chat, choosing the rumors that fit into a panel with the area `inside`.
     pub(super) fn new(ctx: &RenderContext<'a>, inside: Rect, newest_first: &[&'a Relay]) -> Self {
         let name_widths = newest_first.iter().map(|relay| width(&rumors::sender(ctx, relay).0));
         let names = name_widths.filter(|columns| *columns <= MAX_PADDED_NAME).max().unwrap_or(0);
@@ -74,7 +76,8 @@ impl<'a> Chat<'a> {
         Self { entries, line, has_rule, hidden }
     }
 
-    /// Where to find the rumors that have no room, so that they don't look lost.
+    /// Returns a note that says where to find the rumors that don't fit, so that they don't look
+    /// lost.
     pub(super) fn note(&self) -> Option<String> {
         (self.hidden > 0).then(|| {
             format!(
@@ -84,12 +87,12 @@ impl<'a> Chat<'a> {
         })
     }
 
-    /// The [keys](Relay::key) of the shown rumors, from the top down.
+    /// Returns the [keys](Relay::key) of the shown rumors, from the top down.
     pub(super) fn keys(&self) -> Vec<Option<u64>> {
         self.entries.iter().map(|entry| entry.relay.key).collect()
     }
 
-    /// The rows that it takes, including the rule.
+    /// Returns the number of rows that the chat takes, including its separator line.
     pub(super) fn height(&self) -> u16 {
         let rumors: u16 = self.entries.iter().map(|entry| entry.height).sum();
         rumors + u16::from(self.line.is_some()) + u16::from(self.has_rule)
@@ -143,21 +146,22 @@ fn draw_line(ctx: &mut RenderContext<'_>, row: Rect, line: &InputLine) {
     }
 }
 
-/// How many of the `free` rows of a panel the rumors may take. The other messages keep at least
+/// Returns how many of a panel's `free` rows the rumors may take. The other messages keep at least
 /// about a third.
 fn rows_for_rumors(free: usize, is_enlarged: bool) -> usize {
     let most = free - (free + 1) / 3;
     if is_enlarged { most } else { most.min(USUAL_ROWS.max(free / 3)) }
 }
 
-/// The rows that a rumor needs to be read in full.
+/// A rumor's sender, and the number of rows that the rumor needs to be read in full.
 struct Demand<'a> {
     sender: &'a str,
     rows: usize,
 }
 
-/// The rows that each rumor gets of `total`. Newer rumors come first, but no sender gets the last
-/// third while another one needs it, so that a flood doesn't hide the others.
+/// Divides `total` rows among rumors, and returns the height of each. Newer rumors come first, but
+/// no sender gets the last third while another one needs it, so that a flood doesn't hide the
+/// others.
 fn share_rows(newest_first: &[Demand<'_>], total: usize) -> Vec<usize> {
     let fair_share = total - total.div_ceil(3);
     let mut heights = vec![0; newest_first.len()];

@@ -1,4 +1,4 @@
-//! How a node gets a peer: what to start, where, and with which command.
+//! Hints for a node without peers on how to get one: what to start, where, and with which command.
 
 use crate::canvas::layout;
 use crate::canvas::line_writer::{width, wrap};
@@ -12,12 +12,13 @@ use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::time::Duration;
 
 const INDENT: usize = 3;
-/// Columns between a text and what to type.
+/// The number of blank columns between a hint's text and its command.
 const GAP: usize = 2;
-/// Ends a row whose command goes on in the next one, so that a shell reads both as one. On Windows,
-/// that is PowerShell.
+/// The shell's line continuation, which ends a row whose command goes on in the next one. On
+/// Windows, the shell is PowerShell.
 const CONTINUATION: &str = if cfg!(windows) { " `" } else { " \\" };
-/// Explains the options of a friend's command. It fits into one row of the smallest screen.
+/// The note that explains the options in the command with which a friend joins. It fits into one
+/// row of the smallest screen.
 const FRIEND_NOTE: &str =
     "--listen lets others on your network connect too. --name NAME is optional.";
 /// How long to wait for a peer that has gone offline or was dropped, before suggesting another.
@@ -25,7 +26,7 @@ const PATIENCE: Duration = Duration::from_secs(60);
 
 struct Advice {
     text: String,
-    /// What the user has to type; empty if there is nothing to do.
+    /// The command or key that the user has to type, or empty if there is nothing to do.
     typed: String,
 }
 
@@ -35,7 +36,8 @@ impl Advice {
     }
 }
 
-/// Says how to get a first peer, below room for the `listed` rows. Returns the area for these.
+/// Draws the hints on how to get a first peer, below room for `listed` rows of absent peers.
+/// Returns the area for those rows.
 pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, node: &Node, listed: usize) -> Rect {
     let lines = fit(advice(ctx, node), area);
     // The first peer that is missing matters more than the advice, and the advice more than the
@@ -48,14 +50,14 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, node: &Node, listed:
     list
 }
 
-/// The rows that a node without peers needs in an area of this width, for the advice and the first
-/// peer that is missing.
+/// Returns the rows that a node without peers needs in an area of this width, for the hints and the
+/// first absent peer.
 pub(crate) fn height(ctx: &RenderContext<'_>, area: Rect, node: &Node) -> usize {
     fit(advice(ctx, node), area).len() + node.absent_peers.len().min(1)
 }
 
-/// Shows the command for further friends and then its note, as far as the `listed` rows and their
-/// header leave room for them.
+/// Draws the command with which more friends can join, and then its note, as far as the `listed`
+/// peers and their header leave room.
 pub(super) fn draw_invitation(ctx: &mut RenderContext<'_>, area: Rect, listed: usize) {
     let room = usize::from(area.height).saturating_sub(listed + 1);
     let mut lines = Vec::new();
@@ -69,8 +71,8 @@ pub(super) fn draw_invitation(ctx: &mut RenderContext<'_>, area: Rect, listed: u
     draw_lines(ctx, layout::bottom(area, rows(lines.len(), 0)).1, &lines);
 }
 
-/// Aligns the commands where there is room. One that is too long gets rows of its own, because it
-/// is useless without its end.
+/// Lays out hints as lines, aligning their commands where there is room. A command that is too long
+/// gets rows of its own, because it is useless without its end.
 fn fit(advice: Vec<Advice>, area: Rect) -> Vec<Advice> {
     let columns = usize::from(area.width).saturating_sub(INDENT);
     let labeled = advice.iter().filter(|advice| !advice.typed.is_empty());
@@ -137,7 +139,7 @@ fn advice(ctx: &RenderContext<'_>, node: &Node) -> Vec<Advice> {
     advice
 }
 
-/// Returns `None` if the action has no key on this dashboard.
+/// Returns a hint to press an action's key, or `None` if the action has no key on this dashboard.
 fn press(ctx: &RenderContext<'_>, action: Action, text: &str) -> Option<Advice> {
     let key = ctx.key_label(action)?;
     // In an open line, the key would only be a letter.
@@ -149,7 +151,7 @@ fn press(ctx: &RenderContext<'_>, action: Action, text: &str) -> Option<Advice> 
     Some(Advice::new(text, &keys))
 }
 
-/// Why starting another node wouldn't help.
+/// Returns the reason why starting another node wouldn't get this node a peer, if there is one.
 fn obstacle(ctx: &RenderContext<'_>, node: &Node) -> Option<&'static str> {
     if matches!(
         ctx.condition(node),
@@ -188,8 +190,8 @@ fn may_return(ctx: &RenderContext<'_>, node: &Node, peer: &AbsentPeer) -> bool {
     is_recent && peer.last_seen.is_some() && !peer.is_not_answering()
 }
 
-/// A node that the user has named, and that doesn't answer. The other addresses are only those of
-/// earlier peers.
+/// Returns the address of a node that the user has asked to dial, and that doesn't answer.
+/// Addresses of earlier peers don't count.
 fn missing_node(ctx: &RenderContext<'_>, node: &Node) -> Option<SocketAddr> {
     let silent = node.absent_peers.iter().filter(|peer| peer.is_not_answering());
     let mut addresses = silent.filter_map(|peer| peer.address.parse::<SocketAddr>().ok());
@@ -214,7 +216,8 @@ fn start_missing(ctx: &RenderContext<'_>, address: SocketAddr) -> Advice {
     )
 }
 
-/// The command for a friend and its note, or nothing if other machines can't dial the node.
+/// Returns the command with which a friend can join, and its note, or nothing if other machines
+/// can't dial the node.
 fn invitation(ctx: &RenderContext<'_>) -> Vec<Advice> {
     let Some(address) = ctx.ui.host_status.directions.address else { return Vec::new() };
     // Friends who didn't listen could reach each other only through this node.
@@ -222,12 +225,13 @@ fn invitation(ctx: &RenderContext<'_>) -> Vec<Advice> {
     vec![Advice::new("A friend types:", &command(ctx, &arguments)), Advice::new(FRIEND_NOTE, "")]
 }
 
-/// The option with which a node accepts other machines in the family of this address.
+/// Returns the `--listen` option with which a node accepts other machines in the address family of
+/// `ip`.
 const fn listen_option(ip: IpAddr) -> &'static str {
     if ip.is_ipv4() { "--listen 0.0.0.0" } else { "--listen ::" }
 }
 
-/// The port and the peer of a node that dials this one.
+/// Returns the port and peer arguments for starting a node that dials `own`.
 fn dial_arguments(own: SocketAddr) -> String {
     let port = own.port().checked_add(1).unwrap_or(u16::MAX - 1);
     format!("{port} {}", shell::quote(&own.to_string()))

@@ -10,10 +10,10 @@ use ratatui::style::Style;
 use rumormill_scenario::state::model::{BlockRange, DownloadState, Node, Senders};
 use rumormill_scenario::values::format;
 
-/// Columns from which the legend has room for wider gaps beside the scale.
+/// The minimum width at which the download map's legend has wider gaps between its entries.
 const ROOMY_LEGEND: u16 = 70;
 
-/// The state of a symbol on the map.
+/// The download state of the blocks that one symbol on the map stands for.
 #[derive(Clone, Copy)]
 enum BlockState {
     Validated,
@@ -36,18 +36,19 @@ impl BlockState {
     }
 }
 
-/// The blocks of the current download, or of the last one.
+/// A map of the blocks in a node's current download, or in its last one.
 pub(crate) struct Map<'a> {
     first: u64,
     last: u64,
-    /// The height of the last validated one.
+    /// The height of the last validated block.
     tip: u64,
     ranges: &'a [BlockRange],
     senders: Option<&'a Senders>,
 }
 
 impl<'a> Map<'a> {
-    /// `None` if the node has no download to show.
+    /// Creates the map of a node's current or last download, or returns `None` if it has none to
+    /// show.
     pub(crate) fn of(ctx: &RenderContext<'a>, node: &'a Node) -> Option<Self> {
         let sync = &node.sync;
         let details = ctx.ui.sync_details.get(&node.index);
@@ -74,8 +75,8 @@ impl<'a> Map<'a> {
         })
     }
 
-    /// The state of the blocks from `first` to `last` together. Blocks that are being downloaded
-    /// matter most, because there are few of them.
+    /// Returns the combined state of the blocks from `first` to `last`. Blocks that are being
+    /// downloaded take precedence, because there are few of them.
     fn state(&self, first: u64, last: u64) -> BlockState {
         // The ranges may be older than the tip.
         let first = first.max(self.tip.saturating_add(1));
@@ -161,7 +162,7 @@ impl<'a> Map<'a> {
     }
 }
 
-/// The next number with a single digit and zeros, so that the map doesn't shift whenever the chain
+/// Rounds a scale up to one significant digit, so that the map doesn't shift whenever the chain
 /// grows.
 fn round_up(scale: u64) -> u64 {
     let unit = 10_u64.pow(scale.max(1).ilog10());

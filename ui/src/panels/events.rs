@@ -1,4 +1,5 @@
-//! What has happened apart from traffic: peers that joined and left, bans, reorgs and faults.
+//! The events panel: what has happened apart from traffic, such as peers that joined and left,
+//! bans, reorgs and faults.
 
 use crate::canvas::layout::{self, Size};
 use crate::canvas::line_writer::wrap;
@@ -12,19 +13,20 @@ use rumormill_scenario::state::model::{EventGroup, RecentEvent, Time};
 use std::sync::Arc;
 use std::time::Duration;
 
-/// A crash has the time of the node's last sign of life, which can be this much older than its last
-/// lines.
+/// How much older a crash event can be than the node's last log lines, because it has the time of
+/// the node's last sign of life.
 const LAST_SIGN_OF_LIFE: Duration = Duration::from_secs(2);
-/// Columns by which a part is indented.
+/// The number of columns by which the parts of a grouped event are indented.
 const INDENT: usize = 2;
-/// Rows of one event. The sentence about lost rewards needs that many in a narrow panel.
+/// The maximum number of rows for one event. The sentence about lost rewards needs that many in a
+/// narrow panel.
 const MAX_ROWS: usize = 3;
 
-/// A row of the list.
+/// A row of the event list: an event, or one part of an expanded group.
 #[derive(Clone, Copy)]
 struct Row<'a> {
     event: &'a RecentEvent,
-    /// Empty for a part.
+    /// The events that are grouped into this row. Empty if the row is itself such a part.
     parts: &'a [Arc<RecentEvent>],
     is_part: bool,
 }
@@ -39,7 +41,8 @@ impl<'a> Row<'a> {
     }
 }
 
-/// The text and the time of an event change when it is repeated.
+/// The identity of an event's row across snapshots. It omits the text and the latest time, which
+/// change when the event is repeated.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 struct Key {
     since: Time,
@@ -55,8 +58,8 @@ fn key(row: &Row<'_>) -> Key {
     }
 }
 
-/// The events of the run, or those that the shown node takes part in. A program that gives only
-/// snapshots has them ungrouped.
+/// Returns the events of the run, or only those that involve the shown node. They are ungrouped if
+/// the program supplies only plain snapshots.
 fn matching(ui: &UiState) -> Vec<Row<'_>> {
     let node = ui.shown_node();
     let mut rows: Vec<Row<'_>> = match ui.past() {
@@ -78,8 +81,8 @@ fn matching(ui: &UiState) -> Vec<Row<'_>> {
     rows
 }
 
-/// Whether the log reaches back to an event. Of earlier runs, it has only the last lines before a
-/// crash.
+/// Returns whether the log reaches back to an event. For earlier runs, the log has only the last
+/// lines before a crash.
 fn is_logged(ui: &UiState, event: &RecentEvent) -> bool {
     let Some(origin) = ui.snapshot.clock.origin else { return true };
     let reach = ui.snapshot.logs.first().and_then(|line| line.before_start);
@@ -89,7 +92,8 @@ fn is_logged(ui: &UiState, event: &RecentEvent) -> bool {
         })
 }
 
-/// The last line has all the rest, so that it ends with an ellipsis when it is drawn.
+/// Wraps a text into at most `rows` lines. The last line holds all the remaining text, so that it
+/// ends with an ellipsis when it is drawn.
 fn wrap_within(text: &str, columns: usize, rows: usize) -> Vec<&str> {
     let mut lines = wrap(text, columns);
     lines.truncate(rows);
@@ -103,7 +107,7 @@ fn wrap_within(text: &str, columns: usize, rows: usize) -> Vec<&str> {
 #[derive(Clone, Default)]
 pub(crate) struct Events {
     cursor: Cursor<Key>,
-    /// The event whose parts are listed below it.
+    /// The grouped event that is expanded, with its parts listed below it.
     opened: Option<Key>,
 }
 
@@ -161,8 +165,9 @@ impl Events {
         Outcome::Open(Screen::LogAt { node: event.reporter, at: event.at })
     }
 
-    /// The newest events get more rows if they need them, as long as three events remain visible.
-    /// Two are enough for a single node, whose user has to read why their coins are gone.
+    /// Draws the event list. The newest events get more rows if they need them, as long as three
+    /// events remain visible. Two are enough for a single node, whose user has to read why their
+    /// coins are gone.
     pub(crate) fn draw(&mut self, ctx: &mut RenderContext<'_>, area: Rect) {
         let theme = ctx.theme;
         let events = self.rows(ctx.ui);

@@ -7,7 +7,7 @@ use crate::widgets::list::Scroll;
 use ratatui::layout::Rect;
 use rumormill_scenario::state::model::Verdict;
 
-/// Columns of a verdict.
+/// The width of the column for an expectation's verdict.
 const VERDICT: usize = 11;
 
 pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, scroll: &mut Scroll) {

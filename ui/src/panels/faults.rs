@@ -1,4 +1,4 @@
-//! Active faults.
+//! The active faults, as a one-line summary or as a list.
 
 use crate::canvas::layout;
 use crate::canvas::line_writer::width;
@@ -10,9 +10,9 @@ use rumormill_scenario::state::model::{Capability, FaultLine};
 use rumormill_scenario::values::format;
 use std::time::Duration;
 
-/// Columns of the bar for the time left.
+/// The width of the bar that shows a fault's remaining time.
 const BAR: usize = 6;
-/// Width from which there is room for the bar.
+/// The minimum panel width at which a fault's remaining time gets a bar.
 const ROOM_FOR_BAR: u16 = 52;
 
 fn time_left(fault: &FaultLine, now: Duration) -> String {
@@ -45,7 +45,7 @@ pub(crate) fn short(ctx: &mut RenderContext<'_>, area: Rect) {
     }
 }
 
-/// Draws a list in which a fault can be selected.
+/// Draws the list of active faults, in which one can be selected.
 pub(crate) fn list(ctx: &mut RenderContext<'_>, area: Rect, cursor: &mut Cursor<u32>) {
     let (theme, faults) = (ctx.theme, &ctx.snapshot.faults);
     let inside = ctx.frame(area, "Active faults", &faults.len().to_string());

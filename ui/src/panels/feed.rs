@@ -12,27 +12,28 @@ use ratatui::style::Style;
 use rumormill_scenario::state::model::{BlockPlace, Payment, PaymentStatus, Relay, RelayKind};
 use rumormill_scenario::values::format;
 
-/// Columns of a label in the details.
+/// The width of the label column in a message's details.
 const LABEL: usize = 13;
-/// Columns of a time with tenths of a second.
+/// The width of a timestamp with tenths of a second.
 const MOMENT: usize = 8;
-/// Columns of the symbol of a row, with a space on each side.
+/// The width of a message row's symbol, with a space on each side.
 const SYMBOL: u16 = 3;
-/// Columns of the longest path that is shown in full.
+/// The maximum width of the column for a message's path through the network.
 const MAX_PATH: usize = 44;
-/// Columns of a sentence, beyond which the path would be too far from it.
+/// The maximum width of a message's description, beyond which its path would be too far from it.
 const MAX_SENTENCE: usize = 46;
-/// Columns of a usual block with its miner and its payments.
+/// The width of a typical block's description, with its miner and its payments.
 const BLOCK_SENTENCE: usize = 32;
-/// Columns from which a row says how many nodes have the message, or how many copies arrived.
+/// The minimum row width for showing how many nodes have a message, or how many copies arrived.
 const ROOM_FOR_SPREAD: usize = 72;
-/// Columns of a sentence from which a block of a cluster has its miner.
+/// The minimum width of the description at which a cluster's block names its miner.
 const ROOM_FOR_MINER: u16 = 20;
 
 /// Pieces of a text, each with its style.
 pub(super) type Words = Vec<(String, Style)>;
 
-/// What a message is, and a remark for which a row may have no room.
+/// The description of a relayed message: its symbol, its words, and a remark that is dropped if the
+/// row has no room.
 struct Sentence {
     symbol: &'static str,
     words: Words,
@@ -55,7 +56,7 @@ pub(super) fn named(ctx: &RenderContext<'_>, name: &str) -> (String, Style) {
     (name.to_owned(), style)
 }
 
-/// Whether nodes pass it on, so that it has a path.
+/// Returns whether nodes relay this kind of message onward, so that it has a path.
 pub(super) fn is_traced(kind: RelayKind) -> bool {
     matches!(kind, RelayKind::Block | RelayKind::Transaction | RelayKind::Message)
 }
@@ -67,8 +68,8 @@ pub(super) fn payment_of<'a>(ui: &'a UiState, relay: &Relay) -> Option<&'a Payme
     ui.summary.payments.get(&relay.key?).map(|payment| &**payment)
 }
 
-/// Returns the rows that it has taken. Only a rumor can take several. `is_short`: the list is a
-/// summary, whose times need no tenths of a second.
+/// Draws a relayed message as a list entry, and returns the number of rows taken. Only a rumor can
+/// take several. With `is_short`, the list is a summary, whose times have no tenths of a second.
 pub(super) fn draw_row(
     ctx: &mut RenderContext<'_>,
     area: Rect,
@@ -106,7 +107,7 @@ pub(super) fn draw_start(
     after_start(ctx, area, is_short)
 }
 
-/// The part of a row that its time and its symbol leave.
+/// Returns the part of a message's row that is to the right of its time and its symbol.
 pub(super) fn after_start(ctx: &RenderContext<'_>, area: Rect, is_short: bool) -> Rect {
     layout::left(layout::inset(area), time_columns(ctx, is_short) as u16 + SYMBOL).1
 }
@@ -115,7 +116,7 @@ fn time_columns(ctx: &RenderContext<'_>, is_short: bool) -> usize {
     if is_short { ctx.time_columns() } else { MOMENT }
 }
 
-/// Divides the `room` of a row into the columns of its sentence and those of its path.
+/// Divides the `room` of a message's row into the widths of its description and of its path.
 pub(super) fn sentence_and_path(room: usize, is_single: bool) -> (usize, usize) {
     let path = (room * if is_single { 45 } else { 55 } / 100).min(MAX_PATH);
     let path = if room >= 2 * BLOCK_SENTENCE - 8 { path.min(room - BLOCK_SENTENCE) } else { path };
@@ -179,8 +180,8 @@ fn draw_columns(
     ctx.line(rest).right(spread, &text, style);
 }
 
-/// Names with arrows between them. A path that is too long loses its middle: the origin and the
-/// last nodes matter most.
+/// Returns a message's path as node names with arrows between them. A path that is too long loses
+/// its middle, because the origin and the last nodes matter most.
 pub(super) fn path_of(ctx: &RenderContext<'_>, relay: &Relay, room: usize) -> Words {
     let label = ctx.theme.label;
     let stop = |name: &String| {
@@ -268,7 +269,7 @@ fn sentence(ctx: &RenderContext<'_>, relay: &Relay) -> Sentence {
     Sentence { symbol, words, remark: None }
 }
 
-/// `block 214 by carol, 6 payments`
+/// Describes a relayed block, as in `block 214 by carol, 6 payments`.
 fn block_sentence(ctx: &RenderContext<'_>, relay: &Relay) -> Sentence {
     let theme = ctx.theme;
     let block = ctx.snapshot.chain.iter().rev().find(|block| relay.is_of(block));
@@ -295,7 +296,7 @@ fn block_sentence(ctx: &RenderContext<'_>, relay: &Relay) -> Sentence {
     }
 }
 
-/// `you pay carol 12.50  waiting`
+/// Describes a relayed payment, as in `you pay carol 12.50  waiting`.
 fn payment_sentence(ctx: &RenderContext<'_>, payment: &Payment) -> Sentence {
     let (theme, snapshot, transfer) = (ctx.theme, ctx.snapshot, &payment.transfer);
     let [from, to] = [&transfer.from, &transfer.to].map(|account| snapshot.account_name(account));
@@ -331,7 +332,8 @@ fn payment_sentence(ctx: &RenderContext<'_>, payment: &Payment) -> Sentence {
     Sentence { symbol: ctx.glyphs.payment, words, remark }
 }
 
-/// Draws one message of a single node with all that its row has no room for.
+/// Draws the details of one of a single node's messages, including everything that its row has no
+/// room for.
 pub(super) fn draw_details(ctx: &mut RenderContext<'_>, area: Rect, relay: &Relay) {
     let theme = ctx.theme;
     let plain = |text: String| vec![(text, theme.text)];

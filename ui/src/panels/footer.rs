@@ -16,16 +16,16 @@ use rumormill_scenario::state::model::{
 };
 use rumormill_scenario::values::shell;
 
-/// The keys that a screen puts into the footer.
+/// The key hints that a screen wants to show in the footer.
 #[derive(Clone, Copy)]
 pub(crate) struct Offer {
-    /// `None` for all that the table of bindings suggests.
+    /// The actions to show hints for, or `None` for all bindings that are marked for the footer.
     pub actions: Option<&'static [Action]>,
-    /// What some of them are called here.
+    /// Labels that replace the usual names of some actions in this screen's footer.
     pub names: &'static [(Action, &'static str)],
 }
 
-/// Beside the messages on a link.
+/// The footer's key hints while the messages on a link are shown.
 const CONVERSATION: Offer = {
     use Action::*;
     Offer {
@@ -36,7 +36,7 @@ const CONVERSATION: Offer = {
     }
 };
 
-/// Beside the matrix of the links between watched nodes.
+/// The footer's key hints while the matrix of links between watched nodes is shown.
 const LINKS: Offer = {
     use Action::*;
     Offer {
@@ -66,7 +66,7 @@ const RUMOR: Offer = {
     }
 };
 
-/// Whether an action that the run supports would do anything at the moment.
+/// Returns whether an action that the run supports would have any effect at the moment.
 pub(crate) fn has_use(ui: &UiState, action: Action) -> bool {
     let snapshot = &ui.snapshot;
     match action {
@@ -100,7 +100,7 @@ pub(crate) fn has_use(ui: &UiState, action: Action) -> bool {
     }
 }
 
-/// The keys of a view, of the help or of an input.
+/// Draws the footer's key hints for the current view, the help or an input.
 pub(crate) fn keys(
     ctx: &mut RenderContext<'_>,
     area: Rect,
@@ -279,7 +279,7 @@ fn draw_hints(ctx: &mut RenderContext<'_>, area: Rect, hints: &[&Hint], spacing:
     ctx.hits.extend(hits);
 }
 
-/// What the user types, after a prompt, and the keys of the input.
+/// Draws a prompt and the text that the user is typing, followed by the input's key hints.
 pub(crate) fn input(
     ctx: &mut RenderContext<'_>,
     area: Rect,
@@ -299,9 +299,10 @@ pub(crate) fn input(
     keys(ctx, layout::left(area, used + 2).1, mode, None);
 }
 
-/// The first of these that there is: a message to the user, the progress of their latest action, a
-/// problem that needs attention, an explanation of the selection, the active faults, a problem that
-/// resolves by itself, and something to try. `view` is `None` while all problems are listed.
+/// Draws the message line, with the first of these that exists: a message to the user, the progress
+/// of their latest action, a problem that needs attention, an explanation of the selection, the
+/// active faults, a problem that resolves by itself, and something to try. `view` is `None` while
+/// all problems are listed.
 pub(crate) fn messages(
     ctx: &mut RenderContext<'_>,
     area: Rect,
@@ -343,7 +344,8 @@ pub(crate) fn messages(
     }
 }
 
-/// What the user of a single node can try first. Until it has a peer, the page says how to get one.
+/// Returns a tip on what the user of a single node can try first. There is none until the node has
+/// a peer, because the page then says how to get one.
 fn suggestion(ctx: &RenderContext<'_>) -> Option<String> {
     let is_busy = ctx.is_covered || ctx.rumor_line.is_some();
     if !ctx.snapshot.is_own_node()
@@ -367,7 +369,7 @@ fn suggestion(ctx: &RenderContext<'_>) -> Option<String> {
     (!steps.is_empty()).then(|| format!("Try {}", steps.join(", ")))
 }
 
-/// Replaces the page until there is a node.
+/// Draws the startup message that replaces the page until the run has a node.
 pub(crate) fn starting(ctx: &mut RenderContext<'_>, area: Rect) {
     let (theme, glyphs, title) = (ctx.theme, ctx.glyphs, &ctx.snapshot.title);
     let is_searching = ctx.ui.host.kind == HostKind::Watch && ctx.ui.host.abilities.joining;

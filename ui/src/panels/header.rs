@@ -16,12 +16,12 @@ use rumormill_scenario::values::format;
 use std::cmp::Reverse;
 use std::time::Duration;
 
-/// Columns between the parts of a line.
+/// The number of blank columns between the parts of a header line.
 const GAP: usize = 3;
-/// Columns to which a title is shortened before the clock loses a part.
+/// The width to which the header's title is shortened before the clock loses a part.
 const MIN_TITLE: usize = 10;
 
-/// The measured speed, and the requested one if the run cannot keep up: `7.5x of 20x`.
+/// Formats the run's speed, preceded by the measured one if the run cannot keep up: `7.5x of 20x`.
 fn speed(clock: Clock) -> String {
     let requested = format::speed(clock.speed_percent);
     let is_live = clock.mode == ClockMode::Live;
@@ -32,7 +32,7 @@ fn speed(clock: Clock) -> String {
     }
 }
 
-/// Where other nodes can dial a node, the most important first.
+/// Returns a node's address and its reachability as texts for the header, the most important first.
 pub(crate) fn address_details(node: &Node) -> Vec<String> {
     let reachability = match node.reachability {
         Reachability::Reachable { address } if address.to_string() == node.address => {
@@ -46,16 +46,13 @@ pub(crate) fn address_details(node: &Node) -> Vec<String> {
         }
         Reachability::Unknown => None,
     };
-    // In a simulation, no one can dial it.
-    Some(node.address.clone())
-        .filter(|address| !address.is_empty())
-        .into_iter()
-        .chain(reachability)
-        .collect()
+    // In a simulation, a node has no address that anyone could dial.
+    let address = (!node.address.is_empty()).then(|| node.address.clone());
+    address.into_iter().chain(reachability).collect()
 }
 
-/// The line at the top. `age` is how far back the page is. On narrow screens, the details of the
-/// title go first.
+/// Draws the status line at the top of the screen. `age` is how far the screen is rewound. On
+/// narrow screens, the title's details are dropped first.
 pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, frozen: bool, age: Option<Duration>) {
     let snapshot = ctx.snapshot;
     let (title, details) = match ctx.ui.single_node() {
@@ -173,7 +170,8 @@ pub(crate) fn title_line(
     }
 }
 
-/// The balance of a single node, the time, and why it does not pass as usual.
+/// Returns the texts at the right of the header: a single node's balance, the playback state and
+/// speed, the time, and whether the screen is frozen or rewound.
 pub(crate) fn clock(
     ctx: &RenderContext<'_>,
     frozen: bool,
@@ -224,8 +222,8 @@ pub(crate) fn clock(
     parts
 }
 
-/// The tabs of the views, and the number of active faults. On narrow screens only the current tab
-/// has a name. A view that this run lacks keeps a faint tab, so that the digits have no gaps.
+/// Draws the tabs of the views, and the number of active faults. On narrow screens only the current
+/// tab has a name. A view that this run lacks keeps a faint tab, so that the digits have no gaps.
 pub(crate) fn tabs(ctx: &mut RenderContext<'_>, area: Rect, current: ViewId) {
     let theme = ctx.theme;
     let views = ViewId::ALL;

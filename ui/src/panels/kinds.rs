@@ -12,17 +12,18 @@ use rumormill_scenario::state::model::MessageCount;
 use rumormill_scenario::values::format;
 use std::cmp::Reverse;
 
-/// Columns of the shortest and of the longest name of a row.
+/// The minimum width of the column for the names of message kinds.
 const MIN_KIND: usize = 14;
+/// The maximum width of the column for the names of message kinds.
 const MAX_KIND: usize = 19;
 const COUNT: usize = format::COUNT_WIDTH + 5;
 const BYTES: usize = format::BYTES_WIDTH + 2;
 const MAX_BAR: usize = 40;
-/// Rows from which the panel has room for the titles of the columns, and then for the reasons of
-/// drops.
+/// The minimum panel height at which the table of message kinds has column titles.
 const ROOM_FOR_TITLES: u16 = 7;
+/// The minimum panel height at which the reasons for dropped messages are listed.
 const ROOM_FOR_DROPS: u16 = 12;
-/// The reasons for drops that are listed.
+/// The maximum number of reasons for dropped messages that are listed.
 const DROPS: usize = 3;
 
 #[derive(Debug, PartialEq, Eq)]
@@ -40,14 +41,15 @@ impl Bar {
     }
 }
 
-/// The kinds that have been received, those with the most bytes first.
+/// Returns the message kinds that have been received, those with the most bytes first.
 fn received(messages: &[MessageCount]) -> Vec<&MessageCount> {
     let mut kinds: Vec<&MessageCount> = messages.iter().filter(|kind| kind.count > 0).collect();
     kinds.shared_sort_by_key(|kind| Reverse(kind.bytes));
     kinds
 }
 
-/// A bar for each kind. If there are too few rows, the last one has all the rest.
+/// Returns a bar for each message kind. If there are too few rows, the last bar sums up the
+/// remaining kinds.
 fn bars(kinds: &[&MessageCount], rows: usize) -> Vec<Bar> {
     let own = if kinds.len() <= rows { kinds.len() } else { rows.saturating_sub(1) };
     let (listed, rest) = kinds.split_at(own);
@@ -60,7 +62,8 @@ fn bars(kinds: &[&MessageCount], rows: usize) -> Vec<Bar> {
     bars
 }
 
-/// `dropped 12 transaction: rate limit`, the most frequent first.
+/// Returns lines such as `transaction dropped: 12 rate limit` for the most frequent reasons for
+/// dropping messages.
 fn drops(messages: &[MessageCount]) -> Vec<String> {
     let mut drops: Vec<(u64, String)> = Vec::new();
     for kind in messages {
@@ -120,14 +123,15 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect) {
     }
 }
 
-/// The widths that depend on the panel.
+/// The widths of the name and bar columns in the table of message kinds.
 struct Columns {
     names: usize,
     bar: usize,
 }
 
 impl Columns {
-    /// `longest` is the number of bytes that fills a bar; `None` leaves the bar out.
+    /// Draws the row of one message kind. `longest` is the number of bytes that fills a bar, and
+    /// `None` leaves the bar out.
     fn draw(
         &self,
         ctx: &mut RenderContext<'_>,
@@ -155,14 +159,14 @@ impl Columns {
     }
 }
 
-/// The blocks, payments and published messages that arrived again. Nodes also count each known id
-/// in an announcement, which is no copy.
+/// Counts the blocks, payments and published messages that arrived more than once. Nodes also count
+/// each known id in an announcement as a duplicate, so those are subtracted.
 fn copies(duplicates: u64, messages: &[MessageCount]) -> u64 {
     let announcements = messages.iter().find(|kind| kind.kind == MessageKind::Announce.name());
     duplicates.saturating_sub(announcements.map_or(0, |kind| kind.duplicates))
 }
 
-/// `12 duplicates, 3 lost`
+/// Draws the totals of wasted messages, as in `12 duplicates, 3 lost`.
 fn draw_waste(ctx: &mut RenderContext<'_>, row: Rect) {
     let theme = ctx.theme;
     let totals = ctx.snapshot.totals;

@@ -1,4 +1,4 @@
-//! How many blocks a node has lacked in the last minutes.
+//! The chart of how many blocks a node has been behind in the last minutes.
 
 use crate::canvas::layout;
 use crate::canvas::line_writer::width;
@@ -9,11 +9,12 @@ use rumormill_scenario::state::limits::LAG_HISTORY;
 use rumormill_scenario::state::model::Node;
 use rumormill_scenario::values::format;
 
-/// The least lag that fills a chart, so that two late blocks don't look like a long download.
+/// The lowest full-scale value of a lag chart, in blocks, so that two late blocks don't look like a
+/// long download.
 pub(super) const MIN_SCALE: u64 = 10;
 
-/// The highest lag in each of these columns, oldest first. Those from before the node was seen are
-/// left out.
+/// Returns a node's highest lag in blocks for each column of a chart, oldest first. Columns from
+/// before the node was seen are left out.
 pub(super) fn along_time_axis(ctx: &RenderContext<'_>, node: &Node, columns: u32) -> Vec<u64> {
     let Some(details) = ctx.ui.sync_details.get(&node.index) else { return Vec::new() };
     let before_now = |columns_back: u32| {
@@ -25,7 +26,8 @@ pub(super) fn along_time_axis(ctx: &RenderContext<'_>, node: &Node, columns: u32
     (0..columns).rev().filter_map(highest).collect()
 }
 
-/// Whether the chart of the selected node would show more than a flat line.
+/// Returns whether the selected node has lagged recently, so that its chart would show more than a
+/// flat line.
 pub(crate) fn has_lagged(ui: &UiState) -> bool {
     let now = ui.snapshot.clock.elapsed;
     let highest = ui

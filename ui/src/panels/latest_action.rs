@@ -1,4 +1,4 @@
-//! The line that follows the user's latest action, or gives the answer to it.
+//! The message line that shows the progress of the user's latest action, or the answer to it.
 
 use super::problems;
 use crate::canvas::layout;
@@ -11,14 +11,15 @@ use ratatui::style::Style;
 use rumormill_scenario::state::model::FaultLine;
 use rumormill_scenario::values::format;
 
-/// Rows that a long sentence can take. All but the last cover the page.
+/// The maximum number of rows for a long message. All but the last cover the page.
 const MAX_ROWS: usize = 3;
-/// Columns of the symbol with its gap, and of a bar.
+/// The width of a message's symbol with the gap after it.
 const SYMBOL: usize = 2;
+/// The maximum width of an action's progress bar.
 const BAR: usize = 20;
 const GAP: usize = 2;
 
-/// The answer to a key or a command.
+/// Draws the answer to a key or a command in the message line.
 pub(super) fn draw_message(
     ctx: &mut RenderContext<'_>,
     line: Rect,
@@ -54,7 +55,8 @@ pub(super) fn draw_progress(ctx: &mut RenderContext<'_>, line: Rect, progress: &
     offer_problems(ctx, rest);
 }
 
-/// Returns what it leaves of the line.
+/// Draws a symbol and a message, wrapping upwards over the page if necessary. Returns the unused
+/// part of the line.
 fn draw_sentence(
     ctx: &mut RenderContext<'_>,
     line: Rect,
@@ -82,7 +84,8 @@ fn draw_sentence(
     layout::left(inside, u16::try_from(used).unwrap_or(u16::MAX)).1
 }
 
-/// `18 s left · u stops it`, if it fits. Returns what it leaves of the area.
+/// Draws a fault's remaining time and its undo key, as in `18 s left · u stops it`, if that fits.
+/// Returns the unused part of the area.
 fn draw_time_left(ctx: &mut RenderContext<'_>, area: Rect, fault: &FaultLine) -> Rect {
     let left = fault
         .time_left(ctx.snapshot.clock.elapsed)
@@ -104,9 +107,10 @@ fn draw_time_left(ctx: &mut RenderContext<'_>, area: Rect, fault: &FaultLine) ->
     rest
 }
 
-/// The worst problem has had to give way, so the key for all of them takes any room that is left.
+/// Draws the key hint for the list of problems if there is room, since a message has displaced the
+/// worst problem from the line.
 fn offer_problems(ctx: &mut RenderContext<'_>, area: Rect) {
-    /// Columns of the key, and of the gaps around it.
+    /// The width of the key in the hint, including the gaps around it.
     const KEY: usize = 6;
     let count = ctx.ui.summary.assessment.problems().len();
     let hint = format::plural(count as u64, "problem", "problems");

@@ -15,14 +15,17 @@ use rumormill_scenario::values::format;
 use std::ops::Range;
 use std::time::Duration;
 
-/// Columns of a cell with only its symbol, with a ping too, and at most.
+/// The width of a link matrix cell that shows only its symbol.
 const NARROW_CELL: usize = 3;
+/// The minimum width of a link matrix cell that also shows the ping.
 const CELL_WITH_PING: usize = 9;
+/// The maximum width of a link matrix cell.
 const WIDEST_CELL: usize = 13;
-/// Columns for the letter of a row with its margins, and for the longest name.
+/// The width of a matrix row's letter with its margins.
 const LETTER: usize = 3;
+/// The maximum width of a node's name in the link matrix.
 const MAX_NAME: usize = 21;
-/// Rows of the facts, with the gap above them.
+/// The number of rows for the selected link's details, including the gap above them.
 const FACTS: u16 = 4;
 
 #[derive(Clone, Default)]
@@ -31,7 +34,7 @@ pub(crate) struct LinkMatrix {
     columns: Scroll,
 }
 
-/// The widths of the names on the left, and of each cell.
+/// The widths of the link matrix's name column and of each of its cells.
 #[derive(Debug, PartialEq, Eq)]
 struct Widths {
     names: usize,
@@ -47,15 +50,15 @@ impl Widths {
         Self { names, cell: cell.clamp(NARROW_CELL, WIDEST_CELL) }
     }
 
-    /// The cell in a row that is at a position among the visible ones.
+    /// Returns the area of the cell in `row` at a position among the visible columns.
     fn cell(&self, row: Rect, position: usize) -> Rect {
         let x = row.x.saturating_add((self.names + position * self.cell) as u16);
         Rect { x, width: self.cell as u16 - 1, ..row }.intersection(row)
     }
 }
 
-/// The other end of the selected link. Until the user chooses one, it's that of the selected node's
-/// worst link.
+/// Returns the node at the other end of the selected link. Until the user chooses one, the selected
+/// node's worst link is used.
 pub(crate) fn other_end(ui: &UiState) -> Option<u32> {
     if let Some(chosen) = ui.here().link_to.filter(|chosen| *chosen != ui.node) {
         return Some(chosen);
@@ -66,7 +69,7 @@ pub(crate) fn other_end(ui: &UiState) -> Option<u32> {
     others.rev().max_by_key(|other| states.between(ui.node, *other))
 }
 
-/// Selects another row, in the same column.
+/// Moves the link matrix's selection by `by` rows, staying in the same column.
 pub(crate) fn step_row(ui: &mut UiState, by: isize) {
     let column = ui.here().link_to.or_else(|| other_end(ui));
     let rows: Vec<u32> = ui.snapshot.nodes.iter().map(|node| node.index).collect();
@@ -131,7 +134,7 @@ impl LinkMatrix {
 
 struct Grid<'a> {
     widths: Widths,
-    /// The positions of the nodes that have a column.
+    /// The positions of the nodes whose columns are visible.
     columns: Range<usize>,
     states: &'a LinkStates,
     /// The node of the selected column.
@@ -139,7 +142,8 @@ struct Grid<'a> {
 }
 
 impl Grid<'_> {
-    /// Names if they all fit, and otherwise the letters of their rows.
+    /// Draws the matrix's column titles: the nodes' names if they all fit, and otherwise the
+    /// letters of their rows.
     fn draw_titles(&self, ctx: &mut RenderContext<'_>, row: Rect) {
         let nodes = &ctx.snapshot.nodes;
         let have_room = nodes.iter().all(|node| width(&node.name) < self.widths.cell);
@@ -203,7 +207,7 @@ fn connection<'a>(node: &'a Node, other: &Node) -> Option<&'a Peer> {
     node.peers.iter().find(|peer| peer.is_ready && peer.node == Some(other.index))
 }
 
-/// The state of a link, and how each of its ends sees it.
+/// Draws the state of a link, and how each of its ends sees it.
 fn draw_facts(
     ctx: &mut RenderContext<'_>,
     area: Rect,
@@ -232,7 +236,8 @@ fn draw_facts(
     }
 }
 
-/// What a node says about its link to another one. It continues the node's name.
+/// Describes a node's link to another from its own point of view, as a phrase that follows the
+/// node's name.
 fn view_of(node: &Node, other: &Node, now: Duration) -> String {
     let name = &other.name;
     if !node.is_running() {

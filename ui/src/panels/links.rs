@@ -18,10 +18,11 @@ use std::time::Duration;
 const CONFIGURED_COLUMNS: [&str; 7] =
     ["latency", "loss", "lost", "limit/s", "corrupt", "reorder", "duplicate"];
 
-/// Limits above this are not noticeable: a full block takes less than eight seconds.
+/// The bandwidth limit in bytes per second above which a link doesn't count as slow: a full block
+/// takes less than eight seconds.
 const NOTICEABLE_LIMIT: u64 = 1_000_000;
 
-/// `n0-n3`
+/// Returns a link's name, such as `n0-n3`.
 fn name(snapshot: &Snapshot, link: &Link) -> String {
     let to = match link.to {
         LinkEnd::Node(index) => snapshot.node_name(index),
@@ -41,15 +42,16 @@ enum Change {
     Silent,
     Lossy,
     Limited,
-    /// Reordered, duplicated or corrupted packets.
+    /// The link reorders, duplicates or corrupts packets.
     Noisy,
     Delayed,
     None,
 }
 
-/// The conditions that most links have.
+/// The network conditions that most links have, with which each link is compared.
 struct Baseline {
-    /// Both ways. `None` if the links have different delays, as between regions.
+    /// The usual round-trip latency, or `None` if the links have different delays, as between
+    /// regions.
     delay: Option<Duration>,
     loss: u32,
     noise: [u32; 3],
@@ -69,19 +71,20 @@ impl Baseline {
     }
 }
 
-/// The value that at least half of the items have.
+/// Returns a value that at least half of the items have, if there is one.
 fn most_common<T: Ord + Copy>(values: impl Iterator<Item = T>) -> Option<T> {
     let mut values: Vec<T> = values.collect();
     values.sort_unstable();
     values.chunk_by(T::eq).find(|equal| equal.len() * 2 >= values.len()).map(|equal| equal[0])
 }
 
-/// The higher loss of both directions.
+/// Returns a link's configured packet loss in the worse direction, in parts per million.
 fn loss(link: &Link) -> u32 {
     link.configured.map_or(0, |(there, back)| there.loss.max(back.loss))
 }
 
-/// The shares of reordered, duplicated and corrupted packets: the higher ones of both directions.
+/// Returns a link's configured shares of reordered, duplicated and corrupted packets, each for the
+/// worse direction.
 fn noise(link: &Link) -> [u32; 3] {
     let shares =
         |conditions: LinkConditions| [conditions.reorder, conditions.duplicate, conditions.corrupt];
@@ -91,14 +94,15 @@ fn noise(link: &Link) -> [u32; 3] {
     array::from_fn(|kind| there[kind].max(back[kind]))
 }
 
-/// The lower bandwidth of both directions.
+/// Returns a link's configured bandwidth in the slower direction, in bytes per second, or
+/// `u64::MAX` if it is unlimited.
 fn limit(link: &Link) -> u64 {
     link.configured.map_or(u64::MAX, |(there, back)| {
         there.bandwidth.unwrap_or(u64::MAX).min(back.bandwidth.unwrap_or(u64::MAX))
     })
 }
 
-/// The latency of both directions together.
+/// Returns a link's configured round-trip latency.
 fn delay(link: &Link) -> Duration {
     link.configured
         .map_or(Duration::ZERO, |(there, back)| there.latency.saturating_add(back.latency))
@@ -120,7 +124,8 @@ fn change(link: &Link, baseline: &Baseline) -> Change {
     }
 }
 
-/// The configured value of each direction, or one value if they are equal.
+/// Formats a configured condition of a link for both directions, as `there/back`, or as one value
+/// if they are equal.
 fn configured(link: &Link, text: impl Fn(LinkConditions) -> Option<String>) -> Option<String> {
     let (there, back) = link.configured.unwrap_or_default();
     let (there, back) = (text(there), text(back));
@@ -131,7 +136,7 @@ fn configured(link: &Link, text: impl Fn(LinkConditions) -> Option<String>) -> O
     }
 }
 
-/// The links in the order of their rows.
+/// Returns the links in the order of their rows, the most impaired first.
 fn sorted(ui: &UiState) -> Vec<(Change, &Link)> {
     let baseline = Baseline::new(&ui.snapshot.links);
     let judged = |link| match ui.summary.assessment.link_trouble(link) {

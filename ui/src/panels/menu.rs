@@ -14,13 +14,15 @@ use crate::widgets::list::Scroll;
 use ratatui::layout::Rect;
 use strum::VariantArray;
 
-/// Columns of the screen for a column of entries, and for the key in it.
+/// The width of one column of menu entries.
 const COLUMN: u16 = 26;
+/// The minimum width of the key before a menu entry's label.
 const KEY: usize = 3;
-/// Columns that the sentence below the entries needs, and its rows.
+/// The menu's minimum width, which the advice below the entries needs.
 const MIN_WIDTH: u16 = 56;
+/// The number of rows for the advice below the menu's entries.
 const ADVICE_ROWS: u16 = 2;
-/// Rows of the frame, the sentence and the gap above it.
+/// The number of the menu's rows that aren't entries: the frame, the advice and the gap above it.
 const OTHER_ROWS: u16 = 3 + ADVICE_ROWS;
 
 pub(crate) struct Entry {
@@ -31,7 +33,7 @@ pub(crate) struct Entry {
     advice: String,
 }
 
-/// The entries for the open screen and its selection, group by group.
+/// Returns the menu entries for the open screen and its selection, group by group.
 pub(crate) fn entries(keys: &KeyMap, ui: &UiState) -> Vec<Entry> {
     let mode = ui.screen_mode();
     let mut entries = Vec::new();
@@ -98,7 +100,7 @@ fn other_marked(ui: &UiState) -> Option<u32> {
     ui.here().marked.iter().copied().find(|node| *node != ui.node)
 }
 
-/// Whether an action would take itself back.
+/// Returns whether an action is already in effect, so that choosing it again would undo it.
 fn is_in_effect(action: Action, ui: &UiState) -> bool {
     let link_to = ui.here().link_to;
     match action {
@@ -116,12 +118,13 @@ fn is_in_effect(action: Action, ui: &UiState) -> bool {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Row {
     Title(Group),
-    /// Its position among the entries.
+    /// A row with a menu entry, given by its position among all entries.
     Entry(usize),
     Gap,
 }
 
-/// Fills up to `count` columns with whole groups, so that the longest is as short as possible.
+/// Distributes whole groups of menu rows over up to `count` columns, so that the longest column is
+/// as short as possible.
 fn arrange(groups: &[Vec<Row>], count: usize) -> Vec<Vec<Row>> {
     let mut height = groups.iter().map(Vec::len).max().unwrap_or(0);
     loop {
@@ -146,7 +149,8 @@ fn height_of(columns: &[Vec<Row>]) -> u16 {
     columns.iter().map(Vec::len).max().unwrap_or(0) as u16
 }
 
-/// Two columns leave the map in sight. A low page gets as many as it has room for.
+/// Arranges the menu's entries in two columns, which leaves the network map in sight. If the page
+/// is too low for that, uses as many columns as fit.
 fn columns_for(entries: &[Entry], page: Rect) -> Vec<Vec<Row>> {
     let mut groups: Vec<Vec<Row>> = Vec::new();
     for (position, entry) in entries.iter().enumerate() {
@@ -161,13 +165,13 @@ fn columns_for(entries: &[Entry], page: Rect) -> Vec<Vec<Row>> {
     if height_of(&columns) + OTHER_ROWS <= page.height { columns } else { arrange(&groups, most) }
 }
 
-/// The menu while it is open.
+/// The state of the open menu: its selection and scroll position.
 #[derive(Default)]
 pub(crate) struct Menu {
-    /// `None`: the first entry.
+    /// The action of the selected menu entry, or `None` for the first entry.
     selected: Option<Action>,
     scroll: Scroll,
-    /// The columns of the last frame.
+    /// The action in each row of each column as last drawn, for moving sideways.
     columns: Vec<Vec<Option<Action>>>,
 }
 
@@ -213,7 +217,7 @@ impl Menu {
         }
     }
 
-    /// Draws it into the lower right corner of the page.
+    /// Draws the menu in the lower right corner of the page.
     pub(crate) fn draw(&mut self, ctx: &mut RenderContext<'_>, page: Rect) {
         let entries = entries(ctx.keys, ctx.ui);
         let columns = columns_for(&entries, page);

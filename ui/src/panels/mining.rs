@@ -7,9 +7,9 @@ use rumormill_scenario::state::model::{Known, Node};
 use rumormill_scenario::values::format;
 use std::time::Duration;
 
-/// Rows of the panel, with its frame.
+/// The height of the mining panel, including its frame.
 pub(crate) const ROWS: u16 = 9;
-/// Columns of a label.
+/// The width of the mining panel's label column.
 const LABEL: usize = 12;
 
 pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, node: &Node) {

@@ -18,7 +18,7 @@ use rumormill_scenario::state::model::{
 };
 use rumormill_scenario::values::format::{self, short_id};
 
-/// A node and its mean reputation.
+/// A row of the node table: a node and its mean reputation among its peers.
 type Row<'a> = (&'a Node, Option<f64>);
 type SortValue = fn(Row<'_>) -> f64;
 
@@ -52,32 +52,35 @@ const TITLES: &[&str] = &[
     "restarts",
 ];
 
-/// Columns for the sign of the selected node, or of a marked one.
+/// The width of the sign before the selected node or a marked one.
 const SIGN: usize = 1;
-/// Columns for its letter in a matrix.
+/// The width of the column for the letter that names a node in the link matrix.
 const LETTER: u16 = 2;
-/// Position of the column, and the most that it is widened for its bar.
+/// The index of the node table's reputation column.
 const REPUTATION: usize = 8;
+/// The most columns by which the reputation column is widened for its bar.
 const MAX_BAR: usize = 11;
-/// Columns for the number and its title, and those that watched nodes always have for the bar.
+/// The width of the reputation column without a bar, which fits its title.
 const REPUTATION_NUMBER: usize = 11;
+/// The width that is always reserved for the reputation bar of watched nodes.
 const WATCHED_BAR: usize = 5;
-/// Columns of a name. The longest are the addresses of watched nodes.
+/// The maximum width of a node's name in the table.
 const MAX_NAME: usize = 12;
+/// The maximum width of a node's name if unnamed nodes are listed by their addresses.
 const MAX_ADDRESS: usize = 21;
-/// The priority of a column that is empty or zero for all nodes.
+/// The low priority given to a column that is empty or zero for all nodes.
 const SAYS_NOTHING: u8 = 11;
-/// Columns for the parentheses around an old value.
+/// The extra width for the parentheses around a stale value.
 pub(super) const PARENTHESES: usize = 2;
-/// Seconds that a column of a sparkline stands for.
+/// The number of seconds that one column of a traffic sparkline stands for.
 const SPARKLINE_STEP: usize = 5;
 
-/// The columns for the names and the states of nodes.
+/// Returns the table columns for the names and the states of nodes.
 pub(crate) fn name_and_state(nodes: &[Node], state_priority: u8) -> [Column; 2] {
     let longest =
         |text: fn(&Node) -> &str| nodes.iter().map(|node| width(text(node))).max().unwrap_or(0);
     let behavior = longest(|node| node.adversary.as_deref().unwrap_or_default());
-    // The longest words come up only after a call of RPC, or in `watch`.
+    // The longest state names occur only after an RPC call, or in `watch`.
     let longest_word = if nodes.iter().any(|node| node.sync.phase == SyncPhase::Paused) {
         Condition::SyncPaused
     } else if nodes.iter().any(|node| node.record.is_some()) {
@@ -96,7 +99,8 @@ pub(crate) fn name_and_state(nodes: &[Node], state_priority: u8) -> [Column; 2] 
     ]
 }
 
-/// The bytes per second of a node in the last minute, oldest first.
+/// Returns samples of a node's total traffic over the last minute, in bytes per second, oldest
+/// first.
 fn last_minute(node: &Node) -> impl DoubleEndedIterator<Item = u64> {
     let samples = node.traffic.iter().rev().step_by(SPARKLINE_STEP).take(table::SPARKLINE).rev();
     samples.map(|sample| sample.bytes_in.saturating_add(sample.bytes_out))
@@ -313,10 +317,12 @@ fn unless_zero(count: u64, text: String) -> String {
     if count > 0 { text } else { String::new() }
 }
 
-/// Columns for the last half hour of watched nodes, with its margins.
+/// Returns the width of the strips that show each watched node's last half hour, including margins,
+/// or 0 if they aren't shown.
 fn strip_columns(ctx: &RenderContext<'_>, area: Rect) -> u16 {
-    /// What the table needs for the state of each node, and for all columns that an operator wants.
+    /// The width that the node table needs to show the state of each node.
     const NARROW_TABLE: u16 = 62;
+    /// The width that the node table needs for all columns that an operator wants.
     const WHOLE_TABLE: u16 = 98;
     let least = track_record::TITLE.len() as u16 + 2;
     if ctx.snapshot.kind != RunKind::Watch || area.width < NARROW_TABLE + least {
@@ -325,7 +331,7 @@ fn strip_columns(ctx: &RenderContext<'_>, area: Rect) -> u16 {
     area.width.saturating_sub(WHOLE_TABLE).clamp(least, track_record::MAX_COLUMNS as u16 + 2)
 }
 
-/// How many nodes have each kind of trouble: `1 down`, `2 behind`
+/// Returns a styled count of the nodes in each troubled condition, such as `1 down` or `2 behind`.
 fn trouble_counts(ctx: &RenderContext<'_>) -> Vec<(String, Style)> {
     let troubles = ctx
         .ui
@@ -337,8 +343,7 @@ fn trouble_counts(ctx: &RenderContext<'_>) -> Vec<(String, Style)> {
     troubles.map(|(condition, count)| (condition.counted(count), ctx.look(condition).1)).collect()
 }
 
-/// Says why a watched node is in trouble, in place of numbers that it doesn't have or that miss the
-/// point.
+/// Draws why a watched node is in trouble, in place of numbers that are missing or irrelevant.
 fn draw_cause(ctx: &mut RenderContext<'_>, area: Rect, node: &Node) {
     if ctx.snapshot.kind != RunKind::Watch {
         return;
@@ -375,12 +380,13 @@ impl Default for Nodes {
     }
 }
 
-/// The row of the selected node.
+/// Returns the position of the selected node among the table's rows, or 0 if it isn't listed.
 fn selected_row(rows: &[Row<'_>], ui: &UiState) -> usize {
     rows.iter().position(|(node, _)| node.index == ui.node).unwrap_or(0)
 }
 
-/// Whether a column or the address of a node contains a text.
+/// Returns whether a node's name, state, address, tip, group or misbehavior contains the filter
+/// text.
 pub(crate) fn matches(node: &Node, ui: &UiState, filter: &str) -> bool {
     let state = word(ui.summary.assessment.condition(node), node, &ui.snapshot);
     let texts = [&*node.name, state, &node.address, &node.tip];
@@ -403,7 +409,7 @@ impl Nodes {
         ui.step_node(&nodes, by);
     }
 
-    /// Rows of the table with its header and border.
+    /// Returns the height of the node table, including its header and border.
     pub(crate) fn height(nodes: usize, size: Size) -> u16 {
         rows(nodes, size.border_rows() + 1)
     }
@@ -413,7 +419,8 @@ impl Nodes {
         self.draw_rows(ctx, inside);
     }
 
-    /// Draws it with the letters by which a matrix of links names the nodes.
+    /// Draws the node table with the letters by which the link matrix names the nodes. Returns the
+    /// screen row of each drawn node.
     pub(crate) fn draw_beside_matrix(
         &mut self,
         ctx: &mut RenderContext<'_>,
@@ -447,7 +454,7 @@ impl Nodes {
         ctx.frame_with_counts(area, "Nodes", parts)
     }
 
-    /// Draws the table without a border.
+    /// Draws the node table without a border. Returns the screen row of each drawn node.
     pub(crate) fn draw_rows(&mut self, ctx: &mut RenderContext<'_>, area: Rect) -> SharedRows {
         let nodes = &ctx.snapshot.nodes;
         let mut drawn = SharedRows::new();

@@ -17,15 +17,20 @@ use rumormill_scenario::state::model::{
 };
 use rumormill_scenario::values::format;
 use std::cmp::Reverse;
+use std::ops::Range;
 use std::time::Duration;
 
-/// Columns of a time.
+/// The width of a time in the payment panels.
 const TIME: usize = 8;
-/// Columns of an amount.
+/// The width of the payment list's amount column.
 const AMOUNT: usize = 9;
-/// Columns of a balance.
+/// The width of a payment's short id, including the gap after it.
+const ID: usize = 9;
+/// The width of the payment list's fee column.
+const FEE: usize = 6;
+/// The width of an account's balance.
 const BALANCE: usize = 12;
-/// Columns of a row apart from the two names.
+/// The width of a payment's row, not counting the names of payer and payee.
 const OTHER_COLUMNS: usize = 60;
 
 #[derive(Clone, Default)]
@@ -35,8 +40,8 @@ pub(crate) struct Payments {
 }
 
 impl Payments {
-    /// By [`rank`], and otherwise the newest first. The versions of a payment follow the one that
-    /// holds its nonce.
+    /// Returns the payments that match the filter, sorted by [`rank`] and otherwise newest first.
+    /// The other versions of a payment follow the one that holds its nonce.
     fn matching<'a>(&self, ui: &'a UiState) -> Vec<&'a Payment> {
         let snapshot = &*ui.snapshot;
         let matches = |payment: &&Payment| {
@@ -50,7 +55,8 @@ impl Payments {
                 || name(&payment.transfer.from)
                 || name(&payment.transfer.to)
         };
-        let (mut groups, mut positions) = (Vec::<Vec<&Payment>>::new(), SmallMap::new());
+        let mut groups: Vec<Vec<&Payment>> = Vec::new();
+        let mut positions = SmallMap::new();
         for payment in &snapshot.payments {
             let position = *positions.get_or_insert_with(nonce(payment), || {
                 groups.push(Vec::new());
@@ -84,117 +90,165 @@ impl Payments {
     }
 
     pub(crate) fn draw(&mut self, ctx: &mut RenderContext<'_>, area: Rect) {
-        let (theme, snapshot) = (ctx.theme, ctx.snapshot);
         let payments = self.matching(ctx.ui);
-        let waiting = payments.iter().filter(|payment| payment.status.is_waiting()).count();
-        let count = match snapshot.unlisted_waiting() {
-            0 => format!("{waiting} pending"),
-            _ if !self.filter.is_empty() => format!("at least {waiting} pending"),
-            unlisted => format!(
-                "{} pending, {waiting} of them listed",
-                format::exact(waiting as u64 + unlisted)
-            ),
-        };
-        let note = ctx.join([Some(count), filter_note(&self.filter)]);
+        let pending = self.pending_note(ctx.snapshot, &payments);
+        let note = ctx.join([Some(pending), filter_note(&self.filter)]);
         let inside = ctx.frame(area, "Payments", &note);
         if payments.is_empty() {
-            let text = match self.filter.is_empty() {
-                false => "no match; Esc clears the filter",
-                true if ctx.ui.host.can(Capability::Traffic) => {
-                    "none yet; $ opens a form to pay, and T starts automatic payments"
-                }
-                true if ctx.ui.host.can(Capability::NodeRequests) => {
-                    "none yet; $ opens a form to pay"
-                }
-                true => "none yet",
-            };
-            return ctx.placeholder(inside, text);
+            return ctx.placeholder(inside, self.placeholder(ctx.ui));
         }
-        let names = (usize::from(inside.width).saturating_sub(OTHER_COLUMNS) / 2).clamp(6, 17);
-        let draw_row = |ctx: &mut RenderContext<'_>,
-                        at: Rect,
-                        cells: [&str; 7],
-                        styles: [Style; 7]| {
-            let mut writer = ctx.line(at);
-            writer.skip(1).right(TIME, cells[0], styles[0]).skip(1).left(9, cells[1], styles[1]);
-            writer
-                .left(names, cells[2], styles[2])
-                .left(names, cells[3], styles[3])
-                .right(AMOUNT, cells[4], styles[4]);
-            writer.right(6, cells[5], styles[5]).skip(2).put(cells[6], styles[6]);
-        };
+
+        let name_width = (usize::from(inside.width).saturating_sub(OTHER_COLUMNS) / 2).clamp(6, 17);
         let (header, list) = layout::top(inside, u16::from(inside.height > 1));
-        draw_row(
-            ctx,
-            header,
-            ["time", "id", "from", "to", "amount", "fee", "state"],
-            [theme.label; 7],
-        );
+        let label = ctx.theme.label;
+        let titles = ["time", "id", "from", "to", "amount", "fee", "state"];
+        draw_cells(ctx, header, name_width, titles.map(|title| (title, label)));
+
         let (selected, visible) =
             self.cursor.visible(list.height.into(), &payments, |payment| payment.id);
         ctx.mark_cut(&visible, payments.len());
-        // The first version of the selected payment is the one that counts, so it stays in sight.
-        let first = payments
-            .iter()
-            .position(|payment| nonce(payment) == nonce(payments[selected]))
-            .unwrap_or(selected);
-        let hidden =
-            visible.start.saturating_sub(first).min(visible.end.saturating_sub(selected + 1));
-        for (at, position) in layout::rows(list, visible.start - hidden..visible.end - hidden) {
-            let (payment, transfer) = (payments[position], &payments[position].transfer);
-            let has_nonce = |other: Option<&&Payment>| {
-                other.is_some_and(|other| nonce(other) == nonce(payment))
-            };
-            let is_version = has_nonce(payments[..position].last());
-            let from = match (is_version, has_nonce(payments.get(position + 1))) {
-                (false, _) => snapshot.account_name(&transfer.from),
-                (true, true) => ctx.glyphs.set.choose("├─", "|-").into(),
-                (true, false) => ctx.glyphs.set.choose("└─", "`-").into(),
-            };
-            let (to, amount) = match transfer.is_cancellation() {
-                true => ("(cancel)".into(), String::new()),
-                false => (snapshot.account_name(&transfer.to), format::coins(transfer.amount)),
-            };
-            let (time, id, fee) = (
-                time_of(ctx.ui, payment, payment.at),
-                payment.id.short(),
-                format::coins(transfer.fee),
-            );
-            let [(from, payer), (to, payee)] =
-                [&from, &to].map(|name| ctx.short_name(name, names - 1));
-            let [payer, payee, amount_style] =
-                if is_version { [theme.label; 3] } else { [payer, payee, theme.title] };
-            let styles = [
-                theme.label,
-                theme.label,
-                payer,
-                payee,
-                amount_style,
-                theme.label,
-                status_style(ctx, &payment.status),
-            ];
-            draw_row(
-                ctx,
-                at,
-                [&time, &id, &from, &to, &amount, &fee, &state(snapshot, payment)],
-                styles,
-            );
+        for (at, position) in layout::rows(list, with_first_version(&payments, selected, visible)) {
+            draw_payment(ctx, at, name_width, payments[position], Nesting::of(&payments, position));
             ctx.finish_row(at, ctx.active && position == selected, Hit::Row(position));
         }
     }
+
+    /// Returns the note for the panel's frame that says how many payments are pending.
+    fn pending_note(&self, snapshot: &Snapshot, listed: &[&Payment]) -> String {
+        let waiting = listed.iter().filter(|payment| payment.status.is_waiting()).count();
+        match snapshot.unlisted_waiting() {
+            0 => format!("{waiting} pending"),
+            _ if !self.filter.is_empty() => format!("at least {waiting} pending"),
+            unlisted => {
+                let total = format::exact(waiting as u64 + unlisted);
+                format!("{total} pending, {waiting} of them listed")
+            }
+        }
+    }
+
+    /// Returns the text that the panel shows when it has no payment to list.
+    fn placeholder(&self, ui: &UiState) -> &'static str {
+        if !self.filter.is_empty() {
+            "no match; Esc clears the filter"
+        } else if ui.host.can(Capability::Traffic) {
+            "none yet; $ opens a form to pay, and T starts automatic payments"
+        } else if ui.host.can(Capability::NodeRequests) {
+            "none yet; $ opens a form to pay"
+        } else {
+            "none yet"
+        }
+    }
+}
+
+/// Shifts the `visible` rows up towards the first version of the selected payment, which is the one
+/// that counts, as far as the selected row stays in sight.
+fn with_first_version(
+    payments: &[&Payment],
+    selected: usize,
+    visible: Range<usize>,
+) -> Range<usize> {
+    let first_version = payments
+        .iter()
+        .position(|payment| nonce(payment) == nonce(payments[selected]))
+        .unwrap_or(selected);
+    let wanted = visible.start.saturating_sub(first_version);
+    let rows_below_selection = visible.end.saturating_sub(selected + 1);
+    let shift = wanted.min(rows_below_selection);
+    visible.start - shift..visible.end - shift
+}
+
+/// The place of a row among the versions of one payment, which are listed as a small tree.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Nesting {
+    First,
+    Middle,
+    Last,
+}
+
+impl Nesting {
+    fn of(payments: &[&Payment], position: usize) -> Self {
+        let own = nonce(payments[position]);
+        let is_version = |other: &&Payment| nonce(other) == own;
+        if !payments[..position].last().is_some_and(is_version) {
+            Self::First
+        } else if payments.get(position + 1).is_some_and(is_version) {
+            Self::Middle
+        } else {
+            Self::Last
+        }
+    }
+}
+
+fn draw_payment(
+    ctx: &mut RenderContext<'_>,
+    row: Rect,
+    name_width: usize,
+    payment: &Payment,
+    nesting: Nesting,
+) {
+    let theme = ctx.theme;
+    let snapshot = ctx.snapshot;
+    let transfer = &payment.transfer;
+
+    let payer = match nesting {
+        Nesting::First => snapshot.account_name(&transfer.from),
+        Nesting::Middle => ctx.glyphs.set.choose("├─", "|-").into(),
+        Nesting::Last => ctx.glyphs.set.choose("└─", "`-").into(),
+    };
+    let (payee, amount) = if transfer.is_cancellation() {
+        ("(cancel)".into(), String::new())
+    } else {
+        (snapshot.account_name(&transfer.to), format::coins(transfer.amount))
+    };
+    let (payer, payer_style) = ctx.short_name(&payer, name_width - 1);
+    let (payee, payee_style) = ctx.short_name(&payee, name_width - 1);
+    let time = time_of(ctx.ui, payment, payment.at);
+    let id = payment.id.short();
+    let fee = format::coins(transfer.fee);
+    let status = state(snapshot, payment);
+
+    let dim_unless_first = |style| if nesting == Nesting::First { style } else { theme.label };
+    let cells = [
+        (time.as_str(), theme.label),
+        (id.as_str(), theme.label),
+        (&*payer, dim_unless_first(payer_style)),
+        (&*payee, dim_unless_first(payee_style)),
+        (amount.as_str(), dim_unless_first(theme.title)),
+        (fee.as_str(), theme.label),
+        (status.as_str(), status_style(ctx, &payment.status)),
+    ];
+    draw_cells(ctx, row, name_width, cells);
+}
+
+/// Draws the header or a row of the payment list from the text and the style of each cell.
+fn draw_cells(
+    ctx: &mut RenderContext<'_>,
+    row: Rect,
+    name_width: usize,
+    cells: [(&str, Style); 7],
+) {
+    let [time, id, payer, payee, amount, fee, status] = cells;
+    let mut writer = ctx.line(row);
+    writer.skip(1).right(TIME, time.0, time.1);
+    writer.skip(1).left(ID, id.0, id.1);
+    writer.left(name_width, payer.0, payer.1);
+    writer.left(name_width, payee.0, payee.1);
+    writer.right(AMOUNT, amount.0, amount.1);
+    writer.right(FEE, fee.0, fee.1);
+    writer.skip(2).put(status.0, status.1);
 }
 
 fn own_account(ui: &UiState) -> Option<AccountId> {
     ui.single_node()?.id.parse().ok()
 }
 
-/// What moves a payment up in the list, the strongest reason first.
+/// The sort key that moves a payment up in the list. The fields are in order of precedence.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 struct Rank {
     is_yours: bool,
     needs_attention: bool,
     is_small_own: bool,
-    /// `None` unless it waits for a block.
+    /// The payment's fee while it waits for a block, and otherwise `None`.
     fee: Option<u64>,
 }
 
@@ -208,19 +262,20 @@ fn rank(versions: &[&Payment], own: Option<AccountId>, now: Duration) -> Rank {
     }
 }
 
-/// A moment in the life of a payment. Of those that a node has stored, it only tells at its start.
+/// Formats a time in the life of a payment. Returns `earlier` for a payment that a node loaded from
+/// storage, because the node reports those only at its start.
 fn time_of(ui: &UiState, payment: &Payment, at: Duration) -> String {
     let is_stored = payment.sent_by.is_none()
         && ui.snapshot.node(payment.node).is_some_and(|node| node.started_at == at);
     if is_stored { "earlier".to_owned() } else { ui.moment(at) }
 }
 
-/// What the versions of a payment have in common.
+/// Returns a payment's payer and nonce, which all versions of the payment share.
 fn nonce(payment: &Payment) -> (AccountId, u64) {
     (payment.transfer.from, payment.transfer.nonce)
 }
 
-/// The status of a payment in a few words: `3 confirmations`.
+/// Describes the status of a payment in a few words, such as `3 confirmations`.
 pub(crate) fn state(snapshot: &Snapshot, payment: &Payment) -> String {
     match payment.status {
         PaymentStatus::Confirmed { .. } => {
@@ -322,8 +377,8 @@ pub(crate) fn draw_life(ctx: &mut RenderContext<'_>, area: Rect, payment: Option
     }
 }
 
-/// The balances of the observed nodes, and those of the peers of a single one. The selected node is
-/// the one that pays.
+/// The panel with the balances of the observed nodes, and of a single node's peers. The selected
+/// node is the one that pays.
 #[derive(Clone, Default)]
 pub(crate) struct Balances(Scroll);
 

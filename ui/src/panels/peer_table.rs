@@ -33,23 +33,27 @@ const SORT_KEYS: [SortKey<SortValue>; 7] = [
     (6, "out/s", |peer| peer.rate.1 as f64),
 ];
 
-/// Columns for the sign of the selected peer.
+/// The width of the sign before the selected peer.
 const SIGN: usize = 1;
-/// Positions of columns.
+/// The index of the peer table's reputation column.
 const REPUTATION: usize = 4;
+/// The index of the peer table's column for the traffic sparkline.
 const LAST_MINUTE: usize = 7;
+/// The index of the peer table's remark column.
 const REMARK: usize = 11;
-/// Smallest and largest width of the reputation with its bar.
+/// The minimum width of the peer table's reputation column, including its bar.
 const MIN_REPUTATION: usize = 16;
+/// The maximum width of the peer table's reputation column, including its bar.
 const MAX_REPUTATION: usize = 25;
-/// Columns of a remark, and those that it gets beyond them before the bar for the reputation grows.
+/// The basic width of the column for remarks about peers.
 const REMARK_COLUMNS: usize = 26;
+/// The spare width that goes to the remark column before the reputation bar grows.
 const SPARE_REMARK: usize = 12;
-/// How long the reason of a penalty stands beside a peer whose reputation is still good.
+/// How long the reason for a penalty is shown beside a peer whose reputation is still good.
 const RECENT_PENALTY: Duration = Duration::from_secs(30);
 
-/// Columns of the names of a node's peers, with their symbols. Most names fit, so that a new peer
-/// does not move the others.
+/// Returns the width of the column for the names of a node's peers, with their symbols. Most names
+/// fit into its minimum, so that a new peer does not move the other columns.
 pub(super) fn name_columns(node: &Node) -> usize {
     let absent = node
         .absent_peers
@@ -64,12 +68,13 @@ pub(super) fn name_columns(node: &Node) -> usize {
     tagged.fold(longest, usize::max) + 3
 }
 
-/// The space after the tag sets it apart from the next column.
+/// Returns the tag that follows a practice peer's name. Its trailing space sets it apart from the
+/// next column.
 fn tag(node: &Node, peer: &Peer) -> Option<&'static str> {
     peer.is_practice_peer_of(node).then_some("practice ")
 }
 
-/// Why the node and a peer don't accept each other's blocks.
+/// Returns why the node and a peer don't accept each other's blocks, if anything prevents it.
 pub(super) fn incompatibility(peer: &Peer) -> Option<String> {
     match (peer.obstacle, peer.clock_offset) {
         (Some(Obstacle::FinalBlock { .. }), _) => Some("lacks the final block".to_owned()),
@@ -85,8 +90,8 @@ pub(super) fn incompatibility(peer: &Peer) -> Option<String> {
     }
 }
 
-/// What is unusual about a peer: a handshake, trouble, a recent penalty, or how the node has
-/// reached it.
+/// Returns a remark on anything unusual about a peer: a pending handshake, trouble, a recent
+/// penalty, or how the node has reached it.
 fn remark<'a>(
     ctx: &RenderContext<'_>,
     node: &Node,
@@ -129,7 +134,8 @@ fn remark<'a>(
     }
 }
 
-/// How many peers a node has, and how many have each kind of trouble.
+/// Returns the styled counts for the peer table's frame: how many peers are connected, and how many
+/// have each kind of trouble.
 fn counts(ctx: &RenderContext<'_>, node: &Node) -> Vec<(String, Style)> {
     let theme = ctx.theme;
     let standings: Vec<Standing> =
@@ -187,8 +193,8 @@ fn counts(ctx: &RenderContext<'_>, node: &Node) -> Vec<(String, Style)> {
     parts
 }
 
-/// Returns a function for the cells of a peer. Their columns have room for those of all peers. Its
-/// last argument is the columns that are shown. `is_short` leaves out the details.
+/// Returns a function that builds the table cells of a peer, given the columns that are shown. The
+/// columns are wide enough for all peers. `is_short` leaves out the address, id and version.
 fn cells<'a>(
     node: &'a Node,
     is_short: bool,
@@ -284,7 +290,7 @@ pub(crate) struct Peers {
     is_listed: Listing,
 }
 
-/// Whether a peer of a node belongs in a table.
+/// A predicate that decides whether a node's peer belongs in a table.
 type Listing = fn(&Node, PeerRow<'_>) -> bool;
 
 impl Default for Peers {
@@ -303,8 +309,8 @@ impl Peers {
         Self { table: Table::new(name, titles, sort_keys), sort_keys, is_listed }
     }
 
-    /// The rows that the filter shows. The user can sort the connected ones, which stay above the
-    /// others.
+    /// Returns the peers that match the filter. The connected ones come first, in the user's sort
+    /// order.
     fn rows<'a>(&self, node: &'a Node) -> Vec<PeerRow<'a>> {
         let mut rows = PeerRow::all(node);
         rows.retain(|row| (self.is_listed)(node, *row) && self.matches(*row));
@@ -321,8 +327,8 @@ impl Peers {
         texts.any(|text| contains(text, &self.table.filter))
     }
 
-    /// The selected peer, or the first one if the filter hides that. Keys must not apply to a
-    /// hidden peer.
+    /// Returns the selected peer, or the first one if the filter hides it, because keys must not
+    /// apply to a hidden peer.
     pub(crate) fn selected<'a>(&self, ui: &'a UiState) -> Option<PeerRow<'a>> {
         let rows = self.rows(ui.selected_node()?);
         rows.get(selected_row(ui, &rows)).copied()
@@ -344,7 +350,7 @@ impl Peers {
         }
     }
 
-    /// Draws the table of a node. `is_short` leaves out the details.
+    /// Draws the table of a node's peers. `is_short` leaves out the address, id and version.
     pub(crate) fn draw(
         &mut self,
         ctx: &mut RenderContext<'_>,
@@ -359,13 +365,13 @@ impl Peers {
         self.draw_rows(ctx, list, node, cells(node, is_short), stretch);
     }
 
-    /// The user's filter and order, as notes for a frame.
+    /// Returns the user's filter and sort order, as notes for the table's frame.
     pub(crate) fn choices(&self, ctx: &RenderContext<'_>) -> [Option<String>; 2] {
         [filter_note(&self.table.filter), self.table.order(ctx.glyphs.set)]
     }
 
-    /// Draws the table inside a frame. `cells` returns those of a peer, and `stretch` makes columns
-    /// wider if there is a free width.
+    /// Draws the peer table inside its frame. `cells` builds the cells of a peer, and `stretch`
+    /// distributes any spare width among the columns.
     pub(crate) fn draw_rows<'a, const N: usize>(
         &mut self,
         ctx: &mut RenderContext<'_>,

@@ -10,13 +10,14 @@ use ratatui::layout::Rect;
 use rumormill_scenario::state::model::{HostCommand, NodeRequest};
 
 const MIN_WIDTH: u16 = 46;
-/// Rows around the fields: frame, help, keys and gaps.
+/// The number of a pop-up's rows that aren't fields: frame, help, keys and gaps.
 const EXTRA_ROWS: u16 = 7;
-/// Fewest rows of fields for which a box is drawn. Further ones scroll.
+/// The minimum number of field rows that must fit for a pop-up to be drawn as a box. Further ones
+/// scroll.
 const MIN_FIELDS: usize = 3;
-/// Columns before the name of a field.
+/// The indentation of a field's name in a pop-up, in columns.
 const INDENT: usize = 3;
-/// Columns of a value between its arrows.
+/// The minimum width of a field's value between its arrows.
 const MIN_VALUE: usize = 12;
 
 /// Draws a pop-up, in one line if there is no room for a box.
@@ -69,7 +70,7 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, popup: &PopUp) {
     let verb = if popup.fields.is_empty() { " confirms" } else { " applies" };
     let confirm =
         writer.skip(2).area_of(|writer| writer.put("Enter", theme.title).put(verb, theme.label));
-    // To cancel is what such a pop-up may confirm.
+    // This pop-up may itself confirm cancelling a payment, so "cancels" would be ambiguous.
     let verb = if matches!(popup.command(), Some(HostCommand::Node(_, NodeRequest::Replace { .. })))
     {
         " goes back"
@@ -82,7 +83,8 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, popup: &PopUp) {
     ctx.hit(cancel, Hit::Action(Action::Cancel));
 }
 
-/// While the user types a text, the line has only that field, so that its cursor stays in sight.
+/// Draws a pop-up in a single line. While the user types a text, the line has only that field, so
+/// that its cursor stays in sight.
 fn draw_in_one_line(ctx: &mut RenderContext<'_>, line: Rect, popup: &PopUp) {
     let style = ctx.theme.title;
     ctx.clear(line);
@@ -109,7 +111,8 @@ fn draw_selected_text(ctx: &mut RenderContext<'_>, area: Rect, field: &Field) {
     }
 }
 
-/// The position of each field, followed by the lines of its error, which are `columns` wide.
+/// Returns the rows for a pop-up's fields: one for each field, followed by the lines of its error,
+/// wrapped to `columns`. Each row has its field's position.
 fn field_rows(popup: &PopUp, columns: usize) -> Vec<(usize, Option<&str>)> {
     let mut rows = Vec::new();
     for (position, field) in popup.fields.iter().enumerate() {
@@ -121,7 +124,7 @@ fn field_rows(popup: &PopUp, columns: usize) -> Vec<(usize, Option<&str>)> {
     rows
 }
 
-/// `names` is the width of the column for its name.
+/// Draws the pop-up's field at `position`. `names` is the width of the column for field names.
 fn draw_field(
     ctx: &mut RenderContext<'_>,
     row: Rect,

@@ -1,4 +1,4 @@
-//! The position in a replay.
+//! The progress bar of a replay, with its position and marks.
 
 use crate::canvas::line_writer::width;
 use crate::state::RenderContext;
@@ -9,12 +9,12 @@ use rumormill_scenario::values::format;
 use std::cmp::Ordering;
 use std::time::Duration;
 
-/// Narrower progress lines are left out.
+/// The minimum width of a replay's progress bar. A narrower one is left out.
 const MIN_PROGRESS: usize = 10;
-/// Columns for the text of the next mark.
+/// The maximum width of the text about a replay's next mark.
 const MAX_MARK_TEXT: usize = 45;
 
-/// The column of a moment on a progress line.
+/// Returns the column of a point in time on a replay's progress bar.
 fn progress_column(at: Duration, length: Duration, columns: usize) -> usize {
     let last = columns.saturating_sub(1);
     if length.is_zero() {
@@ -24,7 +24,7 @@ fn progress_column(at: Duration, length: Duration, columns: usize) -> usize {
     usize::try_from(column).unwrap_or(last).min(last)
 }
 
-/// The position in a replay, its marks, and the next mark.
+/// Draws a replay's progress bar with its marks, the position, and the text of the next mark.
 pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, recording: &Recording) {
     let (theme, glyphs) = (ctx.theme, ctx.glyphs);
     let now = ctx.snapshot.clock.position();

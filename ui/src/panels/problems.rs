@@ -11,16 +11,16 @@ use ratatui::layout::Rect;
 use rumormill_scenario::state::diagnosis::ProblemGroup;
 use rumormill_scenario::state::model::{Problem, ProblemKind, Remedy, Subject};
 
-/// Columns of a problem's symbol and the gaps around its text.
+/// The width of a problem's symbol plus the gaps around its text.
 const MARGINS: usize = 4;
-/// Columns by which a part is indented.
+/// The number of columns by which the parts of a grouped problem are indented.
 const INDENT: usize = 2;
 
-/// A row of the list.
+/// A row of the problem list: a problem, or one part of an expanded group.
 #[derive(Clone, Copy)]
 struct Row<'a> {
     problem: &'a Problem,
-    /// `None` for a part.
+    /// The group of problems that this row heads, or `None` if the row is a part of one.
     group: Option<&'a ProblemGroup>,
 }
 
@@ -60,8 +60,8 @@ impl Row<'_> {
     }
 }
 
-/// The sentence about the key that helps, if the user has one. A program's own problems bring
-/// theirs.
+/// Returns the sentence that names the key to remedy a problem, if the user has such a key.
+/// Problems that a program supplies itself bring their own sentence.
 fn keys(ctx: &RenderContext<'_>, group: &ProblemGroup) -> Option<String> {
     let Some(remedy) = group.remedy else {
         return Some(group.problem.keys.clone()).filter(|keys| !keys.is_empty());
@@ -77,7 +77,7 @@ fn keys(ctx: &RenderContext<'_>, group: &ProblemGroup) -> Option<String> {
     Some(remedy.with_key(&ctx.key_label(action)?))
 }
 
-/// The node that the keys of a problem must be applied to.
+/// Returns the node that a problem's suggested keys must be applied to.
 pub(crate) fn node_of(problem: &Problem) -> Option<u32> {
     match problem.subject {
         Subject::Cluster => None,
@@ -94,8 +94,9 @@ pub(crate) fn draw_line(
     group: &ProblemGroup,
     view: ViewId,
 ) {
-    /// Columns of the symbol with its gap, and of the key of a hint with its gaps.
+    /// The width of a problem's symbol with the gap after it.
     const SYMBOL: usize = 2;
+    /// The width of the key in the hint for the list of problems, including its gaps.
     const HINT_KEY: usize = 4;
     let ProblemGroup { headline, advice, problem, parts, .. } = group;
     let area = layout::inset(area);
@@ -142,12 +143,12 @@ pub(crate) fn draw_hint(ctx: &mut RenderContext<'_>, area: Rect, hint: &str) -> 
     layout::left(area, area.width.saturating_sub(columns as u16 + 2)).0
 }
 
-/// The list of all problems while it is open.
+/// The state of the open list of all problems.
 #[derive(Default)]
 pub(crate) struct Problems {
     cursor: Cursor<Key>,
     scroll: Scroll,
-    /// The problem whose parts are listed below it.
+    /// The grouped problem that is expanded, with its parts listed below it.
     opened: Option<Key>,
 }
 
@@ -191,8 +192,8 @@ impl Problems {
         true
     }
 
-    /// Draws the box at the lower edge of the page. The selected problem is always complete, and
-    /// the others as far as there is room.
+    /// Draws the list of problems in a box at the lower edge of the page. The selected problem is
+    /// always shown in full, and the others as far as there is room.
     pub(crate) fn draw(&mut self, ctx: &mut RenderContext<'_>, page: Rect) {
         let theme = ctx.theme;
         let problems = self.rows(ctx.ui);

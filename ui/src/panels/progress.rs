@@ -39,13 +39,15 @@ const TITLES: &[&str] = &[
     "last catch-up",
 ];
 
-/// Columns for the sign of the selected node.
+/// The width of the sign before the selected node.
 const SIGN: usize = 1;
+/// The index of the sync table's column with the progress bar.
+const BAR: usize = 6;
 const MAX_BAR: usize = 40;
-/// Columns for the last catch-up.
+/// The width of the column that describes a node's last catch-up.
 const LAST_CATCH_UP: usize = 38;
 
-/// Whether a node searches, downloads or validates blocks of a longer chain.
+/// Returns whether a node is searching for, downloading or validating the blocks of a longer chain.
 pub(crate) fn is_syncing(node: &Node) -> bool {
     let is_stuck = node.sync_status() == SyncStatus::CannotFollow;
     node.is_running()
@@ -53,13 +55,13 @@ pub(crate) fn is_syncing(node: &Node) -> bool {
         && !matches!(node.sync.phase, SyncPhase::Idle | SyncPhase::Synced | SyncPhase::Paused)
 }
 
-/// Whether a node lacks more than a block that is on its way.
+/// Returns whether a running node is behind by more than a block that is still on its way.
 pub(crate) fn is_behind(node: &Node) -> bool {
     node.is_running() && node.missing_blocks() >= LAG_BLOCKS
 }
 
-/// Returns a function for the cells of a node. Their columns have room for those of all nodes, and
-/// those that would be empty have none.
+/// Returns a function that builds a node's cells in the sync table. The columns are wide enough for
+/// all nodes, and those that would be empty are hidden.
 fn cells<'a>(nodes: &'a [Node]) -> impl Fn(&RenderContext<'_>, &'a Node) -> [Cell<'a>; 12] {
     let [name, state] = nodes::name_and_state(nodes, 2);
     let highest = nodes.iter().map(|node| node.sync.target.max(node.height)).max().unwrap_or(0);
@@ -112,7 +114,7 @@ fn cells<'a>(nodes: &'a [Node]) -> impl Fn(&RenderContext<'_>, &'a Node) -> [Cel
     }
 }
 
-/// `1,912 blocks in 58.0 s, 2m 10s ago`
+/// Describes a node's last catch-up, as in `1,912 blocks in 58.0 s, 2m 10s ago`.
 fn last_catch_up(ctx: &RenderContext<'_>, node: &Node) -> String {
     let Some(details) = ctx.ui.sync_details.get(&node.index) else { return String::new() };
     let Some(last) = &details.last else { return "none".to_owned() };
@@ -160,8 +162,8 @@ impl Progress {
         let cells = cells(&ctx.snapshot.nodes);
         let room = usize::from(inside.width).saturating_sub(SIGN);
         let (mut columns, free) = table::fit(&cells(ctx, first), &self.0.hidden, room);
-        if columns[6].width > 0 {
-            columns[6].width = (columns[6].width + free).min(MAX_BAR);
+        if columns[BAR].width > 0 {
+            columns[BAR].width = (columns[BAR].width + free).min(MAX_BAR);
         }
         let (header, list) = layout::top(inside, u16::from(inside.height > 2));
         table::header(ctx, header, SIGN, &columns, self.0.sorted_column());

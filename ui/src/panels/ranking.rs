@@ -9,7 +9,7 @@ use rumormill_scenario::state::model::Standing;
 use rumormill_scenario::values::format;
 use std::collections::BTreeSet;
 
-/// Columns for the sign of the selected member.
+/// The width of the sign before the selected member of a class.
 const SIGNS: usize = 1;
 
 #[derive(Clone, Default)]

@@ -17,13 +17,14 @@ use std::iter::successors;
 use std::ops::Range;
 use std::time::Duration;
 
-/// How long the latest thing that the user has sent stays at the top.
+/// How long the user's latest message stays pinned to the top of the list.
 const PINNED: Duration = Duration::from_secs(60);
-/// How long a rumor stays at the top of a cluster's list. Its reader may be looking elsewhere.
+/// How long a rumor stays pinned to the top of a cluster's list, since its reader may be looking
+/// elsewhere.
 const RUMOR_PINNED: Duration = Duration::from_secs(120);
 
-/// Whether a text contains another, ignoring the case of ASCII letters. It does not allocate, since
-/// it runs for each row and frame.
+/// Returns whether a text contains another, ignoring the case of ASCII letters. It does not
+/// allocate, since it runs for each row and frame.
 pub(crate) fn contains(text: &str, part: &str) -> bool {
     part.is_empty()
         || text
@@ -41,9 +42,18 @@ fn matches(relay: &Relay, filter: &str) -> bool {
         || relay.height.is_some_and(|height| contains(&height.to_string(), filter))
 }
 
-/// Whether a short list has a row for a payment. Those of users, of a timeline and of attackers
-/// have one. Generated traffic would displace all else in a cluster; a single node shows it until
-/// it is in a block.
+/// Returns whether a message reached the node with this index and name. For a reorg, returns
+/// whether the node took part in it.
+fn has_passed_through(ui: &UiState, relay: &Relay, node: u32, name: &str) -> bool {
+    if let Some(reorg) = ui.snapshot.reorg_of(relay) {
+        return reorg.nodes.contains(&node);
+    }
+    relay.path.iter().any(|step| step == name) || relay.hops.iter().any(|hop| hop.node == node)
+}
+
+/// Returns whether a payment gets a row in the short message list. Those of users, of a timeline
+/// and of attackers do. Generated traffic would displace all else in a cluster; a single node shows
+/// it until it is in a block.
 fn is_notable(ui: &UiState, payment: &Payment) -> bool {
     let is_attacker =
         payment.sent_by.and_then(|node| ui.snapshot.node(node)).is_some_and(Node::hides_blocks);
@@ -51,7 +61,8 @@ fn is_notable(ui: &UiState, payment: &Payment) -> bool {
     payment.is_kept || is_attacker || ui.is_single() && (is_for_user || payment.status.is_open())
 }
 
-/// The messages of the snapshot, and those of the user that it no longer has, newest first.
+/// Returns the snapshot's relayed messages, plus the user's own that it no longer has, newest
+/// first.
 fn with_yours(ui: &UiState) -> Vec<&Relay> {
     let mut relays: Vec<&Relay> = ui.snapshot.relays.iter().map(|relay| &**relay).collect();
     for own in ui.play.deeds.yours(ui.snapshot.clock.elapsed) {
@@ -62,8 +73,8 @@ fn with_yours(ui: &UiState) -> Vec<&Relay> {
     relays
 }
 
-/// If one of several nodes is shown, a message has the path by which it got there, and the time
-/// that this took.
+/// Returns a message from the point of view of the shown node, if that is one of several: with the
+/// path by which it got there, and the time that this took.
 fn as_seen<'a>(ui: &UiState, relay: &'a Relay) -> Cow<'a, Relay> {
     let hop_of = |node: u32| relay.hops.iter().find(|hop| hop.node == node);
     let Some(arrival) = ui.shown_node().and_then(hop_of) else { return Cow::Borrowed(relay) };
@@ -90,7 +101,8 @@ fn as_seen<'a>(ui: &UiState, relay: &'a Relay) -> Cow<'a, Relay> {
     Cow::Owned(Relay { path, took, ..relay.clone() })
 }
 
-/// The id, or what else the row shows.
+/// Returns the text to copy for a relayed message: its id, or its kind, path and note if it has
+/// none.
 pub(crate) fn copied_text(relay: &Relay) -> String {
     if relay.id.is_empty() {
         format!("{} {} {}", relay.kind.into_str(), relay.path.join("->"), relay.note)
@@ -103,12 +115,13 @@ pub(crate) fn copied_text(relay: &Relay) -> String {
 #[derive(Clone, Default)]
 pub(crate) struct Relays {
     pub filter: String,
-    /// Show only messages of this kind. Without it and a filter, addresses of peers and the
-    /// connections of a cluster are omitted, because they would displace blocks.
+    /// The only kind of message to show, if the user chose one. Without it and a filter, addresses
+    /// of peers and the connections of a cluster are omitted, because they would displace blocks.
     pub kind: Option<RelayKind>,
-    /// Without a filter, also omit most payments, and what the list of events beside it has.
+    /// Whether this is the short message list, which, unless filtered, also omits most payments and
+    /// whatever the events panel beside it shows.
     is_short: bool,
-    /// As of the last frame.
+    /// The height of the message list in rows, as of the last frame.
     rows: usize,
     /// The keys of the rumors in the chat of the last frame, from the top down.
     in_chat: Vec<Option<u64>>,
@@ -116,31 +129,45 @@ pub(crate) struct Relays {
 }
 
 impl Relays {
-    /// The list of a first view.
+    /// Creates the short message list of the Cluster and Node views.
     pub(crate) fn short() -> Self {
         Self { is_short: true, ..Self::default() }
     }
 
-    /// Whether the rumors are in a chat above the other messages, and runs of blocks are folded. A
-    /// filter finds each one instead.
+    /// Returns whether rumors are shown as a chat above the other messages, and runs of blocks are
+    /// collapsed. With a filter, each message gets its own row instead.
     fn has_chat(&self, ui: &UiState) -> bool {
         self.is_short && ui.is_single() && self.filter.is_empty()
     }
 
-    /// The matching messages. If the view shows one node, those that passed it.
+    /// Returns the messages to list, in order. If the view shows one node, only those that passed
+    /// through it are included.
     fn matching<'a>(&self, ui: &'a UiState) -> Vec<&'a Relay> {
-        let node = ui.shown_node().map(|node| (node, ui.snapshot.node_name(node)));
-        let passed_node = |relay: &Relay| {
-            let Some((node, name)) = &node else { return true };
-            match ui.snapshot.reorg_of(relay) {
-                Some(reorg) => reorg.nodes.contains(node),
-                None => {
-                    relay.path.iter().any(|step| step == name)
-                        || relay.hops.iter().any(|hop| hop.node == *node)
-                }
-            }
-        };
-        let is_omitted = |relay: &Relay| match relay.kind {
+        let mut relays = with_yours(ui);
+        relays.retain(|relay| self.shows_kind_of(ui, relay) && matches(relay, &self.filter));
+        if let Some(node) = ui.shown_node() {
+            let name = ui.snapshot.node_name(node);
+            relays.retain(|relay| has_passed_through(ui, relay, node, &name));
+        }
+
+        if self.is_short && self.filter.is_empty() && !self.has_chat(ui) {
+            rumors::thin_out(ui, &mut relays, self.rows);
+        }
+        self.pin_to_top(ui, &mut relays);
+        relays
+    }
+
+    /// Returns whether a message is of the kind that the user chose. Without such a choice, a
+    /// filter searches all kinds, and an unfiltered list omits some.
+    fn shows_kind_of(&self, ui: &UiState, relay: &Relay) -> bool {
+        match self.kind {
+            Some(kind) => kind == relay.kind,
+            None => !self.filter.is_empty() || !self.omits_by_default(ui, relay),
+        }
+    }
+
+    fn omits_by_default(&self, ui: &UiState, relay: &Relay) -> bool {
+        match relay.kind {
             // The user's older rumors would come back without their text.
             RelayKind::Message if self.has_chat(ui) => {
                 !ui.snapshot.relays.iter().any(|listed| listed.key == relay.key)
@@ -152,42 +179,38 @@ impl Relays {
             }
             RelayKind::Connect | RelayKind::Disconnect if !ui.is_single() => true,
             kind => self.is_short && !feed::is_traced(kind),
-        };
-        let is_kind = |relay: &Relay| {
-            self.kind.map_or_else(
-                || !self.filter.is_empty() || !is_omitted(relay),
-                |kind| kind == relay.kind,
-            )
-        };
-        let matches =
-            |relay: &&Relay| is_kind(relay) && passed_node(relay) && matches(relay, &self.filter);
-        let mut matching: Vec<&Relay> = with_yours(ui).into_iter().filter(matches).collect();
-        if self.is_short && self.filter.is_empty() && !self.has_chat(ui) {
-            rumors::thin_out(ui, &mut matching, self.rows);
         }
+    }
+
+    /// Moves the messages that the user shouldn't miss to the top of the list. The sorts are stable
+    /// and put `false` first, so each one takes precedence over those before it.
+    fn pin_to_top(&self, ui: &UiState, relays: &mut [&Relay]) {
+        let now = ui.snapshot.clock.elapsed;
+
+        // The payments that a user waits for, or was warned of.
         if ui.is_single() {
-            // The payments that a user waits for, or was warned of, come first.
-            let now = ui.snapshot.clock.elapsed;
-            matching.shared_sort_by_key(|relay| {
+            relays.shared_sort_by_key(|relay| {
                 !feed::payment_of(ui, relay).is_some_and(|payment| payment.needs_attention(now))
             });
         }
-        if let Some(latest) = ui.play.deeds.yours(ui.snapshot.clock.elapsed).next_back()
-            && ui.snapshot.clock.elapsed < latest.at + PINNED
+
+        // The user's latest message, unless it is a rumor.
+        if let Some(latest) = ui.play.deeds.yours(now).next_back()
+            && now < latest.at + PINNED
             && ui.rumor_sender(latest).is_none()
         {
-            matching.shared_sort_by_key(|relay| !is_same(relay, latest));
+            relays.shared_sort_by_key(|relay| !is_same(relay, latest));
         }
+
+        // Recent rumors, unless they have a chat of their own.
         if self.is_short && !self.has_chat(ui) {
-            let now = ui.snapshot.clock.elapsed;
-            matching.shared_sort_by_key(|relay| {
+            relays.shared_sort_by_key(|relay| {
                 ui.rumor_sender(relay).is_none() || now.saturating_sub(relay.at) >= RUMOR_PINNED
             });
         }
-        matching
     }
 
-    /// What can be selected, from the top down.
+    /// Returns the selectable rows of the message list, from the top down.
     fn list<'a>(&self, ui: &'a UiState) -> Vec<Row<'a>> {
         let matching = self.matching(ui);
         if !self.has_chat(ui) {
@@ -203,13 +226,13 @@ impl Relays {
         shown.map(Row::new).chain(block_runs::fold(ui, &others)).collect()
     }
 
-    /// The selected message, or the newest block of the selected run.
+    /// Returns the selected message, or the newest block of the selected run of blocks.
     pub(crate) fn selected<'a>(&self, ui: &'a UiState) -> Option<&'a Relay> {
         let list = self.list(ui);
         list.get(self.cursor.position(&list, Row::key)).map(|row| row.relay)
     }
 
-    /// The kind of the selected message.
+    /// Returns the name of the selected message's kind, and the glossary term that explains it.
     pub(crate) fn explained(&self, ui: &UiState) -> Option<(String, &'static str)> {
         let kind = self.selected(ui)?.kind;
         let word = match kind {
@@ -257,7 +280,8 @@ impl Relays {
         ctx.mark_cut(&(drawn.start - fixed..drawn.end - fixed), list.len() - fixed);
     }
 
-    /// The note in the frame: what the list is narrowed to, and how many rumors have no room.
+    /// Returns the note for the panel's frame: what the list is narrowed to, and how many rumors
+    /// have no room.
     fn note(&self, ctx: &RenderContext<'_>, chat: &Chat<'_>) -> String {
         let through = if ctx.ui.is_single() { None } else { ctx.ui.shown_node() };
         ctx.join([
@@ -279,7 +303,7 @@ impl Relays {
         Chat::new(ctx, inside, &rumors)
     }
 
-    /// Why the list is empty.
+    /// Returns the text that explains why the message list is empty.
     fn placeholder(&self, ui: &UiState) -> &'static str {
         if !self.filter.is_empty() || self.kind.is_some() {
             return "no match; Esc clears the filter";
@@ -319,7 +343,7 @@ impl Relays {
         visible.start..index
     }
 
-    /// Returns the lines that the row has taken.
+    /// Draws one entry of the message list, and returns the number of lines that it took.
     fn draw_row(&self, ctx: &mut RenderContext<'_>, area: Rect, row: Row<'_>) -> u16 {
         if row.is_run() {
             row.draw_run(ctx, area);

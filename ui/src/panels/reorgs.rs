@@ -18,12 +18,12 @@ use rumormill_scenario::values::format;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// Columns of a label.
+/// The width of the label column in a reorg's details.
 const LABEL: usize = 14;
-/// Columns of the time, with gaps.
+/// The width of a reorg's time, including gaps.
 const TIME: usize = 10;
 
-/// Reversed payments that are named.
+/// The maximum number of reversed payments that a reorg's details describe.
 const REVERSED: usize = 3;
 
 /// Identifies a reorg from snapshot to snapshot: its time, and the branch that the nodes follow
@@ -35,7 +35,7 @@ fn key(reorg: &Reorg) -> Key {
     (at, id.to_owned())
 }
 
-/// Recent reorgs, of one node or all.
+/// The panel that lists recent chain reorganizations, of one node or all.
 #[derive(Clone, Default)]
 pub(crate) struct Reorgs {
     cursor: Cursor<Key>,
@@ -104,7 +104,7 @@ impl Reorgs {
         }
     }
 
-    /// A reorg in detail: what was dropped, what took its place, and what became of the
+    /// Draws a reorg in detail: what was dropped, what took its place, and what became of the
     /// transactions.
     pub(crate) fn draw_one(
         ctx: &mut RenderContext<'_>,
@@ -147,12 +147,13 @@ impl Reorgs {
     }
 }
 
-/// `n3`, or `9 nodes`
+/// Names the nodes that had a reorg, as in `n3` or `9 nodes`.
 fn who(snapshot: &Snapshot, reorg: &Reorg) -> String {
     reorg.who(|node| snapshot.node_name(node))
 }
 
-/// `4 deep, A→B` or `4 deep`, where there is no room for [`Reorg::change`].
+/// Describes a reorg briefly, as in `4 deep, A→B` or `4 deep`, where there is no room for
+/// [`Reorg::change`].
 fn short_change(reorg: &Reorg, glyphs: &Glyphs) -> String {
     match reorg.letters() {
         Some([old, new]) => format!("{} deep, {old}{}{new}", reorg.deepest, glyphs.arrow),
@@ -198,8 +199,8 @@ fn draw_branch(
     }
 }
 
-/// What became of the transactions in the dropped blocks: a summary, and a sentence for each one
-/// that was reversed.
+/// Describes what became of the transactions in a reorg's dropped blocks. Returns a summary, and a
+/// sentence for each one that was reversed.
 fn transactions(snapshot: &Snapshot, reorg: &Reorg) -> (String, Vec<String>) {
     let listed: u64 = reorg.old.blocks.iter().map(|block| u64::from(block.transactions)).sum();
     let earlier = reorg.old.blocks.first().and_then(|lowest| lowest.earlier);
@@ -242,37 +243,61 @@ fn transactions(snapshot: &Snapshot, reorg: &Reorg) -> (String, Vec<String>) {
         .first()
         .is_some_and(|lowest| lowest.height.saturating_sub(1) > adopted_until)
         || reorg.new.blocks.iter().any(|block| block.earlier.is_some());
-    let not_found = if has_gap { "no longer tracked" } else { "pending again" };
-    let mut parts =
-        ["in the adopted blocks too", "in later blocks", not_found, "replaced", "reversed"]
-            .map(|text| (0, text));
-    let mut reversed = Vec::new();
+
+    let mut fates = Fates::default();
+    let mut reversals = Vec::new();
     for (slot, transfer) in &dropped {
         let payment = snapshot.payments.iter().find(|payment| payment.transfer == **transfer);
         let reversal =
             payment.filter(|payment| matches!(payment.status, PaymentStatus::Reversed { .. }));
-        reversed.extend(
-            reversal.map(|payment| describe_payment(&payment.id, transfer, &payment.status, &name)),
-        );
-        let part = match adopted.get(slot).or(later.get(slot)) {
-            Some(mined) if mined == transfer => usize::from(!adopted.contains_key(slot)),
-            None if reversal.is_none() => 2,
-            Some(rival) if rival.to == transfer.to && rival.amount >= transfer.amount => 3,
-            _ => 4,
-        };
-        parts[part].0 += 1;
+        if let Some(payment) = reversal {
+            reversals.push(describe_payment(&payment.id, transfer, &payment.status, &name));
+        }
+
+        match adopted.get(slot).or(later.get(slot)) {
+            Some(mined) if mined == transfer && adopted.contains_key(slot) => fates.adopted += 1,
+            Some(mined) if mined == transfer => fates.mined_later += 1,
+            None if reversal.is_none() => fates.not_found += 1,
+            Some(rival) if rival.to == transfer.to && rival.amount >= transfer.amount => {
+                fates.replaced += 1
+            }
+            _ => fates.reversed += 1,
+        }
     }
-    let parts = parts
-        .iter()
-        .filter(|(count, _)| *count > 0)
-        .map(|(count, text)| format!("{} {text}", format::exact(*count)));
-    (
-        format!("{} dropped: {}", format::exact(count), parts.collect::<Vec<_>>().join(", ")),
-        reversed,
-    )
+    (format!("{} dropped: {}", format::exact(count), fates.describe(has_gap)), reversals)
 }
 
-/// The transfers in blocks by payer and nonce, of which a chain has only one.
+/// The transactions of a reorg's dropped blocks, counted by what became of them.
+#[derive(Default)]
+struct Fates {
+    adopted: u64,
+    mined_later: u64,
+    not_found: u64,
+    replaced: u64,
+    reversed: u64,
+}
+
+impl Fates {
+    /// Lists the counts that aren't zero. `has_gap` says that blocks since the fork are missing
+    /// from the snapshot, so a transaction that wasn't found may still have been mined.
+    fn describe(&self, has_gap: bool) -> String {
+        let counts = [
+            (self.adopted, "in the adopted blocks too"),
+            (self.mined_later, "in later blocks"),
+            (self.not_found, if has_gap { "no longer tracked" } else { "pending again" }),
+            (self.replaced, "replaced"),
+            (self.reversed, "reversed"),
+        ];
+        let parts: Vec<String> = counts
+            .iter()
+            .filter(|(count, _)| *count > 0)
+            .map(|(count, text)| format!("{} {text}", format::exact(*count)))
+            .collect();
+        parts.join(", ")
+    }
+}
+
+/// Indexes the transfers in blocks by payer and nonce, which are unique within a chain.
 fn transfers<'a>(
     blocks: impl Iterator<Item = &'a ChainBlock>,
 ) -> SmallMap<(AccountId, u64), &'a Transfer> {

@@ -11,7 +11,7 @@ fn key(report: &&SequenceRow) -> u64 {
     report.number
 }
 
-/// Newest first.
+/// Returns all reports of custom protocols, newest first.
 fn all(ui: &UiState) -> Vec<&SequenceRow> {
     ui.snapshot
         .sequence

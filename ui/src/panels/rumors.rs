@@ -11,13 +11,14 @@ use rumormill_node::proto::rumor::OFFER_TIME;
 use rumormill_node::shared_sort::SharedSort;
 use rumormill_scenario::state::model::Relay;
 
-/// The most that a short list shows, however tall it is.
+/// The maximum number of rumors in a cluster's short message list, however tall it is.
 const MAX_SHOWN: usize = 4;
-/// Columns between a text and its route, and in a chat between the sender and the text.
+/// The number of blank columns between a rumor's text and its route, and in a chat between the
+/// sender and the text.
 const GAP: usize = 2;
 
-/// Leaves as many rumors as fill less than half of `rows`. Each sender's latest goes first, so that
-/// a flood doesn't hide the others.
+/// Removes rumors from a message list until they fill less than half of `rows`. Each sender's
+/// latest is kept first, so that a flood doesn't hide the others.
 pub(super) fn thin_out(ui: &UiState, newest_first: &mut Vec<&Relay>, rows: usize) {
     let mut senders = Vec::new();
     let mut ranked = Vec::new();
@@ -43,17 +44,18 @@ pub(super) struct RumorRow {
     sender: (String, Style),
     text: String,
     route: Words,
-    /// Columns before the text.
+    /// The number of columns before a rumor's text, which hold the sender's name.
     indent: usize,
-    /// Columns of the text in all lines but the last.
+    /// The width of a rumor's text in all lines but the last, which it shares with the route.
     columns: usize,
-    /// The column of the route, counted from the start of the text. A longer text pushes it to the
-    /// right.
+    /// The column where the rumor's route begins, counted from the start of the text. A longer text
+    /// pushes it to the right.
     route_column: usize,
 }
 
 impl RumorRow {
-    /// A row among other messages, which has the text in quotes and the route at its right edge.
+    /// Lays out a rumor for a list of other messages, with its text in quotes and its route at the
+    /// right edge.
     pub(super) fn quoted(ctx: &RenderContext<'_>, relay: &Relay, room: u16) -> Self {
         let sender = sender(ctx, relay);
         let indent = width(&sender.0) + 1;
@@ -68,8 +70,8 @@ impl RumorRow {
         }
     }
 
-    /// A row of a chat, whose senders are padded to `names` columns. Its route lines up with those
-    /// of the other messages.
+    /// Lays out a rumor for the chat, whose senders are padded to `names` columns. Its route lines
+    /// up with those of the other messages.
     pub(super) fn in_chat(ctx: &RenderContext<'_>, relay: &Relay, room: u16, names: usize) -> Self {
         let sender = sender(ctx, relay);
         let indent = width(&sender.0).max(names) + GAP;
@@ -85,14 +87,14 @@ impl RumorRow {
         Self { sender, text: relay.note.clone(), route, indent, columns, route_column }
     }
 
-    /// The rows that it needs to be read in full.
+    /// Returns the number of rows that the rumor needs to be read in full.
     pub(super) fn height(&self) -> usize {
         let lines = wrap(&self.text, self.columns);
         let displaces_route = lines.last().is_some_and(|last| width(last) > self.beside_route());
         lines.len() + usize::from(displaces_route)
     }
 
-    /// Columns of the text in the last line.
+    /// Returns the width left for the rumor's text in the last line, beside its route.
     fn beside_route(&self) -> usize {
         if self.route.is_empty() {
             self.columns
@@ -101,7 +103,7 @@ impl RumorRow {
         }
     }
 
-    /// Draws as much of the text as the area has rows for. Returns the rows that it has taken.
+    /// Draws as much of the rumor as the area has rows for, and returns the number of rows taken.
     pub(super) fn draw(&self, ctx: &mut RenderContext<'_>, area: Rect) -> u16 {
         let style = ctx.theme.title;
         let (name, name_style) = &self.sender;
@@ -125,13 +127,13 @@ impl RumorRow {
     }
 }
 
-/// The name that a rumor claims to come from, and its color.
+/// Returns the name that a rumor claims to come from, and its color.
 pub(super) fn sender(ctx: &RenderContext<'_>, relay: &Relay) -> (String, Style) {
     feed::named(ctx, ctx.ui.rumor_sender(relay).unwrap_or_default())
 }
 
-/// A single node only knows the peer that a rumor has come through, or the peers that it has sent
-/// its own to.
+/// Returns the route that a rumor took, as styled node names. A single node only knows the peer
+/// that a rumor came through, or the peers that it sent its own to.
 fn route(ctx: &RenderContext<'_>, relay: &Relay, room: usize) -> Words {
     match &relay.path[..] {
         [peer, own] if ctx.ui.is_single() => {
@@ -145,7 +147,8 @@ fn route(ctx: &RenderContext<'_>, relay: &Relay, room: usize) -> Words {
     }
 }
 
-/// What stands in for the route of the node's own rumor while it has reached no peer.
+/// Returns the word, `waiting` or `expired`, that replaces the route of the node's own rumor while
+/// it has reached no peer.
 fn unsent_mark(ctx: &RenderContext<'_>, relay: &Relay) -> (String, Style) {
     if ctx.snapshot.clock.elapsed <= relay.at + OFFER_TIME {
         ("waiting".to_owned(), ctx.theme.warn)

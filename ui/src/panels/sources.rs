@@ -26,10 +26,11 @@ const SORT_KEYS: [SortKey<SortValue>; 7] = [
 const TITLES: &[&str] =
     &["blocks", "in/s", "window", "blocks/s", "height", "ping", "last request", "last received"];
 
-/// The position of the bar for the blocks of a peer, and its largest width.
+/// The index of the column with the bar for the blocks that a peer has sent.
 const BAR: usize = 2;
+/// The maximum width of the bar for the blocks that a peer has sent.
 const MAX_BAR: usize = 25;
-/// A peer is called slow once the validation has waited this long for its block.
+/// How long validation must have waited for a peer's block before the peer is called slow.
 const SLOW: Duration = Duration::from_secs(3);
 
 pub(crate) fn table() -> Peers {
@@ -69,7 +70,8 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, node: &Node, table: 
     );
 }
 
-/// What holds up the download, or else what the peer is asked for besides blocks.
+/// Returns the remark for a download source, and whether it is a warning: `slow` if it holds up the
+/// download, or `headers` if it is asked for those.
 fn remark(ctx: &RenderContext<'_>, node: &Node, peer: &Peer) -> (&'static str, bool) {
     let awaited = ctx.ui.sync_details.get(&node.index).and_then(|details| details.awaited.as_ref());
     let is_late = |at: Duration| ctx.snapshot.clock.elapsed.saturating_sub(at) >= SLOW;
@@ -82,7 +84,8 @@ fn remark(ctx: &RenderContext<'_>, node: &Node, peer: &Peer) -> (&'static str, b
     }
 }
 
-/// Returns a function for the cells of a peer. Their columns have room for those of all peers.
+/// Returns a function that builds a peer's cells in the table of download sources. The columns are
+/// wide enough for all peers.
 fn cells<'a>(node: &'a Node) -> impl Fn(&RenderContext<'_>, &'a Peer, &[Column]) -> [Cell<'a>; 11] {
     let (names, heights) = (name_columns(node), peer_details::height_columns(node));
     let most = node.peers.iter().map(|peer| peer.received_blocks).max().unwrap_or(0);

@@ -10,11 +10,11 @@ use ratatui::layout::Rect;
 use ratatui::style::{Color, Style};
 use rumormill_scenario::values::format;
 
-/// Most lines of the note.
+/// The maximum number of lines for a story's note.
 const NOTE_LINES: usize = 4;
-/// Columns of a long note, with its time and a hint.
+/// The length in columns of a long note with its time and a hint, for which rows are reserved.
 const USUAL_NOTE: u16 = 200;
-/// Columns of a time: `1:02:03`.
+/// The width of a time such as `1:02:03`.
 const TIME: usize = 8;
 
 /// Draws the last note at the lower edge of an area, and returns the rest.
@@ -117,7 +117,7 @@ pub(crate) fn description(ctx: &mut RenderContext<'_>, area: Rect, has_notes: bo
     }
 }
 
-/// Whether a line is a part of a QR code.
+/// Returns whether a line is part of a QR code.
 fn is_code(line: &str) -> bool {
     line.contains('█') && line.chars().all(|character| matches!(character, '█' | '▀' | '▄' | ' '))
 }

@@ -8,10 +8,11 @@ use rumormill_scenario::state::model::TimelineLine;
 use rumormill_scenario::values::format;
 use std::cmp::Ordering;
 
-/// Columns of a time: `1:02:03`.
+/// The width of a time such as `1:02:03`.
 const TIME: usize = 8;
 
-/// `offset` is the number of rows scrolled away from the current time.
+/// Draws the scenario's timeline around the current time. `offset` is the number of rows scrolled
+/// away from it.
 pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, offset: &mut isize) {
     let lines = &ctx.snapshot.timeline;
     let entries = |line: &TimelineLine| line.more.saturating_add(1);

@@ -13,24 +13,24 @@ use rumormill_scenario::values::format;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-/// Width from which the order of arrival is shown beside the tree.
+/// The minimum width at which the order of arrival is shown beside a message's propagation tree.
 const TWO_PANELS: u16 = 100;
 const TIME: usize = format::MILLIS_WIDTH + 4;
-/// Nodes listed by name.
+/// The maximum number of nodes that are named as not having received a message.
 const MAX_NAMES: usize = 12;
-/// Deeper branches are drawn at this depth.
+/// The maximum indentation depth of the propagation tree. Deeper branches are drawn at this depth.
 const MAX_DEPTH: usize = 20;
 
-/// Marks the hop that took longest.
+/// The label for the hop that took longest.
 const SLOWEST: &str = " slowest";
 
-/// A hop in the tree.
+/// A row of a message's propagation tree: one hop, with its depth.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Branch {
     hop: Hop,
     depth: usize,
-    /// For each level down to this one, whether the branch is the last child there. The lowest bit
-    /// is the first level.
+    /// A bit for each level of the tree down to this row, set if the branch is the last child at
+    /// that level. The lowest bit is the first level.
     last: u64,
 }
 
@@ -67,7 +67,7 @@ fn tree(hops: &[Hop]) -> Vec<Branch> {
     tree
 }
 
-/// Names of the running nodes that do not have the message.
+/// Lists the names of the running nodes that have not received a message.
 fn missing(snapshot: &Snapshot, relay: &Relay) -> String {
     let is_missing = |index: u32| relay.hops.iter().all(|hop| hop.node != index);
     let nodes = snapshot.nodes.iter().filter(|node| node.is_running() && is_missing(node.index));
@@ -80,11 +80,11 @@ fn missing(snapshot: &Snapshot, relay: &Relay) -> String {
     names[..names.len().min(MAX_NAMES)].join(", ") + &more
 }
 
-/// The rows that the details of a message fill, with their frame. There is room for all nodes, so
-/// that it doesn't grow.
+/// Returns the height of a message's details, including their frame. There is room for all nodes,
+/// so that the panel doesn't grow.
 pub(crate) fn height(ctx: &RenderContext<'_>, relay: &Relay) -> u16 {
-    /// The summary, the titles, a gap and a note; and all that is known about a message at a single
-    /// node.
+    /// The rows that aren't hops: the summary, the titles, a gap and a note. They also hold all
+    /// that a single node knows about a message.
     const OTHER_ROWS: usize = 6;
     let hops = if ctx.ui.is_single() || relay.hops.is_empty() {
         0
@@ -196,12 +196,13 @@ pub(crate) fn draw_spread(ctx: &mut RenderContext<'_>, area: Rect, relay: &Relay
     }
 }
 
-/// A time that is too short to be measured is unknown.
+/// Formats a propagation time in milliseconds, or as `?` if it is too short to be measured.
 fn measured(time: Duration) -> String {
     if time < Relay::SHORTEST_TIME { "?".to_owned() } else { format::millis(time) }
 }
 
-/// Without `has_all_hops`, the slowest one may not be listed.
+/// Draws a message's propagation tree from row `first`. The slowest hop is marked only with
+/// `has_all_hops`, since it may otherwise not be listed.
 fn draw_tree(
     ctx: &mut RenderContext<'_>,
     area: Rect,
@@ -267,7 +268,8 @@ fn draw_tree(
     }
 }
 
-/// How many nodes had the message at which time.
+/// Draws the nodes in the order in which a message reached them, with the time and the running
+/// count.
 fn draw_arrivals(ctx: &mut RenderContext<'_>, area: Rect, relay: &Relay, first: usize) {
     let (theme, snapshot) = (ctx.theme, ctx.snapshot);
     let mut hops = relay.hops.clone();

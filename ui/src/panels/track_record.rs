@@ -8,21 +8,21 @@ use rumormill_scenario::state::model::{Severity, TrackRecord};
 use std::time::Duration;
 
 pub(super) const TITLE: &str = "last 30 minutes";
-/// The most columns: one for every 30 seconds.
+/// The maximum width of a node's history strip: one column for every 30 seconds.
 pub(super) const MAX_COLUMNS: usize = 60;
 
-/// What a column of the strip shows.
+/// The state of a node during the period that one column of its history strip covers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Period {
     Unknown,
-    /// It had been asked to stop.
+    /// The node had been asked to stop.
     Stopped,
-    /// With its worst trouble, if there was one.
+    /// The node was observed, and this is the severity of its worst trouble, if it had any.
     Known(Option<Severity>),
 }
 
-/// The oldest first. All but the last end at fixed times, so that a trouble keeps its width while
-/// it moves to the left.
+/// Divides a node's history into a period for each column, oldest first. All but the last end at
+/// fixed times, so that a trouble keeps its width while it moves to the left.
 fn periods(record: &TrackRecord, now: Duration, columns: u32) -> impl Iterator<Item = Period> {
     let step = TrackRecord::LENGTH.as_secs().div_ceil(columns.max(1).into());
     (0..u64::from(columns)).rev().map(move |back| {
@@ -59,7 +59,7 @@ fn symbol(ctx: &RenderContext<'_>, period: Period) -> (&'static str, Style) {
     }
 }
 
-/// The title, and as much of the legend as fits.
+/// Draws the title of the history strips, and as much of their legend as fits.
 pub(super) fn header(ctx: &mut RenderContext<'_>, row: Rect) {
     let words = [
         (Severity::Critical, "down"),

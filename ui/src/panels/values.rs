@@ -11,11 +11,11 @@ use rumormill_node::small_map::SmallMap;
 use rumormill_node::small_set::SmallSet;
 use rumormill_scenario::state::model::{Node, ProtocolValue, Snapshot};
 
-/// Most columns of a value in a table.
+/// The maximum width of a protocol value in a table.
 const MAX_WIDTH: usize = 14;
 
-/// The names of all values, in the order in which they were first set. Those that a watched node
-/// had before come last.
+/// Returns the names of all protocol values, in the order in which they were first set. Those that
+/// a watched node had set earlier come last.
 pub(crate) fn names(snapshot: &Snapshot) -> Vec<&str> {
     let mut names: Vec<_> = snapshot
         .sequence
@@ -29,7 +29,7 @@ pub(crate) fn names(snapshot: &Snapshot) -> Vec<&str> {
     names
 }
 
-/// The columns of the values that fit into a width: their names and widths.
+/// The table columns for the protocol values that fit, as their names and widths.
 pub(crate) struct Columns<'a>(Vec<(&'a str, usize)>);
 
 impl<'a> Columns<'a> {
@@ -68,21 +68,20 @@ impl<'a> Columns<'a> {
     }
 }
 
-/// A color for each node, by one value. With many different values, a color stands for several
-/// neighboring ones.
+/// A color scale for nodes, based on one protocol value. If there are many different values, each
+/// color stands for a range.
 pub(crate) struct Colors<'a> {
     pub name: &'a str,
-    /// The lowest and the highest value of each color, and its number of nodes.
+    /// The range that each color stands for: its lowest and highest value, and its number of nodes.
     classes: Vec<(&'a ProtocolValue, &'a ProtocolValue, usize)>,
 }
 
 impl<'a> Colors<'a> {
     pub(crate) fn new(nodes: &'a [Node], name: &'a str) -> Self {
         let mut counts: SmallMap<&ProtocolValue, usize> = SmallMap::new();
-        nodes
-            .iter()
-            .filter_map(|node| node.values.get(name))
-            .for_each(|value| *counts.get_or_default(value) += 1);
+        for value in nodes.iter().filter_map(|node| node.values.get(name)) {
+            *counts.get_or_default(value) += 1;
+        }
         let mut counts: Vec<_> = counts.into_iter().collect();
         counts.shared_sort_by_key(|(value, _)| order(value));
         let class = |some: &[(&'a ProtocolValue, usize)]| {
@@ -94,7 +93,7 @@ impl<'a> Colors<'a> {
         }
     }
 
-    /// The style of a node that runs.
+    /// Returns the color for a running node's value, or a dim style if it has not set one.
     pub(crate) fn style(&self, theme: &Theme, node: &Node) -> Style {
         let class = node.values.get(self.name).map(|value| {
             self.classes.partition_point(|(_, highest, _)| order(highest) < order(value))
@@ -102,7 +101,8 @@ impl<'a> Colors<'a> {
         class.map_or(theme.label, |class| self.class_style(theme, class))
     }
 
-    /// Numbers get colors that follow their order. Texts only need to be told apart.
+    /// Returns the color for a range of values. Numbers get colors that follow their order, while
+    /// texts only need to be told apart.
     fn class_style(&self, theme: &Theme, class: usize) -> Style {
         let has_numbers = self.classes.iter().all(|(_, highest, _)| highest.number().is_some());
         if has_numbers {
@@ -112,7 +112,7 @@ impl<'a> Colors<'a> {
         }
     }
 
-    /// `leader  ● n3 (5)  ● n7 (3)`
+    /// Draws the legend of the color scale, as in `leader ● n3 (5) ● n7 (3)`.
     pub(crate) fn draw_legend(&self, ctx: &mut RenderContext<'_>, area: Rect) {
         let (theme, symbol) = (ctx.theme, ctx.glyphs.ok);
         let text = |(lowest, highest, _): &(_, _, usize)| {
@@ -140,7 +140,7 @@ impl<'a> Colors<'a> {
     }
 }
 
-/// Sorts numbers before texts, and `n2` before `n10`.
+/// Returns a sort key that puts numbers before texts, and `n2` before `n10`.
 fn order(value: &ProtocolValue) -> (Option<(&str, usize)>, &ProtocolValue) {
     let text = match value {
         ProtocolValue::Text(text) => {

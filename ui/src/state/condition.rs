@@ -5,8 +5,8 @@ use ratatui::style::Style;
 use rumormill_scenario::state::diagnosis::Condition;
 use rumormill_scenario::state::model::{Known, Node, Snapshot};
 
-/// A run without a chain has nothing to be in sync with, and an adversary is called by how it
-/// misbehaves.
+/// Returns the word for a node's condition. A run without a chain says `running` instead of in
+/// sync, and an adversary is called by how it misbehaves.
 pub(crate) fn word<'a>(condition: Condition, node: &'a Node, snapshot: &Snapshot) -> &'a str {
     match (condition, &node.adversary) {
         (Condition::InSync, _) if snapshot.is_chainless => "running",
@@ -15,7 +15,8 @@ pub(crate) fn word<'a>(condition: Condition, node: &'a Node, snapshot: &Snapshot
     }
 }
 
-/// An old value stands in parentheses, so that color isn't the only cue.
+/// Formats a value that may be stale or unknown. A stale one stands in parentheses, so that color
+/// isn't the only cue, and an unknown one is `?`.
 pub(crate) fn known_text(value: Known<String>) -> String {
     match value {
         Known::Now(text) => text,
@@ -29,7 +30,7 @@ impl RenderContext<'_> {
         self.ui.summary.assessment.condition(node)
     }
 
-    /// The symbol and the style of a condition.
+    /// Returns the symbol and the style for a node's condition.
     pub(crate) fn look(&self, condition: Condition) -> (&'static str, Style) {
         let (glyphs, theme) = (self.glyphs, self.theme);
         match condition {
@@ -45,15 +46,15 @@ impl RenderContext<'_> {
         }
     }
 
-    /// The symbol, the word and the style of a node's condition.
+    /// Returns the symbol, the word and the style for a node's condition.
     pub(crate) fn node_state<'a>(&self, node: &'a Node) -> (&'static str, &'a str, Style) {
         let condition = self.condition(node);
         let (symbol, style) = self.look(condition);
         (symbol, word(condition, node, self.snapshot), style)
     }
 
-    /// The symbol of a node, which has its color while all is well, and also shows who is behind a
-    /// router.
+    /// Returns a node's status symbol and style. The symbol has the node's color while all is well,
+    /// and also shows if it is behind a router.
     pub(crate) fn node_symbol(&self, node: &Node) -> (&'static str, Style) {
         let condition = self.condition(node);
         let (symbol, style) = self.look(condition);
@@ -66,7 +67,8 @@ impl RenderContext<'_> {
         )
     }
 
-    /// The name and the condition of a node, and the word that explains it in the glossary.
+    /// Returns a node's name followed by its condition, and the glossary term that explains the
+    /// condition.
     pub(crate) fn explained_state(&self, node: &Node) -> (String, &'static str) {
         let condition = self.condition(node);
         let explained = match condition {
@@ -79,7 +81,8 @@ impl RenderContext<'_> {
         (format!("{} {}", node.name, word(condition, node, self.snapshot)), explained)
     }
 
-    /// The text of a value, and `style` if it is current.
+    /// Formats a value that may be stale or unknown, and returns it with `style` if it is current,
+    /// or else with a dim style.
     pub(crate) fn known(&self, value: Known<String>, style: Style) -> (String, Style) {
         let style = if matches!(value, Known::Now(_)) { style } else { self.theme.label };
         (known_text(value), style)

@@ -7,17 +7,18 @@
 use rumormill_scenario::state::model::{HostKind, LinkEnd, Snapshot};
 use std::time::Duration;
 
-/// This many lines can be followed in any network.
+/// The number of links that can be followed as lines in any network, however few nodes it has.
 const FEW_LINKS: usize = 20;
-/// Beyond those, a sparse network has about this many links for each node, as one has in which each
-/// node has four peers.
+/// The number of links per node up to which a network counts as sparse. It corresponds to four
+/// peers for each node.
 const LINKS_PER_NODE: usize = 2;
 const SPARE_LINKS: usize = 2;
 const SPARSE_AFTER: Duration = Duration::from_secs(30);
 
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Density {
-    /// When a dense network last had enough links to stay so.
+    /// The last time at which the network had enough links to stay dense, or `None` while it is
+    /// sparse.
     dense_at: Option<Duration>,
 }
 

@@ -4,7 +4,8 @@ use rumormill_node::small_map::SmallMap;
 use rumormill_scenario::state::model::{FaultKind, Link, LinkConditions, LinkEnd, Snapshot};
 use rumormill_scenario::values::format;
 
-/// A network with more links isn't drawn with lines.
+/// The maximum number of links for which impairments are tracked. A network with more isn't drawn
+/// with lines.
 const MAX_LINKS: usize = 1_000;
 
 #[derive(Default)]
@@ -30,7 +31,8 @@ impl Impairments {
         }
     }
 
-    /// `200 ms, 20% loss`; `None` unless a fault has made the link worse.
+    /// Describes how a fault has made a link worse, as in `+200 ms, 20% loss`, or returns `None` if
+    /// none has.
     pub(crate) fn describe(&self, link: &Link) -> Option<String> {
         if !self.is_active {
             return None;

@@ -7,7 +7,7 @@ use ratatui::layout::Rect;
 use tui_input::{Input, InputRequest};
 use unicode_segmentation::UnicodeSegmentation as _;
 
-/// Longest text in characters; anything longer is an accidental paste.
+/// The maximum length of a text input in characters; anything longer is an accidental paste.
 pub(crate) const MAX_TEXT: usize = 512;
 
 #[derive(Clone, Debug, Default)]
@@ -22,7 +22,7 @@ impl PartialEq for InputLine {
 impl Eq for InputLine {}
 
 impl InputLine {
-    /// A text with the cursor at its end.
+    /// Creates an input line that holds `text`, with the cursor at its end.
     pub(crate) fn new(text: impl Into<String>) -> Self {
         Self(Input::new(text.into()))
     }
@@ -68,7 +68,7 @@ impl InputLine {
         request_for(action).is_some()
     }
 
-    /// `None` at the end of the text.
+    /// Returns the character under the cursor, or `None` at the end of the text.
     pub(crate) fn at_cursor(&self) -> Option<char> {
         self.text().chars().nth(self.0.cursor())
     }

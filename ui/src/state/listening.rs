@@ -17,7 +17,8 @@ impl Listening {
         Self { node, peer: row.key().to_owned(), name: row.name().to_owned() }
     }
 
-    /// Between two nodes of the run; `None` if the second one has never started.
+    /// Returns the link between two nodes of the run, or `None` if the second one has never
+    /// started.
     pub(crate) fn between(snapshot: &Snapshot, node: u32, other: u32) -> Option<Self> {
         let other = snapshot.node(other).filter(|other| !other.id.is_empty())?;
         Some(Self { node, peer: other.id.clone(), name: other.name.clone() })
@@ -35,7 +36,8 @@ impl Listening {
         }
     }
 
-    /// A recording may have the link only as its other end has seen it.
+    /// Returns the messages captured on this link. In a recording, falls back to the capture of the
+    /// link's other end, which may be the only one.
     pub(crate) fn conversation<'a>(&self, snapshot: &'a Snapshot) -> Option<&'a Arc<Conversation>> {
         snapshot.conversation(self.node, &self.peer).or_else(|| {
             snapshot.recording.as_ref()?;
@@ -44,7 +46,7 @@ impl Listening {
         })
     }
 
-    /// The names of the node that has captured a conversation, and of its peer.
+    /// Returns the names of the node that captured a conversation, and of its peer.
     pub(crate) fn ends(&self, snapshot: &Snapshot, conversation: &Conversation) -> [String; 2] {
         let own = snapshot.node_name(self.node).into_owned();
         // Each end needs its own column, even if a node has dialed itself.

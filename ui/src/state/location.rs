@@ -12,19 +12,20 @@ use std::mem;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// Screens remembered for going back, above the first one.
+/// The maximum number of screens remembered for going back, not counting the first one.
 const MAX_WAY_BACK: usize = 16;
 
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) enum Screen {
-    /// Always at the bottom. The Cluster view is behind it: it lends its keys, and stands in at
-    /// moments that have no stage.
+    /// The presentation screen of a demo or lesson, which is always at the bottom of the stack. It
+    /// uses the keys of the Cluster view, which also replaces it at moments that have no stage.
     Stage,
-    /// A view as its digit opens it.
+    /// A view in its default state, as its digit key opens it.
     View(ViewId),
-    /// The relayed messages, although the run has a diagram.
+    /// The list of relayed messages, in a run whose Messages view would otherwise show a sequence
+    /// diagram.
     Relays,
-    /// The diagram, opened at a row.
+    /// The sequence diagram, opened at a row.
     DiagramAt(Box<SequenceRow>),
     /// The block tree, opened at the block with a short id.
     ChainAt(String),
@@ -37,15 +38,15 @@ pub(crate) enum Screen {
     Trace(Box<Relay>),
     /// The messages on a link.
     Conversation(Listening),
-    /// The block with a short id.
+    /// The details of the block with this short id.
     Block(String),
     Reorg(Arc<Reorg>),
-    /// What the selected node downloads.
+    /// The details of the selected node's block download.
     Downloads,
 }
 
 impl Screen {
-    /// The view whose tab and keys it has.
+    /// Returns the view whose tab and keys this screen uses.
     pub(crate) const fn view(&self) -> ViewId {
         match self {
             Self::Stage => ViewId::Cluster,
@@ -59,7 +60,7 @@ impl Screen {
         }
     }
 
-    /// Whether it shows one item of a list.
+    /// Returns whether the screen shows the details of one item from a list.
     pub(crate) const fn is_detail(&self) -> bool {
         matches!(
             self,
@@ -72,7 +73,8 @@ impl Screen {
     }
 }
 
-/// What can lie on top of the stack. It gets the keys first, while the screen below it stays open.
+/// A window that can lie on top of the screen stack. It gets the keys first, while the screen below
+/// it stays open.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Overlay {
     Help,
@@ -80,18 +82,18 @@ pub(crate) enum Overlay {
     Menu,
 }
 
-/// A screen, and what the user has chosen on it.
+/// An entry of the screen stack: a screen, with the user's focus and marks on it.
 #[derive(Clone, Debug)]
 pub(crate) struct Visit {
-    /// Tells two visits of one view apart. A detail has the number of the view that it was opened
-    /// in.
+    /// A number that tells two visits of one view apart. A detail screen has the number of the
+    /// visit that it was opened from.
     pub number: u64,
     pub screen: Screen,
     /// The panel that the keys apply to.
     pub focus: Panel,
-    /// Only that panel is shown.
+    /// Whether only the focused panel is shown.
     pub enlarged: bool,
-    /// Only the selected node is shown.
+    /// Whether the view is narrowed to the selected node.
     pub one_node: bool,
     /// The other end of the selected link; `None` selects all links of the selected node.
     pub link_to: Option<u32>,
@@ -136,13 +138,13 @@ impl Visit {
     }
 }
 
-/// The stack, from the bottom up. It is never empty.
+/// The navigation stack of screens, from the bottom up. It is never empty.
 #[derive(Debug)]
 pub(crate) struct Location {
     below: Vec<Visit>,
     here: Visit,
     overlay: Option<Overlay>,
-    /// The number of the latest visit.
+    /// The number of the most recently begun visit of a screen.
     latest: u64,
 }
 
@@ -170,7 +172,8 @@ impl Location {
         &self.below.first().unwrap_or(&self.here).screen
     }
 
-    /// Whether the open screen is a detail, and was opened in its own view.
+    /// Returns whether the open screen shows an item's details, and was opened from the view that
+    /// it belongs to.
     pub(crate) fn is_within_view(&self) -> bool {
         let screen = &self.here.screen;
         screen.is_detail()
@@ -204,7 +207,7 @@ impl Location {
         Visit::new(self.latest, screen)
     }
 
-    /// Whether going back can still lead to the visit with this number.
+    /// Returns whether going back can still lead to the visit with this number.
     pub(crate) fn leads_back_to(&self, number: u64) -> bool {
         self.below.iter().any(|visit| visit.number == number)
     }
@@ -223,8 +226,8 @@ impl Location {
         }
     }
 
-    /// Replaces the open view, together with the detail that was opened in it. A stage is only
-    /// covered.
+    /// Replaces the open view with `screen`, closing any detail screen that was opened in it. A
+    /// stage is not replaced, only covered.
     pub(crate) fn switch(&mut self, screen: Screen) {
         let visit = self.begin_visit(screen);
         if matches!(self.here.screen, Screen::Stage) {
@@ -237,7 +240,7 @@ impl Location {
         self.here = visit;
     }
 
-    /// Closes what is on top, unless that is the first screen.
+    /// Closes the overlay, or else the top screen, unless that is the first one.
     pub(crate) fn pop(&mut self) {
         if self.overlay.take().is_some() {
             return;
@@ -276,7 +279,8 @@ impl Location {
         self.overlay.is_some()
     }
 
-    /// Brings the screens' arguments up to date, and lets go of nodes that have left.
+    /// Updates the messages and reorgs that the screens show from a new snapshot, and deselects
+    /// nodes that have left.
     pub(super) fn follow(&mut self, snapshot: &Snapshot) {
         for visit in self.visits() {
             visit.follow(snapshot);

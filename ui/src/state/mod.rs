@@ -61,26 +61,27 @@ use std::time::Duration;
 use time_zone::TimeZone;
 use tints::Tints;
 
-/// Former peers for which a table grows.
+/// The maximum number of former peers for which the peer table grows.
 const ROOM_FOR_FORMER_PEERS: usize = 4;
 
 #[derive(Default)]
 pub(crate) struct UiState {
     pub snapshot: Arc<Snapshot>,
-    /// The same with all counters since the start.
+    /// The last snapshot passed in, with all its networks and with counters that the user's reset
+    /// hasn't changed.
     latest: Arc<Snapshot>,
     /// Why each invalid block is invalid.
     pub flaws: Arc<SmallMap<BlockId, String>>,
     pub rumor_senders: Arc<SmallMap<u64, String>>,
-    /// By the index of each node.
+    /// The details of each node's synchronization, by the node's index.
     pub sync_details: Arc<BTreeMap<u32, SyncDetails>>,
-    /// One for each network.
+    /// The history of each network, including its grouped events and its diagnosis.
     pub pasts: Arc<[Past]>,
     pub summary: Summary,
     pub location: Location,
-    /// Index of the selected node. It and its peer go along from screen to screen.
+    /// The index of the selected node. It stays selected from screen to screen, as does its peer.
     pub node: u32,
-    /// The [key](PeerRow::key) of the selected peer of that node.
+    /// The [key](PeerRow::key) of the selected node's selected peer.
     pub peer: Option<String>,
     pub spread: Spread,
     pub play: Play,
@@ -90,15 +91,17 @@ pub(crate) struct UiState {
     pub planned: usize,
     pub density: Density,
     pub node_room: Room,
-    /// For the node with the most peers, so that going from node to node moves no panel.
+    /// The rows reserved for the peer table. They suit the node with the most peers, so that going
+    /// from node to node moves no panel.
     pub peer_room: Room,
     pub networks: Networks,
     pub time_zone: TimeZone,
     pub switching: Switching,
-    /// As of the shown snapshot.
+    /// The kind and the capabilities of the program that hosts the run, as of the shown snapshot.
     pub host: Host,
     pub host_status: Arc<HostStatus>,
-    /// The totals and the messages by kind when the counters were reset.
+    /// The totals and the message counts at the time when the user reset the counters. They are
+    /// subtracted from later ones.
     counted_before: Option<(Totals, Vec<MessageCount>)>,
 }
 
@@ -110,21 +113,22 @@ pub enum Switching {
     #[default]
     Unsupported,
     Allowed,
-    /// The user is told this reason.
+    /// The user can't switch presets, and is told this reason.
     Refused(&'static str),
     /// The dashboard opens with the picker, and has nothing behind it.
     BeforeFirstRun,
 }
 
-/// What the user has done to the run, and what has come of it.
+/// The state that tracks what the user has done to the run, and its effects.
 #[derive(Default)]
 pub(crate) struct Play {
     pub deeds: Deeds,
     pub retarget: Retarget,
     pub impairments: Impairments,
-    /// The user has changed the run since the last answer, so the screen is out of date.
+    /// Whether the user has sent a change that the host hasn't answered yet, so that the screen is
+    /// out of date.
     awaits_answer: bool,
-    /// The user has done more than get a peer, and needs no suggestion.
+    /// Whether the user has done more to the run than get a peer, and so needs no suggestion.
     pub has_acted: bool,
 }
 
@@ -141,21 +145,22 @@ pub(crate) fn relay_key(relay: &Relay) -> RelayKey {
     (relay.at, relay.kind, relay.id.clone(), path, note)
 }
 
-/// Values computed once for each snapshot instead of for each frame.
+/// Values derived from a snapshot, computed once instead of for each frame.
 #[derive(Debug, Default)]
 pub(crate) struct Summary {
-    /// For each node, the mean reputation that it has with its peers.
+    /// For each node, the mean reputation that its peers give it.
     pub reputation: Vec<Option<f64>>,
     pub assessment: Arc<Assessment>,
-    /// By the [key](Relay::key) of their relays.
+    /// The snapshot's payments, by the [key](Relay::key) of their relayed messages.
     pub payments: SmallMap<u64, Arc<Payment>>,
-    /// Branches that the next block does not end.
+    /// Whether the chain has a lasting fork, with branches that the next block won't resolve.
     pub has_fork: bool,
     /// The nodes of each side while the network is split.
     pub sides: Vec<Vec<u32>>,
 }
 
-/// A program that gives only snapshots leaves it to the dashboard to judge them.
+/// Returns a network's diagnosis from `pasts`, or computes it if the program supplies only plain
+/// snapshots.
 fn assessment(network: &Snapshot, pasts: &[Past]) -> Arc<Assessment> {
     let past = pasts.iter().find(|past| past.network == network.network);
     past.and_then(|past| past.assessment.clone())
@@ -197,12 +202,12 @@ impl Summary {
 }
 
 impl UiState {
-    /// The word for a block that is on no main chain.
+    /// Returns the word, `invalid` or `stale`, for a block that is on no main chain.
     pub(crate) fn stale_or_invalid(&self, block: &ChainBlock) -> &'static str {
         if self.flaws.contains_key(&block.hashes.0) { "invalid" } else { "stale" }
     }
 
-    /// `None` unless the message is a rumor.
+    /// Returns the name that a rumor claims as its sender, or `None` if the message is not a rumor.
     pub(crate) fn rumor_sender(&self, relay: &Relay) -> Option<&str> {
         self.rumor_senders.get(&relay.key?).map(String::as_str)
     }
@@ -211,7 +216,7 @@ impl UiState {
         Self { time_zone, ..Self::default() }
     }
 
-    /// Makes the counters start from zero.
+    /// Resets the displayed message counters to zero.
     pub(crate) fn reset_counters(&mut self) {
         let shown = self.networks.update(&self.latest, &self.pasts);
         self.counted_before = Some((shown.totals, shown.messages.clone()));
@@ -224,21 +229,7 @@ impl UiState {
         self.latest = latest;
         self.host = Host { commands: self.host.commands, ..self.host_status.identity(&snapshot) };
         if let Some((totals, messages)) = &self.counted_before {
-            let snapshot = Arc::make_mut(&mut snapshot);
-            snapshot.totals.subtract(totals);
-            for kind in &mut snapshot.messages {
-                if let Some(before) = messages.iter().find(|before| before.kind == kind.kind) {
-                    kind.count = kind.count.saturating_sub(before.count);
-                    kind.bytes = kind.bytes.saturating_sub(before.bytes);
-                    kind.sent = kind.sent.saturating_sub(before.sent);
-                    kind.duplicates = kind.duplicates.saturating_sub(before.duplicates);
-                    for (reason, count) in &mut kind.dropped {
-                        *count =
-                            count.saturating_sub(before.dropped.get(reason).copied().unwrap_or(0));
-                    }
-                    kind.dropped.retain(|_, count| *count > 0);
-                }
-            }
+            subtract_counters(Arc::make_mut(&mut snapshot), totals, messages);
         }
         self.summary = Summary::new(&snapshot, &self.pasts);
         // Nobody plans the nodes that a watcher finds.
@@ -264,12 +255,12 @@ impl UiState {
         self.keep_a_peer_selected();
     }
 
-    /// Whether this is the dashboard of one node in a network of others.
+    /// Returns whether this is the dashboard of one node in a network of others.
     pub(crate) fn is_single(&self) -> bool {
         self.host.is_single(self.snapshot.nodes.len())
     }
 
-    /// The node whose dashboard this is; `None` if it is that of several.
+    /// Returns the node of a single-node dashboard, or `None` if the dashboard shows several.
     pub(crate) fn single_node(&self) -> Option<&Node> {
         if self.is_single() { self.snapshot.nodes.first() } else { None }
     }
@@ -278,12 +269,13 @@ impl UiState {
         KeyContext::new(self.host, &self.snapshot)
     }
 
-    /// The past of the shown network, unless the program gives only snapshots.
+    /// Returns the history of the shown network, or `None` if the program supplies only plain
+    /// snapshots.
     pub(crate) fn past(&self) -> Option<&Past> {
         self.pasts.iter().find(|past| past.network == self.snapshot.network)
     }
 
-    /// Prepares for the outcome of a command.
+    /// Records that a command has been sent, so that its effect on the network can be tracked.
     pub(crate) fn await_outcome(&mut self, command: &HostCommand) {
         if command.changes_network() {
             // Only a cluster knows all miners.
@@ -305,7 +297,7 @@ impl UiState {
         self.play.deeds.on_answer(answer);
     }
 
-    /// What the screen offers to undo.
+    /// Returns the fault or change that the screen offers to undo next.
     pub(crate) fn next_undo(&self) -> Option<Undoable> {
         self.host_status
             .next_undo
@@ -313,8 +305,8 @@ impl UiState {
             .or_else(|| self.snapshot.faults.last().map(Undoable::from))
     }
 
-    /// The command that undoes it. Somebody who is faster than the screen means their latest action
-    /// instead.
+    /// Returns the command that undoes what the screen offers to undo. If a newer action is still
+    /// unanswered, the user means that one instead.
     pub(crate) fn undo_command(&self) -> HostCommand {
         if self.play.awaits_answer {
             return HostCommand::undo(UndoTarget::Latest(None));
@@ -342,8 +334,8 @@ impl UiState {
         true
     }
 
-    /// A peer stays selected as long as it has a row. Otherwise the first one in trouble is, or
-    /// else the first that is connected.
+    /// Keeps the selected peer as long as it has a row. Otherwise selects the first peer in
+    /// trouble, or else the first that is connected.
     fn keep_a_peer_selected(&mut self) {
         let Some(node) = self.snapshot.node(self.node) else { return };
         let rows = PeerRow::all(node);
@@ -367,7 +359,7 @@ impl UiState {
         }
     }
 
-    /// The open screen, with its focus and its marks.
+    /// Returns the open screen, with its focus and its marks.
     pub(crate) const fn here(&self) -> &Visit {
         self.location.here()
     }
@@ -392,7 +384,8 @@ impl UiState {
         self.here_mut().focus = panel;
     }
 
-    /// The stage, while it is shown in place of the views.
+    /// Returns the stage (the presentation screen of a demo or lesson), while it is shown in place
+    /// of the views.
     pub(crate) fn stage(&self) -> Option<&Stage> {
         match self.screen() {
             Screen::Stage => self.snapshot.stage.as_deref(),
@@ -400,17 +393,17 @@ impl UiState {
         }
     }
 
-    /// Whether the run has notes to go from one to the next.
+    /// Returns whether the run has a story whose notes the user can step through.
     pub(crate) fn has_steps(&self) -> bool {
         self.snapshot.slide > 0 || self.snapshot.stage.as_deref().is_some_and(Stage::has_steps)
     }
 
-    /// Which keys the open screen has.
+    /// Returns the input mode of the open screen, which decides which keys work.
     pub(crate) fn screen_mode(&self) -> InputMode {
         if self.stage().is_some() { InputMode::Stage } else { InputMode::View(self.view()) }
     }
 
-    /// The link whose messages are shown.
+    /// Returns the link whose messages are on the screen, if any.
     pub(crate) const fn listening(&self) -> Option<&Listening> {
         match self.screen() {
             Screen::Conversation(link) => Some(link),
@@ -418,12 +411,12 @@ impl UiState {
         }
     }
 
-    /// The diagram of the run's custom protocols.
+    /// Returns the sequence diagram of the run's custom protocols, if it has any.
     pub(crate) fn sequence(&self) -> Option<&Sequence> {
         self.snapshot.sequence.as_ref()
     }
 
-    /// Whether the open screen is that diagram.
+    /// Returns whether the open screen is the sequence diagram of custom protocols.
     pub(crate) fn shows_diagram(&self) -> bool {
         self.snapshot.sequence.is_some()
             && matches!(self.screen(), Screen::View(ViewId::Messages) | Screen::DiagramAt(_))
@@ -442,12 +435,13 @@ impl UiState {
         }
     }
 
-    /// The selected node, if the view shows only that one.
+    /// Returns the selected node, if the view is narrowed to that one.
     pub(crate) fn shown_node(&self) -> Option<u32> {
         self.here().one_node.then_some(self.node)
     }
 
-    /// Shows all nodes, only the selected one, or the one before or after it.
+    /// Handles the keys that choose a view's node: shows all nodes, narrows the view to the
+    /// selected one, or steps to the previous or next.
     pub(crate) fn choose_node(&mut self, action: Action) {
         let shows_one_node =
             std::mem::replace(&mut self.here_mut().one_node, action != Action::AllNodes);
@@ -484,41 +478,59 @@ impl UiState {
     }
 }
 
-/// The rows that a node's table should have room for. Addresses that it dials come and go too often
-/// to count.
+/// Subtracts the counts at the time of the user's reset from a snapshot's counters.
+fn subtract_counters(snapshot: &mut Snapshot, totals: &Totals, messages: &[MessageCount]) {
+    snapshot.totals.subtract(totals);
+    for kind in &mut snapshot.messages {
+        let Some(before) = messages.iter().find(|before| before.kind == kind.kind) else {
+            continue;
+        };
+        kind.count = kind.count.saturating_sub(before.count);
+        kind.bytes = kind.bytes.saturating_sub(before.bytes);
+        kind.sent = kind.sent.saturating_sub(before.sent);
+        kind.duplicates = kind.duplicates.saturating_sub(before.duplicates);
+        for (reason, count) in &mut kind.dropped {
+            *count = count.saturating_sub(before.dropped.get(reason).copied().unwrap_or(0));
+        }
+        kind.dropped.retain(|_, count| *count > 0);
+    }
+}
+
+/// Returns the number of rows that a node's peer table should have room for. Addresses that it
+/// dials come and go too often to count.
 fn listed_peers(node: &Node) -> usize {
     let former = node.absent_peers.iter().filter(|peer| peer.id.is_some()).count();
     node.peers.len() + former.max(node.bans.len()).min(ROOM_FOR_FORMER_PEERS)
 }
 
-/// What a mouse event can hit.
+/// The target of a mouse event: what is under the pointer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Hit {
     /// The tab of a view.
     Tab(ViewId),
-    /// Index of a node.
+    /// The node with this index.
     Node(u32),
     /// The link from one node to another.
     Link(u32, u32),
-    /// Position of a row in the panel's own list.
+    /// The row at this position in a panel's list.
     Row(usize),
-    /// Position of a column in the panel's table.
+    /// The header of the column at this position in a panel's table.
     Column(usize),
-    /// A panel, numbered by its view.
+    /// The panel with this number in its view.
     Panel(Panel),
-    /// Position of a field in the pop-up.
+    /// The field at this position in the pop-up.
     Field(usize),
-    /// Position of a problem in their list.
+    /// The problem at this position in the list of problems.
     Problem(usize),
     /// An entry of the menu.
     Entry(Action),
-    /// The rest of the menu.
+    /// Any part of the menu that is not an entry.
     Menu,
-    /// The hint of a key, which does what the key does.
+    /// A key hint, which triggers its action when clicked.
     Action(Action),
 }
 
-/// Where the parts of a frame are.
+/// The screen areas of a panel's frame, its title and its note.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct DrawnFrame {
     pub area: Rect,
@@ -536,15 +548,15 @@ pub(crate) struct RenderContext<'a> {
     pub glyphs: &'a Glyphs,
     /// Areas that react to the mouse; later ones are on top.
     pub hits: &'a mut Vec<(Rect, Hit)>,
-    /// What is drawn as a picture, as text for screen readers.
+    /// Text equivalents of what is drawn as pictures, for screen readers, each with its area.
     pub transcript: &'a mut Vec<(Rect, String)>,
-    /// The panel being drawn has the focus.
+    /// Whether the panel being drawn has the focus.
     pub active: bool,
-    /// The user has opened something over the view.
+    /// Whether the user has opened an overlay over the view.
     pub is_covered: bool,
-    /// Rows in the panel with the focus.
+    /// The height in rows of the focused panel, which is the distance for paging.
     pub page_rows: u16,
-    /// The selected row, without its mark.
+    /// The screen area of the selected row without its pointer, for screen readers.
     pub selection: Option<Rect>,
     /// The cell of the cursor in the text field that was drawn last, which is the topmost one.
     /// Empty without a field.
@@ -554,13 +566,14 @@ pub(crate) struct RenderContext<'a> {
     /// The frame of the panel that is being drawn.
     pub last_frame: DrawnFrame,
     pub spotlight: Spotlight<'a>,
-    /// `None` in the views.
+    /// The settings for drawing the network for an audience, as a stage does. `None` in the
+    /// ordinary views.
     pub poster: Option<Poster<'a>>,
     pub buf: &'a mut Buffer,
 }
 
 impl RenderContext<'_> {
-    /// A writer for the first row of `area`.
+    /// Returns a writer for the first row of `area`.
     pub(crate) fn line(&mut self, area: Rect) -> LineWriter<'_> {
         LineWriter::new(self.buf, area, self.glyphs)
     }
@@ -571,7 +584,7 @@ impl RenderContext<'_> {
         }
     }
 
-    /// Applies the style of something small that is selected.
+    /// Highlights a small selected item, such as a cell or a name, with the cursor's style.
     pub(crate) fn highlight(&mut self, area: Rect) {
         self.buf.set_style(area.intersection(self.buf.area), self.theme.cursor);
     }
@@ -592,13 +605,13 @@ impl RenderContext<'_> {
         self.hit(row, hit);
     }
 
-    /// The first key of an action that the run supports.
+    /// Returns the label of an action's first key, if the run supports the action.
     pub(crate) fn key_label(&self, action: Action) -> Option<String> {
         self.keys.label(action, self.ui.key_context(), self.glyphs.set)
     }
 
-    /// The number of nodes that tables leave room for. A cluster has room for one more than it
-    /// began with, and then grows in steps.
+    /// Returns the number of nodes that tables leave room for. A cluster has room for one more than
+    /// it began with, and then grows in steps.
     pub(crate) fn expected_nodes(&self) -> usize {
         let snapshot = self.snapshot;
         let room = self.ui.node_room.rows();
@@ -611,27 +624,29 @@ impl RenderContext<'_> {
         }
     }
 
-    /// Columns of the times of this run in whole seconds.
+    /// Returns the width of this run's timestamps when shown in whole seconds.
     pub(crate) fn time_columns(&self) -> usize {
         self.ui.time(self.snapshot.clock.elapsed).len().max("12:05".len())
     }
 
-    /// Whether a name is that of the single node whose dashboard this is.
+    /// Returns whether this is a single node's dashboard and `name` is that node's name.
     pub(crate) fn is_own(&self, name: &str) -> bool {
         self.ui.tints.get(name) == Tint::Own
     }
 
-    /// The color of a node or a peer.
+    /// Returns the color of a node or a peer.
     pub(crate) fn name_style(&self, name: &str) -> Style {
         self.theme.tint(self.ui.tints.get(name))
     }
 
-    /// What a node or a peer is called here, and its color.
+    /// Returns the display name of a node or a peer, which is `you` for the user's own node, and
+    /// its color.
     pub(crate) fn name<'a>(&self, name: &'a str) -> (&'a str, Style) {
         (if self.is_own(name) { "you" } else { name }, self.name_style(name))
     }
 
-    /// Like [`Self::name`], but of an address that is wider than `columns`, it keeps the end.
+    /// Returns the display name and the color of a node or a peer, like [`Self::name`]. An address
+    /// that is wider than `columns` is shortened to its end.
     pub(crate) fn short_name<'a>(&self, name: &'a str, columns: usize) -> (Cow<'a, str>, Style) {
         let (name, style) = self.name(name);
         (fit_address(name, columns, self.glyphs.ellipsis), style)
@@ -651,12 +666,13 @@ impl RenderContext<'_> {
         }
     }
 
-    /// `Peers of n3`, or just `Peers` for a single node.
+    /// Returns a panel's title with its node, as in `Peers of n3`, or just `Peers` for a single
+    /// node.
     pub(crate) fn title_of(&self, title: &str, node: &Node) -> String {
         if self.ui.is_single() { title.to_owned() } else { format!("{title} of {}", node.name) }
     }
 
-    /// `node 3 of 8`; empty for a single node.
+    /// Describes a node's position, as in `node 3 of 8`. Empty for a single node.
     pub(crate) fn node_position(&self, node: &Node) -> String {
         match self.snapshot.nodes.len() {
             1 => String::new(),
@@ -671,7 +687,7 @@ impl RenderContext<'_> {
         }
     }
 
-    /// Symbol and style of a severity.
+    /// Returns the symbol and the style for a severity.
     pub(crate) const fn severity(&self, severity: Severity) -> (&'static str, Style) {
         match severity {
             Severity::Notice => (self.glyphs.notice, self.theme.busy),

@@ -9,9 +9,10 @@ use std::sync::Arc;
 
 #[derive(Default)]
 pub(crate) struct Networks {
-    /// The name and the status of each, by name. Empty unless there are several.
+    /// The name and the status of each watched network, sorted by name. Empty unless there are
+    /// several.
     pub list: Vec<(String, Status)>,
-    /// The one that the user has asked for.
+    /// The name of the network that the user has chosen to show.
     chosen: Option<String>,
 }
 

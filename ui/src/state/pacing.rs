@@ -2,21 +2,22 @@
 
 use std::time::Duration;
 
-/// How a run gets to its next step, once the presenter has gone on.
+/// How a run gets to its next step after the presenter has advanced: by playing, or by skipping
+/// ahead.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Approach {
     Playing,
     Skipping,
 }
 
-/// How time passes on the screen.
+/// The playback state of the screen: whether it is waiting, frozen, rewound or autoplaying.
 #[derive(Clone, Copy)]
 pub(crate) struct Pacing {
-    /// The picture stands still at a note until somebody goes on.
+    /// Whether the presentation is paused at a note, waiting for the user to continue.
     pub is_waiting: bool,
     pub approach: Option<Approach>,
     pub is_autoplaying: bool,
     pub is_frozen: bool,
-    /// How far the user has rewound.
+    /// How far the user has rewound, in run time, or `None` if the screen shows the present.
     pub age: Option<Duration>,
 }

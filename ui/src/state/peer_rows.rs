@@ -19,16 +19,16 @@ pub(crate) enum PeerRow<'a> {
     Banned(&'a Ban),
 }
 
-/// What a row says about its peer.
+/// The status of a peer in a node's peer table.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Standing {
     Fine,
     Troubled(PeerTrouble),
     Banned,
-    /// Its connection broke a short while ago.
+    /// The peer's connection broke a short while ago.
     Lost,
     Left,
-    /// The node dials it, or has failed to.
+    /// The node is dialing the peer, or has failed to reach it.
     Unreached,
 }
 
@@ -39,8 +39,8 @@ impl Standing {
 }
 
 impl<'a> PeerRow<'a> {
-    /// All rows of a node. Nodes of the cluster are sorted by number, and other peers by the age of
-    /// their connections.
+    /// Returns all rows of a node's peer table. Connected nodes of the cluster are sorted by
+    /// number, and other peers by the age of their connections.
     pub(crate) fn all(node: &'a Node) -> Vec<Self> {
         let mut peers: Vec<&Peer> = node.peers.iter().collect();
         peers.shared_sort_by_key(|peer| (peer.node.unwrap_or(u32::MAX), peer.connection));
@@ -54,7 +54,8 @@ impl<'a> PeerRow<'a> {
         rows
     }
 
-    /// What identifies it when it leaves and returns: its id, or its address if that is unknown.
+    /// Returns the key that identifies the peer even if it leaves and returns: its id, or its
+    /// address if that is unknown.
     pub(crate) fn key(self) -> &'a str {
         match self {
             Self::Connected(peer) => &peer.id,
@@ -83,7 +84,7 @@ impl<'a> PeerRow<'a> {
         if let Self::Connected(peer) = self { Some(peer) } else { None }
     }
 
-    /// The peer as it is, or as it was when it left.
+    /// Returns the peer's current state, or its state when it left.
     pub(crate) fn last_seen(self) -> Option<&'a Peer> {
         match self {
             Self::Connected(peer) => Some(peer),

@@ -1,8 +1,8 @@
 //! The second way to draw the network: large and about its shape, for an audience rather than an
 //! operator.
 
-/// What the picture is about. Whoever draws one puts it into the
-/// [`RenderContext`](super::RenderContext).
+/// The settings for drawing the network for an audience, large and with little detail. The caller
+/// puts them into the [`RenderContext`](super::RenderContext).
 #[derive(Clone, Copy)]
 pub(crate) struct Poster<'a> {
     /// The node that keeps its name when the others have no room for theirs.

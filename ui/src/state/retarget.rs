@@ -3,28 +3,28 @@
 use rumormill_scenario::state::model::{Node, Snapshot};
 use std::time::Duration;
 
-/// Blocks come this many times as fast or as slowly as before. The difficulty wanders by less than
-/// that on its own, most of the time.
+/// The factor by which the block rate must differ from the usual one to be reported. The difficulty
+/// wanders by less than that on its own, most of the time.
 const NOTABLE: f64 = 1.4;
-/// How long after a change it can be the cause. A halt shows in the difficulty only with the next
-/// blocks.
+/// How long after a change of hash power an unusual block rate is attributed to it. A halt shows in
+/// the difficulty only with the next blocks.
 const AFTERMATH: Duration = Duration::from_secs(20);
-/// Blocks of one difficulty that show it to be constant.
+/// The number of blocks with equal difficulty from which the difficulty is considered constant.
 const CONSTANT_BLOCKS: usize = 3;
 
 #[derive(Default)]
 pub(crate) struct Retarget {
     /// The blocks per second that could be expected before the user's first change.
     usual_pace: Option<f64>,
-    /// Hashes per second of all nodes.
+    /// The combined mining power of all nodes, in hashes per second.
     hash_rate: u64,
     changed_at: Option<Duration>,
-    /// How many times as fast as usual blocks can be expected, while the difficulty is adjusting.
+    /// The ratio of the expected block rate to the usual one, while the difficulty is adjusting.
     pub factor: Option<f64>,
 }
 
 impl Retarget {
-    /// The user is about to change the run in this snapshot.
+    /// Records the usual block rate from this snapshot, before the user's first change to the run.
     pub(crate) fn prepare(&mut self, snapshot: &Snapshot) {
         if self.usual_pace.is_none() {
             self.usual_pace = pace(snapshot);
@@ -54,7 +54,8 @@ impl Retarget {
         };
     }
 
-    /// `the difficulty is adjusting: blocks are 3.5x faster for now`
+    /// Describes an ongoing adjustment, as in
+    /// `the difficulty is adjusting: blocks are 3.5x faster for now`.
     pub(crate) fn describe(&self) -> Option<String> {
         let factor = self.factor?;
         let (times, way) = if factor > 1.0 { (factor, "faster") } else { (1.0 / factor, "slower") };
@@ -62,7 +63,8 @@ impl Retarget {
     }
 }
 
-/// An attacker's hashes go into a branch of its own.
+/// Returns the running nodes that mine on the public chain. An attacker's hashes go into a branch
+/// of its own.
 fn miners(snapshot: &Snapshot) -> impl Iterator<Item = &Node> {
     snapshot
         .nodes
@@ -77,7 +79,7 @@ fn hash_rate(snapshot: &Snapshot) -> u64 {
         .fold(0, u64::saturating_add)
 }
 
-/// The expected blocks per second; `None` if nobody mines.
+/// Returns the expected number of blocks per second, or `None` if nobody mines.
 fn pace(snapshot: &Snapshot) -> Option<f64> {
     let difficulty = miners(snapshot).max_by_key(|node| node.height)?.mining?.difficulty;
     let hashes = hash_rate(snapshot);

@@ -11,7 +11,7 @@ const SHRINK_AFTER: Duration = Duration::from_secs(60);
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Room {
     rows: usize,
-    /// When the table last needed this step.
+    /// The last time at which the table needed the rows that are reserved for it.
     needed_at: Duration,
 }
 

@@ -11,8 +11,8 @@ use ratatui::style::Style;
 use rumormill_scenario::preset::{Mention, Subject};
 use std::cell::Cell;
 
-/// What the note on the screen names. It is empty outside of a stage, and once the run has moved on
-/// from the note.
+/// The nodes, blocks and numbers that the note on the screen mentions, which panels highlight. It
+/// is empty outside of a stage, and once the run has moved on from the note.
 #[derive(Default)]
 pub(crate) struct Spotlight<'a> {
     mentions: &'a [Mention],
@@ -28,7 +28,7 @@ impl<'a> Spotlight<'a> {
         self.mentions
     }
 
-    /// For a panel that decides what to keep in sight.
+    /// Returns everything that the note mentions, so that a panel can decide what to keep in sight.
     pub(crate) fn subjects(&self) -> impl Iterator<Item = &'a Subject> + use<'a> {
         self.mentions.iter().map(|mention| &mention.subject)
     }
@@ -37,7 +37,7 @@ impl<'a> Spotlight<'a> {
         self.subjects().any(|named| named == subject)
     }
 
-    /// What no panel has shown so far.
+    /// Returns the note's mentions that no panel has shown so far.
     pub(crate) fn missing(&self) -> Vec<&'a Mention> {
         let all = self.mentions.iter().zip(&self.is_shown);
         all.filter(|(_, is_shown)| !is_shown.get()).map(|(mention, _)| mention).collect()
@@ -45,8 +45,8 @@ impl<'a> Spotlight<'a> {
 }
 
 impl RenderContext<'_> {
-    /// The style for a subject that is about to be drawn in full: the usual one, unless the note
-    /// names it.
+    /// Returns the style for a node, block or number that is about to be drawn in full: `usual`, or
+    /// a highlight if the story's note mentions it, in which case it is recorded as shown.
     pub(crate) fn spot(&self, subject: &Subject, usual: Style) -> Style {
         let mut style = usual;
         for (named, is_shown) in self.spotlight.subjects().zip(&self.spotlight.is_shown) {
@@ -58,12 +58,14 @@ impl RenderContext<'_> {
         style
     }
 
-    /// The same for a number with its unit or noun, written as in a note: `90.00`, `5 blocks`.
+    /// Returns `usual`, or a highlight if the story's note mentions this number with its unit or
+    /// noun, such as `90.00` or `5 blocks`.
     pub(crate) fn spot_value(&self, text: &str, usual: Style) -> Style {
         self.spot(&Subject::Value(text.to_owned()), usual)
     }
 
-    /// Writes a label in which the nodes and the values of the note stand out.
+    /// Writes a label, and highlights the nodes and the values in it that the story's note
+    /// mentions.
     pub(crate) fn put_spotted(&mut self, area: Rect, label: &str, style: Style) {
         self.line(area).put(label, style);
         for mention in self.spotlight.mentions {
@@ -82,7 +84,7 @@ impl RenderContext<'_> {
     }
 }
 
-/// Where a text has these words, and not just the same characters inside of others.
+/// Returns the byte offset at which `words` occur in `text` as whole words.
 fn find_words(text: &str, words: &str) -> Option<usize> {
     text.match_indices(words).map(|(start, _)| start).find(|start| {
         let before = &text[..*start];

@@ -8,35 +8,37 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// Ends the title of an animation that takes longer than what it shows.
+/// The suffix for the title of an animation that is slower than the events that it shows.
 pub(crate) const SLOW_MOTION: &str = "in slow motion";
 
-/// How long the spread of an item takes on the screen.
+/// The duration of the animation of a block or message spreading over the network.
 const LENGTH: Duration = Duration::from_millis(1_500);
-/// The same for what the user has sent, who first has to look over to the map.
+/// The duration of the animation of a message that the user has sent. It is longer than others,
+/// because the user first has to look over to the map.
 const YOUR_LENGTH: Duration = Duration::from_secs(3);
-/// The longest that it stays while some nodes lack it.
+/// The longest time for which the animation of the user's own message stays while some nodes lack
+/// it.
 const YOUR_WAIT: Duration = Duration::from_secs(10);
-/// How long its last picture remains.
+/// How long the last frame of a message's animation remains before the next one can start.
 const PAUSE: Duration = Duration::from_millis(500);
 
 #[derive(Debug, Default)]
 pub(crate) struct Spread {
-    /// The item, while its spread is shown.
+    /// The block or message whose propagation is being animated.
     moving: Option<Arc<Relay>>,
-    /// When each node got the item, since the first one did, and over how many hops.
+    /// For each node, the delay after which it got the block or message, and the number of hops.
     arrivals: BTreeMap<u32, (Duration, u8)>,
-    /// Time on the screen.
+    /// The time for which the current animation has been playing.
     shown: Duration,
-    /// The last item that was shown, or skipped.
+    /// The last block or message that was animated, or skipped.
     last: Option<Arc<Relay>>,
-    /// The last thing of the user's that was shown, or skipped.
+    /// The last of the user's own messages that was animated, or skipped.
     yours: Option<Arc<Relay>>,
 }
 
 impl Spread {
-    /// Lets time pass on the screen. Shows the newest item next, and skips those that are older.
-    /// Returns whether the picture changes.
+    /// Advances the propagation animation by `by`. When it ends, the newest block or message is
+    /// shown next, and older ones are skipped. Returns whether the picture changes.
     pub(crate) fn advance(&mut self, snapshot: &Snapshot, by: Duration) -> bool {
         self.catch_up_with_note(snapshot);
 
@@ -83,14 +85,14 @@ impl Spread {
         has_changed
     }
 
-    /// Shows the last picture of an item.
+    /// Ends the animation, and shows the final state of a block's or message's propagation.
     fn rest_on(&mut self, item: &Arc<Relay>) {
         self.moving = None;
         self.last = Some(Arc::clone(item));
         self.arrivals = arrivals(item);
     }
 
-    /// Interrupts any item for the latest thing that the user has sent, once that has left its
+    /// Interrupts the current animation to show the user's latest message, once that has left its
     /// node.
     pub(super) fn prefer(&mut self, yours: Option<&Arc<Relay>>) {
         let Some(relay) = yours.filter(|relay| has_paths(relay) && relay.is_timed()) else {
@@ -106,7 +108,7 @@ impl Spread {
         self.shown = Duration::ZERO;
     }
 
-    /// Whether it shows what the user has sent.
+    /// Returns whether the animation shows a message that the user has sent.
     pub(crate) fn is_yours(&self) -> bool {
         self.moving
             .as_ref()
@@ -118,7 +120,7 @@ impl Spread {
         if self.is_yours() { YOUR_LENGTH } else { LENGTH }
     }
 
-    /// `block`, `your rumor`
+    /// Returns the noun for what is being animated, such as `block` or `your rumor`.
     pub(crate) fn subject(&self) -> &'static str {
         match self.moving.as_ref().map(|shown| shown.kind) {
             Some(RelayKind::Message) if !self.is_yours() => "message",
@@ -129,8 +131,8 @@ impl Spread {
         }
     }
 
-    /// A note is about its own moment, which the replay of an earlier item would contradict, so
-    /// that jumps to its last picture.
+    /// Skips the animation of anything older than the story's current note to its final state. A
+    /// note is about its own moment, which replaying an earlier message would contradict.
     pub(crate) fn catch_up_with_note(&mut self, snapshot: &Snapshot) {
         let Some((told, _)) = snapshot.note() else { return };
         // The run stops a little after the note.
@@ -145,7 +147,8 @@ impl Spread {
         }
     }
 
-    /// Ends the spread, and skips all items so far, because they are no longer the present.
+    /// Ends the animation, and skips all blocks and messages so far, because they are no longer the
+    /// present.
     pub(crate) fn skip(&mut self, snapshot: &Snapshot) {
         *self = Self { yours: self.yours.take(), ..Self::default() };
         if let Some(newest) = snapshot.relays.iter().find(has_spread) {
@@ -153,13 +156,14 @@ impl Spread {
         }
     }
 
-    /// The item that [`Self::hops`] is about.
+    /// Returns the block or message that is being animated, or else the last one. [`Self::hops`]
+    /// refers to it.
     pub(crate) fn latest(&self) -> Option<&Relay> {
         self.moving.as_deref().or(self.last.as_deref()).filter(|_| !self.arrivals.is_empty())
     }
 
-    /// The number of nodes that got that item after its trace was full. Which nodes they are is
-    /// unknown.
+    /// Returns the number of nodes that got the latest block or message after its trace was full.
+    /// Which nodes they are is unknown.
     pub(crate) fn untraced(&self) -> usize {
         self.latest().map_or(0, |item| (item.seen.0 as usize).saturating_sub(item.hops.len()))
     }
@@ -168,19 +172,21 @@ impl Spread {
         self.moving.is_some()
     }
 
-    /// The time since the first arrival that the picture shows.
+    /// Returns the point that the animation has reached, as the time since the item's first
+    /// arrival.
     fn now(&self, item: &Relay) -> Duration {
         item.took.mul_f64((self.shown.as_secs_f64() / self.length().as_secs_f64()).min(1.0))
     }
 
-    /// Whether a node has the item already; `None` if no spread is shown, or it does not get the
-    /// item, as in another partition.
+    /// Returns whether the animated block or message has reached a node yet. Returns `None` if no
+    /// animation is running, or if the node doesn't get it, as in another partition.
     pub(crate) fn has_arrived(&self, node: u32) -> Option<bool> {
         let item = self.moving.as_ref()?;
         self.arrivals.get(&node).map(|(after, _)| *after <= self.now(item))
     }
 
-    /// Whether a node lacks the item: the run is paused before that, or the node is cut off.
+    /// Returns whether a node never gets the animated block or message, because the run is paused
+    /// before that or the node is cut off.
     pub(crate) fn is_unreached(&self, node: &Node) -> bool {
         if self.untraced() > 0 {
             return false;
@@ -193,14 +199,14 @@ impl Spread {
         (may_lack || self.is_yours()) && !self.arrivals.contains_key(&node.index)
     }
 
-    /// The most hops to any node, including those that the picture hasn't reached yet. The colors
-    /// of all hops depend on it.
+    /// Returns the largest number of hops to any node, including those that the animation hasn't
+    /// reached yet. The colors of all hops depend on it.
     pub(crate) fn depth(&self) -> u8 {
         self.arrivals.values().map(|(_, hops)| *hops).max().unwrap_or(0)
     }
 
-    /// The hops from the origin to a node that has the item already. They stay until the next one
-    /// spreads.
+    /// Returns the number of hops from the origin to a node that the latest block or message has
+    /// reached. It stays valid until the next one spreads.
     pub(crate) fn hops(&self, node: u32) -> Option<u8> {
         self.arrivals
             .get(&node)
@@ -208,7 +214,8 @@ impl Spread {
             .map(|(_, hops)| *hops)
     }
 
-    /// The copies on their way: sender, receiver, and the share of the way.
+    /// Returns the copies that are in transit in the animation: the sender, the receiver, and the
+    /// fraction of the link covered.
     pub(crate) fn in_transit(&self) -> Vec<(u32, u32, f64)> {
         let Some(item) = &self.moving else { return Vec::new() };
         let now = self.now(item);
@@ -223,7 +230,7 @@ impl Spread {
         item.hops.iter().filter_map(copy).collect()
     }
 
-    /// What [`Self::latest`] is called: `block 41`
+    /// Returns the name of the [latest](Self::latest) block or message, such as `block 41`.
     pub(crate) fn name(&self) -> Option<String> {
         let item = self.latest()?;
         let height = item.height.map(|height| format!(" {height}")).unwrap_or_default();
@@ -233,7 +240,7 @@ impl Spread {
         })
     }
 
-    /// `block 41 in slow motion`
+    /// Returns the title of the running animation, such as `block 41 in slow motion`.
     pub(crate) fn title(&self, clock: &Clock) -> Option<String> {
         let item = self.moving.as_ref()?;
         let speed = f64::from(clock.measured_percent.unwrap_or(clock.speed_percent)) / 100.0;

@@ -6,7 +6,8 @@ use rumormill_scenario::state::model::{LogLine, RecentEvent, Time};
 use rumormill_scenario::values::format;
 use std::time::Duration;
 
-/// Returns how many seconds the local time is ahead of UTC at a moment. The default is UTC.
+/// A time zone, as a function that returns how many seconds local time is ahead of UTC at a given
+/// moment. The default is UTC.
 #[derive(Clone, Copy, Debug)]
 pub struct TimeZone(pub fn(Time) -> i32);
 
@@ -21,7 +22,7 @@ impl TimeZone {
         Duration::from_secs(at.since(Time(0)).as_secs().saturating_add_signed(self.0(at).into()))
     }
 
-    /// The time of day of a moment, with its date unless it was shortly before `now`.
+    /// Formats a moment as the local time of day, with its date unless it was shortly before `now`.
     pub fn date_and_time(self, at: Time, now: Time) -> String {
         format::date_and_time(self.local(at), self.local(now))
     }
@@ -35,17 +36,17 @@ impl UiState {
             .map(|origin| format::time_of_day(self.time_zone.local(origin + at)))
     }
 
-    /// A moment in whole seconds.
+    /// Formats a time of the run in whole seconds, as the time of day for real nodes.
     pub(crate) fn time(&self, at: Duration) -> String {
         self.time_of_day(at).unwrap_or_else(|| format::minutes(at))
     }
 
-    /// A moment as precise as eight columns allow.
+    /// Formats a time of the run as precisely as eight columns allow.
     pub(crate) fn moment(&self, at: Duration) -> String {
         self.time_of_day(at).unwrap_or_else(|| format::moment(at))
     }
 
-    /// A moment with milliseconds.
+    /// Formats a time of the run with milliseconds.
     pub(crate) fn exact_time(&self, at: Duration) -> String {
         let millis = |origin: Time| (origin + at).as_millis() % 1_000;
         let of_day = self.time_of_day(at).zip(self.snapshot.clock.origin);
@@ -55,7 +56,7 @@ impl UiState {
         )
     }
 
-    /// A moment that can be days ago.
+    /// Formats a time of the run that can be days ago, with its date if necessary.
     pub(crate) fn date_and_time(&self, at: Duration) -> String {
         let clock = self.snapshot.clock;
         clock.origin.map_or_else(
@@ -64,7 +65,7 @@ impl UiState {
         )
     }
 
-    /// A line of the log can be from the previous run.
+    /// Formats the time of a log line, which can be from the previous run.
     pub(crate) fn log_time(&self, line: &LogLine) -> String {
         let Some((before, origin)) = line.before_start.zip(self.snapshot.clock.origin) else {
             return self.moment(line.at);
@@ -72,7 +73,7 @@ impl UiState {
         format::time_of_day(self.time_zone.local(Time(0) + origin.since(Time(0) + before)))
     }
 
-    /// Events can be days old.
+    /// Formats the time of an event, with its date if necessary, since events can be days old.
     pub(crate) fn event_time(&self, event: &RecentEvent) -> String {
         let clock = self.snapshot.clock;
         clock.origin.map_or_else(

@@ -7,16 +7,17 @@ use rumormill_scenario::state::model::{AccountId, Host, HostKind, Node, Snapshot
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
 
-/// In larger clusters, so many nodes would share a color that it tells nothing.
+/// The maximum size of a cluster whose nodes get individual colors. In a larger one, so many would
+/// share a color that it would say nothing.
 const MAX_COLORED_NODES: usize = 2 * NODE_COLORS;
-/// Real peers whose color is remembered after they have left.
+/// The maximum number of real peers whose color is remembered after they have left.
 const REMEMBERED_PEERS: usize = 256;
 
 #[derive(Debug, Default)]
 pub(crate) struct Tints {
-    /// Paths and sentences have only names.
+    /// The color of each node and peer, keyed by name because paths and sentences have only names.
     by_name: SmallMap<String, Tint>,
-    /// The real nodes that have got a color, oldest first.
+    /// The real nodes that have been assigned a color, oldest first.
     known: Vec<Colored>,
 }
 
@@ -27,7 +28,7 @@ struct Colored {
     color: usize,
 }
 
-/// A real node in a snapshot.
+/// A real node or peer that appears in a snapshot, with what is needed to choose its color.
 struct Seen<'a> {
     name: &'a str,
     id: &'a str,
@@ -40,8 +41,8 @@ impl Tints {
         self.by_name.get(name).copied().unwrap_or_default()
     }
 
-    /// `planned` is the number of nodes that the run began with. Nodes that are added do not change
-    /// the colors of the others.
+    /// Assigns colors to the nodes and peers of a snapshot. `planned` is the number of nodes that
+    /// the run began with, so that adding nodes does not change the colors of the others.
     pub(crate) fn update(&mut self, snapshot: &Snapshot, host: Host, planned: usize) {
         let is_single = host.is_single(snapshot.nodes.len());
         if !is_single && host.kind != HostKind::Watch {
@@ -74,7 +75,8 @@ impl Tints {
         self.by_name.insert(seen.name.to_owned(), Tint::Numbered(color));
     }
 
-    /// The colors of nodes that have left are avoided too, because those may return.
+    /// Returns the least used color, preferring `favorite` in a tie. The colors of nodes that have
+    /// left are avoided too, because those may return.
     fn rarest_color(&self, favorite: usize, all: &[Seen<'_>]) -> usize {
         let mut present = [0_usize; NODE_COLORS];
         for seen in all.iter().filter(|seen| !seen.has_left) {
@@ -103,9 +105,9 @@ impl Tints {
 }
 
 impl Seen<'_> {
-    /// It depends only on that node, so that dashboards agree wherever it is free. On this machine
-    /// it comes from the port, which keeps neighbors apart. Elsewhere all nodes may have the same
-    /// port.
+    /// Returns a node's preferred color, which depends only on that node, so that dashboards agree
+    /// wherever it is free. On this machine it comes from the port, which keeps neighbors apart.
+    /// Elsewhere it comes from the id, since all nodes may have the same port.
     fn favorite_color(&self) -> Option<usize> {
         let AccountId([.., last_byte]) = self.id.parse().ok()?;
         let number = match self.address.parse::<SocketAddr>() {
@@ -116,8 +118,8 @@ impl Seen<'_> {
     }
 }
 
-/// Peers come first, so that a node that listens on all interfaces has the color that its peers
-/// give it.
+/// Lists the real nodes and peers that need a color. Peers come first, so that a node that listens
+/// on all interfaces has the color that its peers give it.
 fn real_nodes(snapshot: &Snapshot, is_single: bool) -> Vec<Seen<'_>> {
     let mut all = Vec::new();
     for peer in snapshot.nodes.iter().flat_map(|node| &node.peers).filter(|peer| peer.is_ready) {
@@ -146,7 +148,8 @@ fn real_nodes(snapshot: &Snapshot, is_single: bool) -> Vec<Seen<'_>> {
     all
 }
 
-/// With more nodes than colors, the colors go to their groups.
+/// Returns the color of each node of a cluster, by name. With more nodes than colors, the colors go
+/// to their groups.
 fn of_cluster(nodes: &[Node], planned: usize) -> SmallMap<String, Tint> {
     let groups: BTreeSet<&str> = nodes.iter().filter_map(|node| node.group.as_deref()).collect();
     let has_groups = planned > NODE_COLORS && groups.len() > 1;

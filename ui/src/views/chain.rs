@@ -17,17 +17,18 @@ use rumormill_scenario::state::model::BlockPlace;
 const BLOCKS: Panel = 0;
 const TIPS: Panel = 1;
 const REORGS: Panel = 2;
-/// The selected block beside the list. It never has the focus.
+/// The panel that previews the selected block beside the list. It never has the focus.
 const PREVIEW: Panel = 3;
-/// The width that the list of blocks needs, and what it needs in addition for the nodes at each
-/// tip.
+/// The width that the list of blocks needs, without its "tip of" column.
 const LIST_COLUMNS: u16 = 63;
+/// The extra width for the "tip of" column, which lists the nodes at each tip.
 const TIP_OF_COLUMNS: u16 = 15;
-/// The panels beside it have room for a whole hash at this width.
+/// The maximum width of the panels beside the list of blocks, at which they have room for a whole
+/// hash.
 const MAX_SIDE: u16 = 80;
-/// Rows for the reorgs, once there are any.
+/// The minimum number of rows for the list of reorgs, once there are any.
 const REORG_ROWS: usize = 4;
-/// Rows for the tips: those of a fork, and of a node that is behind on each branch.
+/// The number of rows for the list of tips: enough for a fork with a lagging node on each branch.
 const TIP_ROWS: usize = 4;
 
 #[derive(Clone, Default)]
@@ -35,9 +36,9 @@ pub(crate) struct Chain {
     blocks: Blocks,
     tips: Scroll,
     reorgs: Reorgs,
-    /// The position in the open block.
+    /// The scroll position in the transactions of the open block.
     transactions: Scroll,
-    /// The position in the open reorg.
+    /// The scroll position in the branches of the open reorg.
     branches: Scroll,
 }
 

@@ -1,4 +1,4 @@
-//! All nodes on one page.
+//! The Cluster view: all nodes on one page.
 
 use super::View;
 use super::conversation;
@@ -28,34 +28,41 @@ use rumormill_scenario::state::model::{HostKind, RunKind};
 
 const NODES: Panel = 0;
 const EVENTS: Panel = 1;
-/// On the page of a protocol, its diagram.
+/// The panel of relayed messages, or of the sequence diagram if the cluster runs only a custom
+/// protocol.
 const RELAYS: Panel = 2;
 const TOPOLOGY: Panel = 3;
-/// In a class, the ranking.
+/// The panel with the bandwidth chart, or with the ranking in a class.
 const BANDWIDTH: Panel = 4;
-/// On the page of a protocol, its reports.
+/// The panel with the chain's cards, or with the reports if the cluster runs only a custom
+/// protocol.
 const CHAIN: Panel = 5;
-/// Rows of a list with one item, with its frame.
+/// The height of a list with one item, including its frame.
 const MIN_LIST: u16 = 3;
 
-/// Rows that watched nodes leave for their events, on small and on large screens.
+/// The rows that the table of watched nodes leaves for their events, on small and on large screens.
 const MIN_WATCHED_EVENTS: (u16, u16) = (5, 10);
-/// Rows below them from which the chain gets its full height, and the rows that it gets otherwise.
+/// The minimum height below the table of watched nodes at which the chain's cards get their full
+/// height.
 const ROOM_FOR_BRANCHES: u16 = 24;
+/// The height of the chain's cards if the watched nodes leave little room below them.
 const LOW_CARDS: u16 = 6;
 
-/// Rows of a topology that is about as high as wide, in percent of its columns.
+/// The height of a topology that looks about square, as a percentage of its width in columns.
 const TOPOLOGY_ROWS: u16 = 40;
-/// Columns that the table of nodes needs on a small screen, and the least that the topology needs
-/// beside it.
+/// The width that the table of nodes needs on a small screen.
 const TABLE_COLUMNS: u16 = 44;
+/// The minimum width of the topology beside the table of nodes on a small screen.
 const MIN_TOPOLOGY: u16 = 30;
-/// Columns that the table keeps as long as the cells of a matrix can be narrower.
+/// The width that the table of nodes keeps, as long as the link matrix beside it can make its cells
+/// narrower.
 const WIDE_TABLE: u16 = 84;
-/// Columns for the legend of a matrix.
+/// The minimum width of the link matrix, which its legend needs.
 const MIN_MATRIX: u16 = 44;
-/// The same two for watched nodes, whose table also has their last half hour.
+/// The width that the table of watched nodes keeps beside the link matrix. It also has to show
+/// their last half hour.
 const WIDE_WATCHED_TABLE: u16 = 98;
+/// The minimum width of the link matrix beside the table of watched nodes.
 const MIN_WATCHED_MATRIX: u16 = 32;
 
 #[derive(Clone)]
@@ -64,7 +71,8 @@ pub(crate) struct Cluster {
     events: Events,
     relays: Relays,
     topology: Topology,
-    /// While the network is a matrix, the rows that the table of nodes has last drawn.
+    /// The screen rows that the table of nodes last drew, while the network is shown as a matrix
+    /// that shares them.
     shared_rows: Option<SharedRows>,
     ranking: Ranking,
     diagram: Diagram,
@@ -73,22 +81,22 @@ pub(crate) struct Cluster {
 
 impl Default for Cluster {
     fn default() -> Self {
-        let (nodes, events, topology, ranking, diagram, reports) = Default::default();
         Self {
-            nodes,
-            events,
+            nodes: Nodes::default(),
+            events: Events::default(),
             relays: Relays::short(),
-            topology,
+            topology: Topology::default(),
             shared_rows: None,
-            ranking,
-            diagram,
-            reports,
+            ranking: Ranking::default(),
+            diagram: Diagram::default(),
+            reports: Reports::default(),
         }
     }
 }
 
-/// The topology above the messages on the left; nodes, events and bandwidth on the right; and the
-/// chain below them. The sizes depend only on the screen and on the room for the nodes.
+/// Lays out the Cluster view for a large screen: the topology above the messages on the left;
+/// nodes, events and bandwidth on the right; and the chain below them. The sizes depend only on the
+/// screen and on the room for the nodes.
 fn full_areas(ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)> {
     let (upper, chain) = layout::bottom(area, cards::height(ctx, area));
     let topology_rows = upper.height - (upper.height * 3 / 10).clamp(5, 12).min(upper.height);
@@ -113,8 +121,8 @@ fn full_areas(ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)> {
     ]
 }
 
-/// One list below the other. The topology is beside the nodes or above them, if there is room for
-/// it.
+/// Lays out the Cluster view for a small screen, with one list below the other. The topology is
+/// beside the nodes or above them, if there is room for it.
 fn compact_areas(ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)> {
     // The table gets what the other panels can spare, if that is enough for all nodes.
     let table = Nodes::height(ctx.expected_nodes(), Size::Compact);
@@ -135,7 +143,7 @@ fn compact_areas(ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)> {
     ]
 }
 
-/// The columns of the matrix of links, if the page has one.
+/// Returns the width of the link matrix, if the page has one.
 fn matrix_columns(ctx: &RenderContext<'_>) -> Option<u16> {
     let page = ctx.buf.area;
     if ctx.ui.here().enlarged || Size::of(page) == Size::Tiny || is_of_protocol(ctx.ui) {
@@ -151,8 +159,8 @@ fn matrix_columns(ctx: &RenderContext<'_>) -> Option<u16> {
     Topology::is_matrix(ctx, columns).then_some(columns)
 }
 
-/// The table of nodes and the matrix on its right. The table comes first, because the matrix needs
-/// to know its rows.
+/// Lays out the table of nodes with the link matrix on its right. The table is listed first,
+/// because the matrix needs to know its rows.
 fn table_and_matrix(ctx: &RenderContext<'_>, area: Rect, columns: u16) -> [(Panel, Rect); 2] {
     let table = area.width.saturating_sub(columns);
     let (nodes, matrix) = if Size::of(ctx.buf.area) == Size::Full {
@@ -163,7 +171,8 @@ fn table_and_matrix(ctx: &RenderContext<'_>, area: Rect, columns: u16) -> [(Pane
     [(NODES, nodes), (TOPOLOGY, matrix)]
 }
 
-/// The nodes and their matrix above the lists and the bandwidth, and the chain below them.
+/// Lays out the Cluster view with a link matrix: the nodes and the matrix above the lists and the
+/// bandwidth, and the chain below them.
 fn matrix_areas(ctx: &RenderContext<'_>, area: Rect, columns: u16) -> Vec<(Panel, Rect)> {
     let size = Size::of(ctx.buf.area);
     let rows = Nodes::height(ctx.expected_nodes(), size) + matrix::LEGEND_ROWS;
@@ -181,13 +190,14 @@ fn matrix_areas(ctx: &RenderContext<'_>, area: Rect, columns: u16) -> Vec<(Panel
     table_and_matrix(ctx, top, columns).into_iter().chain(others).collect()
 }
 
-/// Whether the cluster has a protocol and no blocks, so that the page is about the protocol.
+/// Returns whether the cluster runs a custom protocol and has no blockchain, so that the page is
+/// about the protocol.
 fn is_of_protocol(ui: &UiState) -> bool {
     ui.snapshot.is_chainless && ui.snapshot.sequence.is_some()
 }
 
-/// The values and the reports of a protocol above its messages. The network is beside them, if
-/// there is room for it.
+/// Lays out the Cluster view for a custom protocol: its values and reports above its messages, and
+/// the network beside them if there is room.
 fn protocol_areas(ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)> {
     let size = Size::of(ctx.buf.area);
     let table = Nodes::height(ctx.expected_nodes(), size).min(layout::share(area.height, 36));
@@ -210,8 +220,8 @@ fn protocol_areas(ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)> {
     ]
 }
 
-/// Watched nodes are above all else, and their events have the most room: an operator asks what has
-/// happened.
+/// Lays out the Cluster view for watched nodes. Their table is at the top, and their events get the
+/// most room, because an operator asks what has happened.
 fn watch_areas(ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)> {
     let size = Size::of(ctx.buf.area);
     let min_events = if size == Size::Full { MIN_WATCHED_EVENTS.1 } else { MIN_WATCHED_EVENTS.0 };
@@ -425,8 +435,8 @@ impl View for Cluster {
         }
     }
 
-    /// On an upright screen, such as a phone, the topology keeps its shape, and the chain and the
-    /// messages get the rest.
+    /// Lays out the enlarged panel. On an upright screen, such as a phone, an enlarged topology
+    /// keeps its shape, and the chain and the messages get the rest.
     fn enlarged_areas(&self, ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)> {
         let (topology, rest) = layout::top(area, layout::share(area.width, TOPOLOGY_ROWS));
         if ctx.ui.focus() != TOPOLOGY

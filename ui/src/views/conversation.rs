@@ -24,11 +24,11 @@ const DIAGRAM: Panel = 0;
 const FIELDS: Panel = 1;
 const BYTES: Panel = 2;
 
-/// Percent of the rows beside the diagram that the fields get.
+/// The percentage of the rows beside the diagram that go to a message's fields.
 const FIELDS_SHARE: u16 = 60;
-/// Percent of the rows that the diagram keeps on a narrow screen while a message is open.
+/// The percentage of the rows that the diagram keeps on a narrow screen while a message is open.
 const DIAGRAM_SHARE: u16 = 30;
-/// Columns for eight bytes in a row.
+/// The width of a hex dump with eight bytes in a row.
 const BYTES_WIDTH: u16 = 33;
 
 /// Opens the messages on a link, or says why there are none to open.
@@ -106,7 +106,7 @@ impl View for ConversationPage {
         Some(&mut self.rows.diagram.filter)
     }
 
-    /// The bytes of a message, or the text of a note.
+    /// Returns the selected message's bytes in hex, or the text of a note, for the clipboard.
     fn selection_text(&self, _ui: &UiState) -> Option<String> {
         let entry = &self.rows.selected()?.entry;
         Some(match entry.message().and_then(|message| message.frames.first()?.frame()) {

@@ -17,7 +17,7 @@ use ratatui::layout::Rect;
 const DIAGRAM: Panel = 0;
 const DETAILS: Panel = 1;
 const VALUES: Panel = 2;
-/// Rows for the data of a short message and its times.
+/// The minimum height of the details panel: enough for the data of a short message and its times.
 const MIN_DETAILS: u16 = 4;
 
 #[derive(Clone, Default)]
@@ -93,7 +93,8 @@ impl View for DiagramPage {
         self.diagram.selection_text(ui)
     }
 
-    /// An open message has the whole width, and most of the rows.
+    /// Lays out the diagram above the details and the values. An open message gets the whole width,
+    /// and most of the rows.
     fn areas(&self, ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)> {
         let size = Size::of(ctx.buf.area);
         let table = list::rows(ctx.ui.planned, 1)

@@ -18,13 +18,13 @@ const TIMELINE: Panel = 1;
 const EXPECTATIONS: Panel = 2;
 const LINKS: Panel = 3;
 
-/// Rows that expectations leave for links.
+/// The number of rows that the expectations panel leaves for the links.
 const MIN_LINKS: u16 = 5;
 
 #[derive(Clone, Default)]
 pub(crate) struct Faults {
     faults: Cursor<u32>,
-    /// Rows that the timeline is scrolled away from the current time.
+    /// The number of rows by which the timeline is scrolled away from the current time.
     timeline: isize,
     expectations: Scroll,
     links: links::Links,
@@ -102,7 +102,7 @@ impl View for Faults {
         }
     }
 
-    /// The selected fault as a line for a preset.
+    /// Returns the selected fault as a line for a preset file, for the clipboard.
     fn selection_text(&self, ui: &UiState) -> Option<String> {
         let fault = self.selected(ui)?;
         Some(if fault.preset.is_empty() { fault.text.clone() } else { fault.preset.clone() })

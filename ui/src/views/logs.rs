@@ -21,22 +21,22 @@ use std::time::Duration;
 const LEVELS: [LogLevel; 5] =
     [LogLevel::Error, LogLevel::Warn, LogLevel::Info, LogLevel::Debug, LogLevel::Trace];
 
-/// Columns before the name of the node.
+/// The width of a log line's time and level, which come before the node's name.
 const TIME_AND_LEVEL: usize = 16;
-/// Columns of what the line is about.
+/// The width of the column for a log line's topic.
 const TARGET: usize = 10;
-/// A line within this time of an event belongs to it.
+/// The time within which a log line counts as belonging to an event.
 const NEAR: Duration = Duration::from_secs(3);
-/// Columns of the number of repeats.
+/// The width of the column for a log line's number of repeats.
 const TIMES: usize = 6;
-/// A line is counted in the row of an equal one that is at most this much older, however many nodes
-/// write in between.
+/// The longest gap across which a repeated log line is counted in the row of its earlier copy,
+/// however many other lines come in between.
 const REPEAT_GAP: Duration = Duration::from_secs(60);
-/// After a longer gap, that row must be among this many last ones, so that the news is on the
-/// screen.
+/// The number of most recent rows into which a repeated log line is merged even after a long gap.
+/// An older row could be off the screen, and the repeat would go unnoticed.
 const REPEAT_ROWS: usize = 8;
 
-/// Equal lines of one node. The row stays where the first one is.
+/// A row of the log: identical lines of one node, merged. It stays where the first one is.
 struct Row<'a> {
     first: &'a LogLine,
     last: &'a LogLine,
@@ -47,25 +47,29 @@ struct Row<'a> {
 pub(crate) struct Logs {
     /// The most verbose level shown.
     level: LogLevel,
-    /// Blocks and payments are left out, unless the user searches.
+    /// Whether routine log lines about blocks and payments are left out, unless the user searches.
     hides_routine: bool,
     filter: String,
-    /// Matching lines after the last visible one.
+    /// The log's scroll position: the number of matching lines after the last visible one.
     lines_below: usize,
-    /// Number of visible lines in the last frame. Long ones take several rows.
+    /// The number of log lines that were visible in the last frame. Long ones take several screen
+    /// rows.
     rows: usize,
-    /// Scroll to new lines.
+    /// Whether the log scrolls to new lines as they arrive.
     following: bool,
-    /// The number of the last visible line in the last frame, and the rows that were below it.
+    /// The scroll anchor from the last frame: the number of the last visible line, and how many
+    /// lines were below it.
     anchor: Option<(u64, usize)>,
-    /// The moment at which it was opened. The line that is nearest to it is marked.
+    /// The time of the event for which the log was opened. The line that is nearest to it is
+    /// marked.
     moment: Option<Duration>,
-    /// That line is kept in view until the user scrolls. Lines of nodes that attach later can be
-    /// inserted anywhere.
+    /// Whether the marked log line is kept in view, which lasts until the user scrolls. Lines of
+    /// nodes that attach later can be inserted anywhere.
     seeks_moment: bool,
 }
 
-/// Whether a node has nothing to show but its last lines.
+/// Returns whether a node is a watched one that is down, and so has nothing to show but its last
+/// log lines.
 pub(crate) fn is_watched_and_down(node: &Node) -> bool {
     node.record.is_some() && node.state == NodeState::Down
 }
@@ -94,7 +98,8 @@ impl Default for Logs {
 }
 
 impl Logs {
-    /// What led up to an event can be a block.
+    /// Returns whether routine lines about blocks and payments are hidden. They are shown if the
+    /// log was opened at an event, because a block may have led up to it.
     fn is_brief(&self) -> bool {
         self.hides_routine
             && self.level == LogLevel::Info
@@ -102,7 +107,8 @@ impl Logs {
             && self.moment.is_none()
     }
 
-    /// The level info comes twice: first without the routine lines, and then with them.
+    /// Cycles to the next log level. The level info comes twice: first without the routine lines,
+    /// and then with them.
     fn next_level(&mut self) {
         if self.is_brief() {
             self.hides_routine = false;
@@ -120,7 +126,7 @@ impl Logs {
             && (contains(&line.text, &self.filter) || contains(&line.target, &self.filter))
     }
 
-    /// The matching lines, with their repeats counted.
+    /// Returns the log lines that pass the filters, with repeats merged into one row.
     fn matching<'a>(&self, lines: &'a [Arc<LogLine>], ui: &UiState) -> Vec<Row<'a>> {
         let mut rows: Vec<Row<'a>> = Vec::new();
         let mut positions: SmallMap<(Option<u32>, &str), usize> = SmallMap::new();
@@ -142,8 +148,8 @@ impl Logs {
         rows
     }
 
-    /// Counts start over with the run, and at the event for which the log was opened, whose line
-    /// needs a row to be marked.
+    /// Returns whether two identical log lines may share a row. Counts start over with the run, and
+    /// at the event for which the log was opened, whose line needs a row to be marked.
     fn is_same_period(&self, earlier: &LogLine, later: &LogLine) -> bool {
         let spans_moment = self
             .moment
@@ -151,14 +157,37 @@ impl Logs {
         !spans_moment && earlier.before_start.is_some() == later.before_start.is_some()
     }
 
-    /// The position of the line for the moment at which the log was opened. Of those at the same
-    /// time, a warning says most.
+    /// Returns the position of the line nearest to the moment at which the log was opened. Among
+    /// lines of the same time, the most severe wins.
     fn marked_line(&self, matching: &[Row<'_>]) -> Option<usize> {
         let moment = self.moment?;
         (0..matching.len()).min_by_key(|position| {
             let line = matching[*position].first;
             (line.at.abs_diff(moment), line.before_start, line.level, Reverse(*position))
         })
+    }
+
+    /// Returns the note for the log's frame, which says what is shown.
+    fn note(&self, ctx: &RenderContext<'_>, matching: &[Row<'_>]) -> String {
+        let mut notes = Vec::new();
+        if let Some(moment) = self.moment
+            && matching.first().is_none_or(|row| moment.saturating_add(NEAR) < row.first.at)
+        {
+            notes.push(format!("no lines from {} are kept", ctx.ui.date_and_time(moment)));
+        }
+        if !ctx.ui.is_single() {
+            notes.push(match ctx.ui.shown_node() {
+                Some(node) => ctx.snapshot.node_name(node).into_owned(),
+                None => "all nodes".to_owned(),
+            });
+        }
+        notes.push(match ctx.key_label(Action::NextLevel) {
+            Some(key) if self.is_brief() => format!("{key} adds blocks and payments"),
+            _ => format!("{} and above", self.level.into_str()),
+        });
+        notes.push(if self.following { "following" } else { "not following" }.to_owned());
+        notes.extend(filter_note(&self.filter));
+        ctx.join(notes.into_iter().map(Some))
     }
 
     /// Keeps the visible lines in place when new ones arrive.
@@ -234,7 +263,7 @@ impl View for Logs {
         Some(&mut self.filter)
     }
 
-    /// The visible lines.
+    /// Returns the visible log lines, for the clipboard.
     fn selection_text(&self, ui: &UiState) -> Option<String> {
         let matching = self.matching(&ui.snapshot.logs, ui).into_iter().rev();
         let mut lines: Vec<String> = matching
@@ -251,91 +280,102 @@ impl View for Logs {
     }
 
     fn draw_panel(&mut self, ctx: &mut RenderContext<'_>, area: Rect, _panel: Panel) {
-        let (theme, glyphs, snapshot) = (ctx.theme, ctx.glyphs, ctx.snapshot);
-        let matching = self.matching(&snapshot.logs, ctx.ui);
+        let matching = self.matching(&ctx.snapshot.logs, ctx.ui);
         let marked = self.marked_line(&matching);
-        let is_too_early = |moment: &Duration| {
-            matching.first().is_none_or(|row| moment.saturating_add(NEAR) < row.first.at)
-        };
-        let note = ctx.join([
-            self.moment
-                .filter(is_too_early)
-                .map(|moment| format!("no lines from {} are kept", ctx.ui.date_and_time(moment))),
-            (!ctx.ui.is_single()).then(|| {
-                ctx.ui
-                    .shown_node()
-                    .map_or("all nodes".into(), |node| snapshot.node_name(node))
-                    .into_owned()
-            }),
-            Some(match ctx.key_label(Action::NextLevel) {
-                Some(key) if self.is_brief() => format!("{key} adds blocks and payments"),
-                _ => format!("{} and above", self.level.into_str()),
-            }),
-            Some(if self.following { "following" } else { "not following" }.to_owned()),
-            filter_note(&self.filter),
-        ]);
-        let inside = ctx.frame(area, "Logs", &note);
+        let inside = ctx.frame(area, "Logs", &self.note(ctx, &matching));
+
         self.hold_position(&matching);
         if let Some(marked) = marked
             && self.seeks_moment
         {
-            // Most of the screen is for what led up to it.
-            self.lines_below =
-                (matching.len() - 1 - marked).saturating_sub(usize::from(inside.height) / 4);
+            // Most of the screen is for what led up to the marked line.
+            let lines_after = matching.len() - 1 - marked;
+            self.lines_below = lines_after.saturating_sub(usize::from(inside.height) / 4);
         }
         if matching.is_empty() {
-            let filtered =
-                "no match: press v for the next level, a for all nodes, Esc to clear the filter";
-            return ctx.placeholder(
-                inside,
-                if snapshot.logs.is_empty() { "no log lines yet" } else { filtered },
-            );
+            let text = if ctx.snapshot.logs.is_empty() {
+                "no log lines yet"
+            } else {
+                "no match: press v for the next level, a for all nodes, Esc to clear the filter"
+            };
+            return ctx.placeholder(inside, text);
         }
-        let longest = snapshot.nodes.iter().map(|node| width(&node.name)).max().unwrap_or(0);
-        let names = if ctx.ui.is_single() { 0 } else { longest.clamp(4, 12) + 1 };
-        let titles = format!(
-            "     time level {:<names$}{:<TARGET$}times text",
-            if names > 0 { "node" } else { "" },
-            "topic"
-        );
+
+        let names = name_width(ctx.ui);
+        let node_title = if names > 0 { "node" } else { "" };
+        let titles = format!("     time level {node_title:<names$}{:<TARGET$}times text", "topic");
         let inside = ctx.column_titles(inside, matching.len(), &titles, "");
         let (mut list, scrollbar) = layout::left(inside, inside.width.saturating_sub(1));
-        let (height, columns) = (usize::from(list.height), usize::from(list.width));
-        let columns = columns.saturating_sub(TIME_AND_LEVEL + names + TARGET + TIMES);
-        // The number of successive lines that fit.
-        let count_fitting = |lines: &mut dyn Iterator<Item = &Row<'_>>| {
-            let rows = lines.scan(0, |rows, line| {
-                *rows += wrap(&line.first.text, columns).len();
-                Some(*rows)
-            });
-            rows.take_while(|rows| *rows <= height).count().max(1)
-        };
-        let hidden = matching.len() - count_fitting(&mut matching.iter());
-        self.lines_below = self.lines_below.min(hidden);
-        let shown = &matching[..matching.len() - self.lines_below];
-        let first = shown.len() - count_fitting(&mut shown.iter().rev());
-        self.rows = shown.len() - first;
-        self.anchor = shown.last().map(|row| (row.first.number, self.lines_below));
-        ctx.mark_cut(&(first..shown.len()), matching.len());
-        for (position, line) in shown.iter().enumerate().skip(first) {
-            let texts = wrap(&line.first.text, columns);
+        let height = usize::from(list.height);
+        let text_width = usize::from(list.width).saturating_sub(text_column(names));
+
+        // The log can scroll up until its first line is at the top.
+        let max_lines_below =
+            matching.len() - count_fitting(&mut matching.iter(), text_width, height);
+        self.lines_below = self.lines_below.min(max_lines_below);
+        let end = matching.len() - self.lines_below;
+        self.rows = count_fitting(&mut matching[..end].iter().rev(), text_width, height);
+        let first = end - self.rows;
+        self.anchor = matching[..end].last().map(|row| (row.first.number, self.lines_below));
+
+        ctx.mark_cut(&(first..end), matching.len());
+        for (position, line) in matching[..end].iter().enumerate().skip(first) {
+            let texts = wrap(&line.first.text, text_width);
             let (at, below) = layout::top(list, texts.len() as u16);
             draw_line(ctx, at, line, &texts, names);
             ctx.finish_row(at, marked == Some(position), Hit::Row(position));
             list = below;
         }
-        if hidden > 0 {
-            let mut state =
-                ScrollbarState::new(hidden + 1).position(first).viewport_content_length(self.rows);
-            Scrollbar::new(ScrollbarOrientation::VerticalRight)
-                .begin_symbol(None)
-                .end_symbol(None)
-                .track_symbol(Some(" "))
-                .thumb_symbol(glyphs.set.choose("┃", "#"))
-                .thumb_style(theme.accent)
-                .render(scrollbar, ctx.buf, &mut state);
+
+        if max_lines_below > 0 {
+            let state = ScrollbarState::new(max_lines_below + 1)
+                .position(first)
+                .viewport_content_length(self.rows);
+            draw_scrollbar(ctx, scrollbar, state);
         }
     }
+}
+
+/// Returns the width of the log's column for node names, which a single node doesn't have.
+fn name_width(ui: &UiState) -> usize {
+    if ui.is_single() {
+        return 0;
+    }
+    let longest = ui.snapshot.nodes.iter().map(|node| width(&node.name)).max().unwrap_or(0);
+    longest.clamp(4, 12) + 1
+}
+
+/// Returns the column where the text of a log line begins, given the width of the node names.
+const fn text_column(names: usize) -> usize {
+    TIME_AND_LEVEL + names + TARGET + TIMES
+}
+
+/// Returns how many successive log lines fit into `height` rows when wrapped, but at least one.
+fn count_fitting(
+    lines: &mut dyn Iterator<Item = &Row<'_>>,
+    text_width: usize,
+    height: usize,
+) -> usize {
+    let mut count = 0;
+    let mut used_rows = 0;
+    for line in lines {
+        used_rows += wrap(&line.first.text, text_width).len();
+        if used_rows > height {
+            break;
+        }
+        count += 1;
+    }
+    count.max(1)
+}
+
+fn draw_scrollbar(ctx: &mut RenderContext<'_>, area: Rect, mut state: ScrollbarState) {
+    Scrollbar::new(ScrollbarOrientation::VerticalRight)
+        .begin_symbol(None)
+        .end_symbol(None)
+        .track_symbol(Some(" "))
+        .thumb_symbol(ctx.glyphs.set.choose("┃", "#"))
+        .thumb_style(ctx.theme.accent)
+        .render(area, ctx.buf, &mut state);
 }
 
 fn copied_text(row: &Row<'_>, ui: &UiState) -> String {
@@ -354,7 +394,7 @@ fn copied_text(row: &Row<'_>, ui: &UiState) -> String {
     )
 }
 
-/// Draws a line whose text is wrapped into `texts`. `names` is the width of the column for the
+/// Draws a log line whose text is wrapped into `texts`. `names` is the width of the column for the
 /// node.
 fn draw_line(ctx: &mut RenderContext<'_>, area: Rect, row: &Row<'_>, texts: &[&str], names: usize) {
     let line = row.first;
@@ -383,8 +423,7 @@ fn draw_line(ctx: &mut RenderContext<'_>, area: Rect, row: &Row<'_>, texts: &[&s
 
         // Wrapping it would move the rows below.
         let until = format!("  until {}", ctx.ui.log_time(row.last));
-        let end =
-            TIME_AND_LEVEL + names + TARGET + TIMES + texts.last().map_or(0, |text| width(text));
+        let end = text_column(names) + texts.last().map_or(0, |text| width(text));
         if row.last.at > line.at && end + width(&until) <= usize::from(area.width) {
             ctx.line(layout::row(area, texts.len().saturating_sub(1)))
                 .skip(end)
@@ -392,11 +431,7 @@ fn draw_line(ctx: &mut RenderContext<'_>, area: Rect, row: &Row<'_>, texts: &[&s
         }
     }
     for (row, part) in texts.iter().enumerate() {
-        ctx.put_with_names(
-            layout::left(layout::row(area, row), (TIME_AND_LEVEL + names + TARGET + TIMES) as u16)
-                .1,
-            part,
-            text,
-        );
+        let (_, text_area) = layout::left(layout::row(area, row), text_column(names) as u16);
+        ctx.put_with_names(text_area, part, text);
     }
 }

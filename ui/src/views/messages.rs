@@ -18,15 +18,17 @@ use strum::VariantArray;
 const LIST: Panel = 0;
 const KINDS: Panel = 1;
 const TRAFFIC: Panel = 2;
-/// The list above an open message. It never has the focus.
+/// The panel with the message list above an open message. It never has the focus.
 const CONTEXT: Panel = 3;
-/// Fewest rows for which that list is drawn.
+/// The minimum height at which the message list is drawn above an open message.
 const MIN_CONTEXT: u16 = 6;
-/// Width from which the paths have enough room beside the kinds.
+/// The minimum width at which the message list has enough room for paths beside the statistics by
+/// kind.
 const ROOM_FOR_SIDE: u16 = 120;
-/// Smallest height of the traffic chart.
+/// The minimum height of the traffic chart.
 const MIN_CHART: u16 = 6;
-/// Rows for the kinds of messages that most runs have, with the totals and the frame.
+/// The height of the statistics by kind: enough for the kinds of messages that most runs have, with
+/// the totals and the frame.
 const KIND_ROWS: u16 = 24;
 
 #[derive(Clone, Default)]
@@ -35,7 +37,7 @@ pub(crate) struct Messages {
     trace: Scroll,
 }
 
-/// The message whose path is shown.
+/// Returns the message whose path through the network is on the screen, if any.
 fn traced(ui: &UiState) -> Option<&Relay> {
     match ui.screen() {
         Screen::Trace(relay) => Some(relay),

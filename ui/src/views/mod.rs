@@ -33,10 +33,10 @@ use rumormill_scenario::state::model::{RunKind, Snapshot};
 /// A page of panels. It keeps their scroll positions and sort orders; the screen's arguments and
 /// its focus are in the location.
 pub(crate) trait View: CopyView {
-    /// Called when one of its screens is opened, to drop the selections and scroll positions of an
-    /// earlier visit. What the user has set up, such as filters and columns, stays.
+    /// Called when one of the view's screens is opened, to drop the selections and scroll positions
+    /// of an earlier visit. What the user has set up, such as filters and columns, stays.
     fn opened(&mut self, ui: &mut UiState);
-    /// Called when the user has gone back to one of its screens.
+    /// Called when the user has gone back to one of the view's screens.
     fn resumed(&mut self, _ui: &UiState) {}
     /// Called when the run has failed, and the view is shown for that reason.
     fn show_failure(&mut self, _ui: &mut UiState) {}
@@ -45,25 +45,26 @@ pub(crate) trait View: CopyView {
     /// Called before a panel without the focus is drawn. Its list follows new rows again, unless
     /// the user is reading about its selection.
     fn unfocused(&mut self, _ui: &UiState, _panel: Panel) {}
-    /// Whether a panel has anything to show in this run. The others get neither room nor the focus.
+    /// Returns whether a panel has anything to show in this run. If not, it gets neither room nor
+    /// the focus.
     fn has_panel(&self, _ui: &UiState, _panel: Panel) -> bool {
         true
     }
-    /// The peer that the user sees as selected.
+    /// Returns the peer that is visibly selected in the view, if any.
     fn selected_peer<'a>(&self, _ui: &'a UiState) -> Option<PeerRow<'a>> {
         None
     }
     /// Moves the selection by some rows in the panel with the focus.
     fn step(&mut self, ui: &mut UiState, by: isize);
-    /// Moves it by some columns, if the view has columns in place of several panels. Returns
-    /// whether it has.
+    /// Moves the selection by `by` columns, if the view has columns in place of several panels.
+    /// Returns whether it does.
     fn step_sideways(&mut self, _ui: &mut UiState, _by: isize) -> bool {
         false
     }
     fn perform(&mut self, action: Action, ui: &mut UiState) -> Outcome;
     /// Selects a row of the list in the panel with the focus.
     fn select(&mut self, _ui: &mut UiState, _row: usize) {}
-    /// The table whose order and columns can be chosen, if there is one.
+    /// Returns the view's table whose sort order and columns can be chosen, if it has one.
     fn table(&mut self, _ui: &UiState) -> Option<&mut Table> {
         None
     }
@@ -79,15 +80,15 @@ pub(crate) trait View: CopyView {
         }
         Ok(())
     }
-    /// The filter of the panel with the focus, if it has one.
+    /// Returns the filter text of the focused panel, if it can be filtered.
     fn filter(&mut self, ui: &UiState) -> Option<&mut String> {
         self.table(ui).map(|table| &mut table.filter)
     }
-    /// The selection as a text to copy.
+    /// Returns the view's selection as a text for the clipboard.
     fn selection_text(&self, ui: &UiState) -> Option<String> {
         ui.selected_node().map(|node| node.address_or_name().to_owned())
     }
-    /// What the selection is called, and the word that explains it.
+    /// Returns the name of the selected item, and the glossary term that explains it.
     fn explained(&self, _ctx: &RenderContext<'_>) -> Option<(String, &'static str)> {
         None
     }
@@ -95,9 +96,11 @@ pub(crate) trait View: CopyView {
     fn draw_head(&mut self, _ctx: &mut RenderContext<'_>, area: Rect) -> Rect {
         area
     }
-    /// The areas of the panels on a page with room for several.
+    /// Lays out the view's panels on a page that has room for several, and returns the area of
+    /// each.
     fn areas(&self, ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)>;
-    /// The same while the panel with the focus is enlarged, or is the only one that fits.
+    /// Returns the areas of the view's panels while the focused one is enlarged, or is the only one
+    /// that fits.
     fn enlarged_areas(&self, ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)> {
         vec![(ctx.ui.focus(), area)]
     }
@@ -142,7 +145,7 @@ impl ViewId {
         }
     }
 
-    /// Whether the run has anything for it to show.
+    /// Returns whether the run has anything for this view to show.
     pub(crate) fn applies_to(self, ui: &UiState) -> bool {
         match self {
             Self::Cluster => !ui.is_single(),
@@ -151,8 +154,8 @@ impl ViewId {
         }
     }
 
-    /// What its tab says. Nobody can inject faults into watched nodes, which leaves only their
-    /// links.
+    /// Returns the title of the view's tab. For watched nodes, Faults is called Links, because
+    /// nobody can inject faults into them.
     pub(crate) fn title(self, snapshot: &Snapshot) -> &'static str {
         if self.is_links(snapshot) { "Links" } else { self.name() }
     }
@@ -161,7 +164,8 @@ impl ViewId {
         self == Self::Faults && snapshot.kind == RunKind::Watch
     }
 
-    /// The next view that applies, in steps of `by` places; after the last one comes the first.
+    /// Returns the next view that applies to the run, moving in steps of `by` places and wrapping
+    /// around.
     pub(crate) fn step(self, by: usize, ui: &UiState) -> Self {
         let next = Self::ALL[(self as usize + by) % Self::ALL.len()];
         if next.applies_to(ui) { next } else { next.step(by, ui) }

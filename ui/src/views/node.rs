@@ -30,13 +30,14 @@ const EVENTS: Panel = 2;
 const BANDWIDTH: Panel = 3;
 const CHAIN: Panel = 4;
 const MINING: Panel = 5;
-/// It only appears during a download, and never has the focus.
+/// The panel with the download map. It only appears during a download, and never has the focus.
 const DOWNLOAD: Panel = 6;
 
-/// Rows that the peers leave for the messages, and for the bandwidth and the events beside them.
+/// The number of rows that the peer table leaves for the messages, and for the bandwidth and the
+/// events beside them.
 const MIN_MIDDLE: u16 = 9;
-/// Rows of the bandwidth and the events together, from which there is room for the mining below
-/// them.
+/// The combined height that the bandwidth and the events must keep for the mining panel to be shown
+/// below them.
 const ROOM_FOR_MINING: u16 = 22;
 
 #[derive(Clone)]
@@ -52,7 +53,8 @@ impl Default for NodePage {
     }
 }
 
-/// Whether a node downloads so many blocks that they are not listed among the messages.
+/// Returns whether a node is downloading so many blocks that they are not listed among the
+/// messages.
 fn has_long_download(node: &Node) -> bool {
     node.state == NodeState::Syncing
         && node.sync.target.saturating_sub(node.sync.start) > HISTORY_BLOCKS
@@ -170,8 +172,8 @@ impl View for NodePage {
         }
     }
 
-    /// In a cluster, the header is about all nodes, so the node gets a line of its own. So do the
-    /// values of its protocols.
+    /// Draws a status line for the node if it is one of several, since the header is then about all
+    /// nodes, and a line with the values of its protocols. Returns the remaining area.
     fn draw_head(&mut self, ctx: &mut RenderContext<'_>, area: Rect) -> Rect {
         let (theme, Some(node)) = (ctx.theme, ctx.ui.selected_node()) else { return area };
         let (line, rest) = layout::top(area, u16::from(!ctx.ui.is_single()));
@@ -200,9 +202,9 @@ impl View for NodePage {
         Some(&mut self.peers.table)
     }
 
-    /// During a download, its map takes the place of the messages, of which there are few. These
-    /// take that of the cards. Somebody who types rumors needs the room for them more than the map,
-    /// and on a small screen more than the cards.
+    /// Lays out the Node view. During a download, its map takes the place of the messages, which
+    /// are few and move to the place of the chain's cards. A user who is typing rumors needs the
+    /// room for them more than the map, and on a small screen more than the cards.
     fn areas(&self, ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)> {
         let is_chatting = ctx.rumor_line.is_some();
         let is_downloading = !is_chatting

@@ -8,9 +8,9 @@ use crate::state::UiState;
 
 pub(crate) struct Page {
     pub view: Box<dyn View>,
-    /// The number of the visit that it shows.
+    /// The number of the visit, on the stack of screens, that the page's view currently shows.
     visit: u64,
-    /// How earlier visits have left it, with their numbers.
+    /// Copies of the view as earlier visits left it, with the numbers of those visits.
     earlier: Vec<(u64, Box<dyn View>)>,
 }
 

@@ -14,9 +14,9 @@ const PAYMENTS: Panel = 0;
 const LIFE: Panel = 1;
 const BALANCES: Panel = 2;
 
-/// Rows of the lower panels, without their frames.
+/// The height of the panels below the list of payments, without their frames.
 const LOWER_ROWS: u16 = 7;
-/// Most columns of the balances.
+/// The maximum width of the balances panel.
 const BALANCES_WIDTH: u16 = 34;
 
 #[derive(Clone, Default)]

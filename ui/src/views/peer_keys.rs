@@ -8,7 +8,8 @@ use crate::state::UiState;
 use crate::state::peer_rows::PeerRow;
 use rumormill_scenario::state::model::{HostCommand, HostKind, Node, NodeRequest};
 
-/// Handles one of these keys. `selected` is `None` unless the user sees which peer that is.
+/// Handles a key that connects, disconnects, bans, unbans or forgets a peer. `selected` is the
+/// visibly selected peer, if there is one.
 pub(super) fn outcome(action: Action, ui: &UiState, selected: Option<PeerRow<'_>>) -> Outcome {
     let Some(node) = ui.selected_node() else { return Outcome::Nothing };
     match action {
@@ -31,7 +32,8 @@ pub(super) fn outcome(action: Action, ui: &UiState, selected: Option<PeerRow<'_>
     }
 }
 
-/// Proposes the selected peer if it is missing, and otherwise the first one that is.
+/// Opens the pop-up for forgetting an address. It proposes the selected peer if that isn't
+/// connected, and otherwise the first absent peer.
 fn forget(node: &Node, selected: Option<PeerRow<'_>>) -> Outcome {
     let address = match selected {
         Some(PeerRow::Absent(peer)) => peer.address.clone(),

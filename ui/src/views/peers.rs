@@ -21,9 +21,9 @@ const TABLE: Panel = 0;
 const DETAILS: Panel = 1;
 const ADDRESS_BOOK: Panel = 2;
 
-/// Rows that the details of a peer keep however many peers there are, without their frame.
+/// The minimum height of a peer's details however many peers there are, without their frame.
 const MIN_DETAILS: usize = 8;
-/// Rows of an address book that is worth showing, without its frame.
+/// The minimum height at which the address book is worth showing, without its frame.
 const MIN_ADDRESS_BOOK: usize = 4;
 
 #[derive(Clone, Default)]
@@ -34,7 +34,7 @@ pub(crate) struct Peers {
 }
 
 impl Peers {
-    /// The index of the selected peer, or the reason why its link cannot be changed.
+    /// Returns the node index of the selected peer, or the reason why its link cannot be changed.
     fn selected_link(&self, ui: &UiState) -> Result<Option<u32>, String> {
         let Some(row) = self.table.selected(ui) else { return Ok(None) };
         let node = ui.snapshot.nodes.iter().find(|node| node.id == row.key());
@@ -169,8 +169,8 @@ impl View for Peers {
     }
 }
 
-/// The rows that the selected node's address book can fill, with its titles. They double, so that
-/// the panels rarely move.
+/// Returns the height for the selected node's address book, including its titles. It grows in
+/// powers of two, so that the panels rarely move.
 fn address_book_rows(ui: &UiState) -> usize {
     let book = ui.selected_node().and_then(|node| node.address_book.as_ref());
     let entries = book.map_or(0, |book| book.entries.len());

@@ -5,10 +5,11 @@ use crate::panels::cards;
 use crate::state::RenderContext;
 use ratatui::layout::Rect;
 
-/// Rows of the smallest list or chart that is worth drawing, with its title.
+/// The height of the smallest list or chart that is worth drawing, including its title.
 const MIN_PANEL: u16 = 3;
 
-/// From top to bottom. The events are beside the bandwidth.
+/// The areas of the panels on a small screen, from top to bottom. The events are beside the
+/// bandwidth.
 pub(super) struct Stack {
     pub top: Rect,
     pub relays: Rect,
@@ -18,8 +19,8 @@ pub(super) struct Stack {
 }
 
 impl Stack {
-    /// The top gets up to `top_rows`. The chain gives way to it, but the lists and the chart keep
-    /// their least sizes.
+    /// Lays out a page whose top panel gets up to `top_rows`. The chain gives way to it, but the
+    /// lists and the chart keep their minimum sizes.
     pub(super) fn new(ctx: &RenderContext<'_>, page: Rect, top_rows: u16) -> Self {
         let top_rows = top_rows.min(page.height.saturating_sub(2 * MIN_PANEL)).max(MIN_PANEL + 1);
         let (top, rest) = layout::top(page, top_rows);
@@ -45,7 +46,8 @@ impl Stack {
     }
 }
 
-/// Two panels without frames side by side, with a gap between them.
+/// Splits an area for two frameless panels side by side: the left `columns`, and the rest after a
+/// gap.
 pub(super) fn beside(area: Rect, columns: u16) -> (Rect, Rect) {
     let (left, rest) = layout::left(area, columns);
     (left, layout::left(rest, 1).1)

@@ -21,15 +21,15 @@ use rumormill_scenario::state::diagnosis::describe_sync;
 use rumormill_scenario::state::model::{Node, Snapshot};
 use std::cmp::Reverse;
 
-/// The peers of one node, or the table of all nodes.
+/// The panel that lists the download sources of one node, or the progress of all nodes.
 const LIST: Panel = 0;
 const BLOCKS: Panel = 1;
 const LAG: Panel = 2;
-/// Smallest height of the blocks and their sources above a chart.
+/// The minimum height of the blocks and their sources above the lag chart.
 const MIN_BLOCKS: u16 = 6;
-/// Smallest height of the chart.
+/// The minimum height of the lag chart.
 const MIN_CHART: u16 = 5;
-/// Largest height of the chart, which mostly has just a few bars.
+/// The maximum height of the lag chart, which mostly has just a few bars.
 const MAX_CHART: u16 = 7;
 
 #[derive(Clone)]
@@ -195,13 +195,14 @@ impl View for SyncPage {
     }
 }
 
-/// The first of the nodes that lack the most blocks, if any is behind.
+/// Returns the first of the honest nodes that lack the most blocks, if any is behind.
 fn furthest_behind(snapshot: &Snapshot) -> Option<u32> {
     let behind = snapshot.nodes.iter().filter(|node| is_behind(node) && node.adversary.is_none());
     behind.min_by_key(|node| Reverse(node.missing_blocks())).map(|node| node.index)
 }
 
-/// How many nodes synchronize.
+/// Draws a line that summarizes the sync state of all nodes: how many are in each condition, or
+/// whether they have forked.
 fn draw_summary(ctx: &mut RenderContext<'_>, area: Rect) {
     let (theme, glyphs, nodes) = (ctx.theme, ctx.glyphs, &ctx.snapshot.nodes);
     let counts = ctx.ui.summary.assessment.counts();
@@ -245,7 +246,7 @@ fn draw_summary(ctx: &mut RenderContext<'_>, area: Rect) {
     }
 }
 
-/// The name of a node and its state, with its place among the others.
+/// Draws a line with a node's name, its sync state and its position among the nodes.
 fn draw_state(ctx: &mut RenderContext<'_>, area: Rect, node: &Node) {
     let theme = ctx.theme;
     let (symbol, word, style) = ctx.node_state(node);

@@ -17,7 +17,7 @@ struct Cell {
     slope: u8,
 }
 
-/// A grid of dots.
+/// A canvas of Braille dots, two by four for each cell of an area.
 pub(crate) struct Dots {
     area: Rect,
     cells: Vec<Cell>,
@@ -31,7 +31,7 @@ impl Dots {
         }
     }
 
-    /// Width and height in dots.
+    /// Returns the canvas's width and height in dots.
     pub(crate) fn size(&self) -> (i32, i32) {
         (i32::from(self.area.width) * 2, i32::from(self.area.height) * 4)
     }

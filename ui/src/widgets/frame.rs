@@ -10,14 +10,14 @@ use ratatui::widgets::{Block, Borders, Clear, Widget as _};
 use rumormill_scenario::values::format;
 use std::ops::Range;
 
-/// A note with the filter of a list, if there is one.
+/// Returns the note for a list's frame that shows its filter, if it has one.
 pub(crate) fn filter_note(filter: &str) -> Option<String> {
     (!filter.is_empty()).then(|| format!("/{filter}"))
 }
 
-/// Minimum number of rows of a long list below the column titles.
+/// The number of rows that a long list must keep for its column titles to be drawn.
 const MIN_ROWS: usize = 6;
-/// Columns of the usual mark of a list that is cut off.
+/// The typical width of the mark which says that a list has more rows.
 const CUT_MARK: usize = 14;
 
 impl RenderContext<'_> {
@@ -33,7 +33,8 @@ impl RenderContext<'_> {
         inside
     }
 
-    /// The area that [`Self::frame`] will return, for a note that depends on what fits into it.
+    /// Returns the area that [`Self::frame`] will return, without drawing, for a note that depends
+    /// on what fits into it.
     pub(crate) fn inside_frame(&self, area: Rect) -> Rect {
         Block::new().borders(self.borders()).inner(area.intersection(self.buf.area))
     }
@@ -83,7 +84,8 @@ impl RenderContext<'_> {
         inside
     }
 
-    /// Says in the last frame that its list has more rows than the `visible` ones of `count`.
+    /// Marks the last drawn frame with how many of its list's `count` rows are above and below the
+    /// `visible` ones.
     pub(crate) fn mark_cut(&mut self, visible: &Range<usize>, count: usize) {
         self.mark_hidden(Hidden::around(visible, count));
     }
@@ -108,8 +110,8 @@ impl RenderContext<'_> {
         self.mark(&text, style);
     }
 
-    /// Says in the last frame how many links its picture leaves out. `kind` is empty, or an
-    /// adjective with a space after it.
+    /// Marks the last drawn frame with the number of links that its picture leaves out. `kind` is
+    /// empty, or an adjective with a space after it.
     pub(crate) fn mark_undrawn_links(&mut self, count: usize, kind: &str) {
         if count > 0 {
             let links =
@@ -118,7 +120,8 @@ impl RenderContext<'_> {
         }
     }
 
-    /// The mark is in the lower border. Without one, it follows the title.
+    /// Writes a mark into the lower border of the last drawn frame, or after its title if it has no
+    /// lower border.
     fn mark(&mut self, text: &str, style: Style) {
         let DrawnFrame { area, has_bottom, title, note } = self.last_frame;
         if has_bottom {

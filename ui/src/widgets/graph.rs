@@ -2,16 +2,16 @@
 
 use crate::style::glyphs::GlyphSet;
 
-/// Lines beside each other. Further ones are omitted.
+/// The maximum number of parallel lines in the tree graph. Further ones are omitted.
 const MAX_LANES: usize = 8;
 
-/// Connects a cell with its neighbors.
+/// The piece of line in one cell of the tree graph.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Connector {
     None,
     Vertical,
     Horizontal,
-    /// Comes from above and goes to the left.
+    /// A line that comes from above and turns to the left.
     Corner,
     /// A line from above joins a horizontal one.
     Joint,
@@ -31,12 +31,12 @@ impl Connector {
     }
 }
 
-/// The lines in one row.
+/// One row of the tree graph: the position of its item, and the lines around it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct GraphRow {
-    /// The column of the item.
+    /// The column of the row's item in the tree graph.
     pub column: usize,
-    /// For each column, a line and the item at its start.
+    /// For each column of the row, its piece of line and the child item that the line comes from.
     pub cells: Vec<(Connector, usize)>,
 }
 

@@ -3,8 +3,8 @@
 use crate::keys::Action;
 use std::ops::Range;
 
-/// The number of rows that an action moves by, negative for up; `None` for other actions. `page` is
-/// the height of the list.
+/// Returns the number of rows that an action moves by, negative for up, or `None` if it isn't a
+/// movement. `page` is the height of the list.
 pub(crate) fn row_step(action: Action, page: u16) -> Option<isize> {
     let rows = |rows: u16| isize::from(rows.max(1).cast_signed());
     Some(match action {
@@ -20,28 +20,31 @@ pub(crate) fn row_step(action: Action, page: u16) -> Option<isize> {
     })
 }
 
-/// Rows for `count` items and `extra` rows around them.
+/// Returns the height of a list of `count` items with `extra` rows around them.
 pub(crate) fn rows(count: usize, extra: u16) -> u16 {
     u16::try_from(count).unwrap_or(u16::MAX).saturating_add(extra)
 }
 
-/// The first visible row of a list.
+/// The scroll position of a list, as the index of its first visible row.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Scroll(usize);
 
 impl Scroll {
-    /// Scrolls without regard to the end of the list, which is applied when it is drawn.
+    /// Scrolls by `by` rows. The position is clamped to the end of the list only when that is
+    /// drawn.
     pub(crate) fn step(&mut self, by: isize) {
         self.0 = if by == isize::MIN { 0 } else { self.0.saturating_add_signed(by) };
     }
 
-    /// The visible ones of `count` rows, where `visible` rows fit.
+    /// Clamps the scroll position, and returns the range of the `count` rows that is shown if
+    /// `visible` rows fit.
     pub(crate) fn visible(&mut self, visible: usize, count: usize) -> Range<usize> {
         self.0 = self.0.min(count.saturating_sub(visible.max(1)));
         self.0..self.0.saturating_add(visible).min(count)
     }
 
-    /// The same, scrolled as little as possible to include the selected row.
+    /// Scrolls as little as possible to include the `selected` row, and returns the range of the
+    /// `count` rows that is shown if `visible` rows fit.
     pub(crate) fn visible_with(
         &mut self,
         selected: usize,
@@ -59,25 +62,25 @@ impl Scroll {
     }
 }
 
-/// The rows of a table that are shown.
+/// The choice of a table's rows that fit on the screen, and the counts of those left out.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(crate) struct Folded {
-    /// Their positions, in order.
+    /// The positions of the rows that are shown, in ascending order.
     pub shown: Vec<usize>,
     pub hidden: Hidden,
 }
 
-/// The rows that a list has no room for.
+/// The counts of the rows that a list has no room for.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Hidden {
     pub above: usize,
     pub below: usize,
-    /// How many of both are in trouble.
+    /// The number of hidden rows, above and below, that show a node or peer in trouble.
     pub in_trouble: usize,
 }
 
 impl Hidden {
-    /// Those of `count` rows that are outside a range.
+    /// Counts the rows of a list of `count` that are above and below the `visible` range.
     pub(crate) const fn around(visible: &Range<usize>, count: usize) -> Self {
         Self { above: visible.start, below: count.saturating_sub(visible.end), in_trouble: 0 }
     }
@@ -120,14 +123,14 @@ impl Scroll {
 /// and disappear.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Cursor<K> {
-    /// `None`: always the newest item.
+    /// The key of the selected item, or `None` to always select the newest one.
     pub selected: Option<K>,
     /// Last position of the selected item. When it is gone, the one at this position is selected.
     position: usize,
     scroll: Scroll,
 }
 
-/// `key` identifies an item.
+/// In all methods, `key` returns the identity of an item.
 impl<K: PartialEq> Cursor<K> {
     pub(crate) fn position<T>(&self, items: &[T], key: impl Fn(&T) -> K) -> usize {
         let Some(selected) = &self.selected else { return 0 };
@@ -143,8 +146,8 @@ impl<K: PartialEq> Cursor<K> {
         self.selected = items.get(self.position).map(key);
     }
 
-    /// Moves by some rows. A further step up in the first row, or one to the first row of all,
-    /// selects the newest item from then on.
+    /// Moves the selection by `by` rows. Stepping up from the first row, or jumping to the top,
+    /// makes it follow the newest item.
     pub(crate) fn step<T>(&mut self, by: isize, items: &[T], key: impl Fn(&T) -> K) {
         let before = self.position(items, &key);
         self.select(before.saturating_add_signed(by), items, key);
@@ -153,7 +156,8 @@ impl<K: PartialEq> Cursor<K> {
         }
     }
 
-    /// The position of the selected item, and the visible ones in a list of `rows` rows.
+    /// Returns the position of the selected item, and the range of items that is visible in a list
+    /// of `rows` rows.
     pub(crate) fn visible<T>(
         &mut self,
         rows: usize,
@@ -163,7 +167,8 @@ impl<K: PartialEq> Cursor<K> {
         self.visible_below(0, rows, items, key)
     }
 
-    /// Like [`visible`](Self::visible), for a list whose first `fixed` items don't scroll. They are
+    /// Returns the position of the selected item and the visible range, like
+    /// [`visible`](Self::visible), for a list whose first `fixed` items don't scroll. They count
     /// neither in `rows` nor in the range.
     pub(crate) fn visible_below<T>(
         &mut self,

@@ -12,8 +12,8 @@ use rumormill_node::shared_sort::SharedSort;
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 
-/// Titles of earlier releases, which configurations may contain, with the columns that now have
-/// their content.
+/// Column titles of earlier releases, which configurations may still contain, each with the current
+/// title of that column.
 const FORMER_TITLES: [(&str, &str); 12] = [
     ("block", "block id"),
     ("tip", "height"),
@@ -29,13 +29,15 @@ const FORMER_TITLES: [(&str, &str); 12] = [
     ("last change", "remark"),
 ];
 
-/// Columns of the number after a centered bar, and of the shortest such bar.
+/// The width of the number after a centered bar.
 const CENTERED_NUMBER: usize = 5;
+/// The width of the shortest centered bar that is drawn.
 const MIN_CENTERED_BAR: usize = 7;
-/// Columns of a sparkline.
+/// The width of a sparkline in a table.
 pub(crate) const SPARKLINE: usize = 12;
 
-/// Which of the titles of a table a configuration means.
+/// Resolves a column name from a configuration, which may be a former title, to one of a table's
+/// `titles`.
 pub(crate) fn current_title(titles: &[&'static str], name: &str) -> Option<&'static str> {
     let current =
         FORMER_TITLES.iter().find(|(former, _)| *former == name).map(|(_, current)| *current);
@@ -48,13 +50,14 @@ pub(crate) fn current_title(titles: &[&'static str], name: &str) -> Option<&'sta
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Column {
     title: &'static str,
-    /// With width 0, the column is hidden.
+    /// The column's width in cells. A width of 0 hides it.
     pub width: usize,
-    /// Numbers and their titles are aligned to the right.
+    /// Whether the column holds numbers, which are right-aligned, as is its title.
     is_number: bool,
-    /// Columns with priority 0 are always shown, the others in this order as far as they fit.
+    /// The column's priority when space is short. Columns with priority 0 are always shown, and the
+    /// others in ascending order as far as they fit.
     priority: u8,
-    /// Whether the header shows the title.
+    /// Whether the table's header shows the column's title.
     has_title: bool,
 }
 
@@ -67,12 +70,12 @@ impl Column {
         Self { title, width, is_number: true, priority, has_title: true }
     }
 
-    /// For a column that is mostly empty, and explains itself.
+    /// Hides the column's title, for a column that is mostly empty and explains itself.
     pub(crate) const fn untitled(self) -> Self {
         Self { has_title: false, ..self }
     }
 
-    /// A cell in this column.
+    /// Creates a text cell in this column.
     pub(crate) fn cell<'a>(self, text: impl Into<Cow<'a, str>>, style: Style) -> Cell<'a> {
         Cell { column: self, content: Content::Text(text.into(), style) }
     }
@@ -81,7 +84,7 @@ impl Column {
         Cell { column: self, content: Content::Bar(value, max, style) }
     }
 
-    /// A text after a symbol.
+    /// Creates a cell with a symbol followed by a text.
     pub(crate) fn marked<'a>(
         self,
         symbol: (&'static str, Style),
@@ -91,7 +94,7 @@ impl Column {
         self.tagged(symbol, text, style, None)
     }
 
-    /// A text after a symbol, and a dim tag at the end of the column.
+    /// Creates a cell with a symbol, a text, and an optional dim tag at the end of the column.
     pub(crate) fn tagged<'a>(
         self,
         symbol: (&'static str, Style),
@@ -102,7 +105,8 @@ impl Column {
         Cell { column: self, content: Content::Marked { symbol, text: text.into(), style, tag } }
     }
 
-    /// A number between -100 and 100, after a bar if the column has room for one.
+    /// Creates a cell for a number between -100 and 100, after a bar centered on zero if the column
+    /// has room for one.
     pub(crate) const fn centered(self, value: f64, style: Style) -> Cell<'static> {
         Cell { column: self, content: Content::Centered(value, style) }
     }
@@ -112,7 +116,8 @@ impl Column {
     }
 }
 
-/// A cell, with the column that it defines: all rows of a table return the same columns.
+/// A table cell, together with the definition of its column. All rows of a table define the same
+/// columns.
 pub(crate) struct Cell<'a> {
     column: Column,
     content: Content<'a>,
@@ -120,7 +125,7 @@ pub(crate) struct Cell<'a> {
 
 enum Content<'a> {
     Text(Cow<'a, str>, Style),
-    /// A value and its maximum.
+    /// A bar that shows a value as a fraction of a maximum.
     Bar(f64, f64, Style),
     Marked {
         symbol: (&'static str, Style),
@@ -129,7 +134,7 @@ enum Content<'a> {
         tag: Option<&'static str>,
     },
     Centered(f64, Style),
-    /// Values and their maximum.
+    /// A sparkline of values, scaled to a maximum.
     Sparkline(Vec<u64>, u64, Style),
 }
 
@@ -152,10 +157,9 @@ pub(crate) fn fit<const N: usize>(
         if priority == 0 || needed <= free {
             free = free.saturating_sub(needed);
         } else {
-            columns
-                .iter_mut()
-                .filter(|column| column.priority == priority)
-                .for_each(|column| column.width = 0);
+            for column in columns.iter_mut().filter(|column| column.priority == priority) {
+                column.width = 0;
+            }
         }
     }
     (columns, free)
@@ -261,20 +265,20 @@ pub(crate) fn row<const N: usize>(
 /// row. The highest value comes first.
 pub(crate) type SortKey<F> = (usize, &'static str, F);
 
-/// What the user has chosen about a table: the order of its rows, a filter, and the columns.
+/// The user's settings for a table: the order of its rows, a filter, and the columns.
 #[derive(Clone)]
 pub(crate) struct Table {
-    /// Its name in the configuration.
+    /// The table's name in the configuration.
     pub name: &'static str,
     /// The titles of the columns that can be hidden.
     pub titles: &'static [&'static str],
     pub hidden: BTreeSet<&'static str>,
     pub filter: String,
     pub scroll: Scroll,
-    /// Positions and titles of the columns that it can be sorted by. The first one keeps the order
-    /// of the rows.
+    /// The positions and titles of the columns that the table can be sorted by. The first one keeps
+    /// the rows in their natural order.
     sort_columns: Vec<(usize, &'static str)>,
-    /// The selected one.
+    /// The index in `sort_columns` of the column that the table is sorted by.
     sort_key: usize,
     pub reversed: bool,
 }
@@ -286,11 +290,19 @@ impl Table {
         sort_keys: &[SortKey<F>],
     ) -> Self {
         let sort_columns = sort_keys.iter().map(|(column, title, _)| (*column, *title)).collect();
-        let (hidden, filter, scroll) = Default::default();
-        Self { name, titles, hidden, filter, scroll, sort_columns, sort_key: 0, reversed: false }
+        Self {
+            name,
+            titles,
+            hidden: BTreeSet::new(),
+            filter: String::new(),
+            scroll: Scroll::default(),
+            sort_columns,
+            sort_key: 0,
+            reversed: false,
+        }
     }
 
-    /// Takes over the columns and the order of another table of its kind.
+    /// Copies the hidden columns and the sort order from another table with the same name.
     pub(crate) fn arrange_like(&mut self, other: &Self) {
         if self.name == other.name {
             self.hidden.clone_from(&other.hidden);
@@ -315,29 +327,35 @@ impl Table {
     pub(crate) fn sort_by(&mut self, column: usize) {
         match self.sort_columns.iter().rposition(|(known, _)| *known == column) {
             Some(key) if key == self.sort_key => self.reversed = !self.reversed,
-            Some(key) => (self.sort_key, self.reversed) = (key, false),
+            Some(key) => {
+                self.sort_key = key;
+                self.reversed = false;
+            }
             None => {}
         }
     }
 
-    /// The position of the sorted column; `None` while the rows have their usual order.
+    /// Returns the position of the column that the table is sorted by, or `None` while the rows
+    /// have their usual order.
     pub(crate) fn sorted_column(&self) -> Option<usize> {
         (self.sort_key > 0 || self.reversed).then(|| self.sort_columns[self.sort_key].0)
     }
 
-    /// What the sorted column means: `behind: blocks that a node …`
+    /// Returns the glossary's explanation of the sort column, as in `behind: blocks that a node …`.
     pub(crate) fn explanation(&self) -> Option<String> {
         let (_, title) = self.sort_columns[self.sort_key];
         glossary::explain(title, title)
     }
 
-    /// `by height ▼`; `None` while the rows have their usual order.
+    /// Describes the sort order, as in `by height ▼`, or returns `None` while the rows have their
+    /// usual order.
     pub(crate) fn order(&self, set: GlyphSet) -> Option<String> {
         let arrow = if self.reversed { set.choose("▲", "^") } else { set.choose("▼", "v") };
         self.sorted_column().map(|_| format!("by {} {arrow}", self.sort_columns[self.sort_key].1))
     }
 
-    /// Equal rows keep their order, even if the table is reversed.
+    /// Sorts rows by the table's sort column. Rows with equal values keep their order, even if the
+    /// table is reversed.
     pub(crate) fn sort<F, R: Copy>(
         &self,
         keys: &[SortKey<F>],

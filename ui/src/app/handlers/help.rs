@@ -8,13 +8,14 @@ use crate::state::location::Overlay;
 use crate::views::help::Help;
 use crate::widgets::list::row_step;
 
-/// Whether the open help keeps an action from the view behind it, as it does those that move by
-/// rows.
+/// Returns whether the open help intercepts an action, so that the view behind it doesn't get it.
+/// The help also intercepts row movement, which is checked separately.
 pub(super) const fn takes(action: Action) -> bool {
     matches!(action, Action::Back | Action::NextPanel | Action::PreviousPanel)
 }
 
-/// The key for help opens the short one, goes on to the full one, and closes that.
+/// Opens, scrolls or closes the help. The help key opens the short help, then the full help, and
+/// then closes it.
 pub(crate) fn perform(action: Action, pages: &mut Pages, ui: &mut UiState) -> Outcome {
     if !ui.location.shows(Overlay::Help) {
         let can_filter = pages.view(ui).filter(ui).is_some();

@@ -4,15 +4,15 @@ use crate::keys::Action;
 use crate::panels::menu::{self, Entry};
 use crate::widgets::list::row_step;
 
-/// What an action leads to while the menu is open.
+/// The result of an action while the menu is open.
 pub(crate) enum Effect {
-    /// It has moved the selection.
+    /// The menu has handled the action by moving its selection, and nothing else happens.
     Nothing,
     Close,
     /// The menu closes, and this action is performed: the selected entry, or the one whose key was
     /// pressed.
     Perform(Action),
-    /// It has its usual effect, and the menu stays open.
+    /// The action is routed as usual, and the menu stays open.
     Elsewhere,
 }
 

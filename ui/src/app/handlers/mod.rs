@@ -16,43 +16,45 @@ pub(super) mod typing;
 
 use crate::keys::{Action, InputMode};
 
-/// Who performs an action. Unless it says otherwise, that is `perform` in the module of the same
-/// name.
+/// The component that handles an action. Unless a variant says otherwise, that is `perform` in the
+/// module of the same name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Handler {
-    /// Commands for the run that are the same in every view.
+    /// The handler for commands to the run that are the same in every view.
     Run,
-    /// Which moment of the run is shown, and how fast it goes on.
+    /// The handler for pausing, seeking and changing the speed of the run.
     Playback,
-    /// Which screen is open, and which of its panels has the focus.
+    /// The handler for switching screens and moving the focus between panels.
     Pages,
-    /// The selected row of the panel with the focus:
+    /// The handler for moving the selected row in the focused panel:
     /// [`Pages::move_selection`](pages::Pages::move_selection).
     Rows,
     Help,
-    /// The data in the views.
+    /// The handler for the data in the views: copying, resetting counters, and choosing the network
+    /// or diagram.
     Contents,
-    /// The order and the columns of a table.
+    /// The handler for sorting a table and choosing its columns.
     Table,
-    /// Whatever depends on the open view: [`View::perform`](crate::views::View::perform). Views
-    /// pass the keys of faults on to `input::fault_keys`, with what they have selected.
+    /// The handler for actions that depend on the open view:
+    /// [`View::perform`](crate::views::View::perform). Views pass the keys of faults on to
+    /// `input::fault_keys`, with what they have selected.
     View,
-    /// A command, a filter or a rumor.
+    /// The handler for typing a command, a filter or a rumor.
     Typing,
     PopUp,
     /// Opens the list of problems, which then gets every action first.
     Problems,
-    /// The same for the menu.
+    /// Opens the menu, which then gets every action first.
     Menu,
-    /// The same for the picker.
+    /// Opens the preset picker, which then gets every action first.
     Picker,
-    /// The action has had its effect before it is routed.
+    /// No handler, because the action has already taken effect before it is routed.
     Nobody,
 }
 
 impl Handler {
-    /// What covers the views takes the actions that it has a use for. All others have one handler
-    /// each.
+    /// Returns the handler for an action. An open pop-up or help screen intercepts the actions that
+    /// it can use, and every other action has one fixed handler.
     pub(super) fn of(action: Action, mode: InputMode) -> Self {
         let usual = Self::usual(action);
         match mode {

@@ -22,7 +22,7 @@ use rumormill_scenario::values::shell;
 use std::collections::BTreeMap;
 
 pub(crate) struct Pages {
-    /// In the order of [`ViewId::ALL`].
+    /// The page of each view, in the order of [`ViewId::ALL`].
     views: Vec<Page>,
     diagram: Page,
     conversation: Page,
@@ -30,7 +30,7 @@ pub(crate) struct Pages {
     pub help: Help,
     pub problems: Problems,
     pub menu: Menu,
-    /// Rows of the panel with the focus in the last frame.
+    /// The height in rows of the focused panel in the last frame, which is the distance for paging.
     pub rows: u16,
 }
 
@@ -50,7 +50,8 @@ impl Default for Pages {
 }
 
 impl Pages {
-    /// `columns` has those that the user has chosen, by the name of their table.
+    /// Creates the pages of all views. `columns` lists the columns that the user has chosen, by the
+    /// name of their table.
     pub(crate) fn new(columns: &BTreeMap<String, Vec<String>>, ui: &UiState) -> Self {
         let mut pages = Self::default();
         for table in pages.views.iter_mut().filter_map(|page| page.view.table(ui)) {
@@ -61,7 +62,7 @@ impl Pages {
         pages
     }
 
-    /// The page of the open screen.
+    /// Returns the page of the open screen.
     fn page(&mut self, ui: &UiState) -> &mut Page {
         match ui.screen() {
             Screen::Conversation(_) => &mut self.conversation,
@@ -71,7 +72,7 @@ impl Pages {
         }
     }
 
-    /// The view on that page.
+    /// Returns the view that draws the open screen.
     pub(crate) fn view(&mut self, ui: &UiState) -> &mut dyn View {
         &mut *self.page(ui).view
     }
@@ -122,14 +123,15 @@ impl Pages {
         view.focused(ui);
     }
 
-    /// The panel with the focus can lose what it shows.
+    /// Moves the focus on if the focused panel is no longer shown.
     pub(crate) fn keep_focus_visible(&mut self, ui: &mut UiState) {
         if !self.view(ui).has_panel(ui, ui.focus()) {
             self.move_focus(1, ui);
         }
     }
 
-    /// The filter of the panel with the focus, or the search of the help, which is for all keys.
+    /// Returns the filter text of the focused panel. If the help is open, switches it to the full
+    /// list of keys and returns its search text.
     pub(super) fn filter(&mut self, ui: &UiState) -> Option<&mut String> {
         if ui.location.shows(Overlay::Help) {
             self.help.is_full = true;
@@ -138,7 +140,8 @@ impl Pages {
         self.view(ui).filter(ui)
     }
 
-    /// Goes back in a view that has nothing of its own to close.
+    /// Goes back one step in a view that has nothing of its own to close: clears the filter, or
+    /// else resets the focus, or else leaves the screen.
     pub(crate) fn back(&mut self, ui: &mut UiState) -> Outcome {
         match self.view(ui).filter(ui) {
             Some(filter) if !filter.is_empty() => filter.clear(),
@@ -171,7 +174,8 @@ impl Pages {
         Outcome::Nothing
     }
 
-    /// Goes back as far as `pop` leads.
+    /// Leaves one or more screens by applying `pop` to the screen stack, and resumes the screen
+    /// below.
     pub(crate) fn leave(&mut self, pop: fn(&mut Location), ui: &mut UiState) -> Outcome {
         pop(&mut ui.location);
         // A view may have been opened before the run turned out to be a single node.
@@ -184,7 +188,8 @@ impl Pages {
     }
 }
 
-/// Whether the Cluster view is shown for one node, which no others can join.
+/// Returns whether the Cluster view is open although the run has only one node, which no others can
+/// join.
 pub(crate) fn has_nothing_to_compare(ui: &UiState) -> bool {
     let is_alone = ui.snapshot.nodes.len() == 1 && !ui.host.abilities.joining;
     is_alone && matches!(ui.screen(), Screen::View(ViewId::Cluster))

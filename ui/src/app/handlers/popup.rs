@@ -30,8 +30,8 @@ pub(crate) fn perform(
     Outcome::Nothing
 }
 
-/// A pop-up is the form for a payment, has the details of a command, or chooses what its view
-/// shows.
+/// Applies a confirmed pop-up: submits a payment form, sends the pop-up's command, or passes its
+/// choices to the view.
 fn submit(popup: &PopUp, view: &mut dyn View, ui: &UiState) -> Result<Outcome, Mistake> {
     if popup.is_form {
         return payment::submit(popup, ui);

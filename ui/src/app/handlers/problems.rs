@@ -9,16 +9,16 @@ use crate::views::logs::is_watched_and_down;
 use crate::widgets::list::row_step;
 use rumormill_scenario::state::model::{Problem, ProblemKind, Subject};
 
-/// What an action is for while the list is open.
+/// How an action is handled while the list of problems is open.
 #[derive(Clone, Copy)]
 pub(crate) enum Purpose {
     Close,
-    /// It moves in the list, or copies from it.
+    /// The action moves the selection in the list of problems, or copies from it.
     List,
-    /// It has its usual effect, and the list stays open.
+    /// The action has its usual effect, and the list of problems stays open.
     Elsewhere,
-    /// It closes the list, and applies to the subject of the selected problem. So the keys that a
-    /// problem names never apply to another node.
+    /// The action closes the list of problems and applies to the subject of the selected one, so
+    /// the keys that a problem suggests never act on another node.
     Subject,
 }
 
@@ -36,12 +36,14 @@ impl Purpose {
     }
 }
 
-/// The view in which the keys work that problems name.
+/// Returns the view in which the keys that problems suggest work: Node for a single node, and
+/// otherwise Cluster.
 pub(crate) fn home(ui: &UiState) -> ViewId {
     if ui.is_single() { ViewId::Node } else { ViewId::Cluster }
 }
 
-/// Performs an action for the [list](Purpose::List).
+/// Moves the selection in the list of problems, or copies the selected problem. See
+/// [`Purpose::List`].
 pub(crate) fn perform(
     action: Action,
     list: &mut Problems,

@@ -32,8 +32,8 @@ pub(crate) fn perform(action: Action, view: &dyn View, ui: &UiState) -> Outcome 
     }
 }
 
-/// Replaces what the user has typed for an address by the one that it stands for, if the dashboard
-/// knows it.
+/// Replaces a name that the user typed in a connect or forget command with the address that it
+/// stands for, if the dashboard knows it.
 pub(crate) fn with_known_address(mut command: HostCommand, ui: &UiState) -> HostCommand {
     if let HostCommand::Node(_, NodeRequest::Connect { address } | NodeRequest::Forget { address }) =
         &mut command
@@ -44,7 +44,8 @@ pub(crate) fn with_known_address(mut command: HostCommand, ui: &UiState) -> Host
     command
 }
 
-/// Whether a command is what nodes are marked for.
+/// Returns whether a command acts on the nodes that the user has marked, so that the marks are
+/// cleared afterwards.
 pub(crate) const fn uses_up_marks(command: &HostCommand) -> bool {
     let HostCommand::Fault(FaultRequest::Inject(fault)) = command else {
         return matches!(
@@ -55,10 +56,10 @@ pub(crate) const fn uses_up_marks(command: &HostCommand) -> bool {
     matches!(fault.kind, Fault::Connect { .. } | Fault::Unlink { .. } | Fault::Partition { .. })
 }
 
-/// Tells the run when the user opens or leaves the messages on a link.
+/// A tracker that tells the run when the user starts or stops viewing the messages on a link.
 #[derive(Default)]
 pub(crate) struct Listener {
-    /// The node and the peer that the run was last asked for.
+    /// The link whose messages the run was last asked for, as a node's index and its peer.
     link: Option<(u32, String)>,
 }
 

@@ -17,7 +17,7 @@ use ratatui::layout::Rect;
 use rumormill_scenario::state::model::Answer;
 
 enum Text {
-    /// Its line is in [`Typing::command_line`].
+    /// A `:` command is being typed. Its text is in [`Typing::command_line`].
     Command,
     Filter(InputLine),
     Rumor(RumorLine),
@@ -26,7 +26,7 @@ enum Text {
 #[derive(Default)]
 pub(crate) struct Typing {
     text: Option<Text>,
-    /// It keeps its history between commands.
+    /// The `:` command line, which keeps its history between commands.
     pub command_line: CommandLine,
 }
 
@@ -43,8 +43,8 @@ impl Typing {
         })
     }
 
-    /// Opens the line for rumors in the Node view, which has to be shown. A filter of its panel
-    /// would hide them.
+    /// Opens the input line for rumors in the Node view, which must already be open. Clears the
+    /// panel's filter, which would hide them.
     pub(crate) fn open_rumor_line(&mut self, pages: &mut Pages, ui: &mut UiState) {
         ui.set_focus(node::RELAYS);
         if let Some(filter) = pages.filter(ui) {
@@ -53,7 +53,7 @@ impl Typing {
         self.text = Some(Text::Rumor(RumorLine::default()));
     }
 
-    /// The rumor that the user is typing, which its panel draws.
+    /// Returns the rumor that the user is typing, if any, for its panel to draw.
     pub(crate) const fn rumor_line(&self) -> Option<&InputLine> {
         match &self.text {
             Some(Text::Rumor(rumor)) => Some(&rumor.line),
@@ -100,7 +100,7 @@ impl Typing {
         Outcome::Nothing
     }
 
-    /// Inserts all of a text, or says why it inserts nothing.
+    /// Inserts a text at the cursor of the open input, or rejects all of it if it is too long.
     pub(crate) fn insert(&mut self, text: &str, pages: &mut Pages, ui: &UiState) -> Outcome {
         let mut fits = true;
         self.edit(pages, ui, &mut |line| fits = line.insert(text));
@@ -137,12 +137,12 @@ impl Typing {
         outcome
     }
 
-    /// Leaves the input. A filter stays as it is.
+    /// Closes the text input. A filter stays in effect.
     pub(crate) fn close(&mut self) {
         self.text = None;
     }
 
-    /// Draws the last line, and the candidates for a command over the page.
+    /// Draws the open text input in the last line, and a command's completions over the page.
     pub(crate) fn draw(
         &self,
         ctx: &mut RenderContext<'_>,

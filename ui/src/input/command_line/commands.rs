@@ -44,7 +44,7 @@ fn send(command: HostCommand) -> Result<Outcome, String> {
     Ok(Outcome::Send(command))
 }
 
-/// Without a node, a command applies to the selected one.
+/// All `:` commands. A command that names no node applies to the selected one.
 pub(super) const COMMANDS: &[Command] = &[
     command(
         "kill",
@@ -389,7 +389,7 @@ pub(super) const COMMANDS: &[Command] = &[
     command("quit", "", Requires::Nothing, "ends the run", |_| Ok(Outcome::Perform(Action::Quit))),
 ];
 
-/// What people type for a command that has another name here.
+/// Words that people try for a command, each with the command's actual name.
 const OTHER_NAMES: [(&str, &str); 9] = [
     ("heal", "undo"),
     ("split", "partition"),
@@ -402,7 +402,7 @@ const OTHER_NAMES: [(&str, &str); 9] = [
     ("say", "publish"),
 ];
 
-/// The fixed words among the arguments of a command.
+/// Returns the keywords that a command accepts as arguments, such as `on` and `off`.
 pub(super) fn words_of(command: &str) -> Vec<&'static str> {
     match command {
         "misbehave" => Misconduct::VARIANTS.iter().map(|how| how.into_str()).collect(),
@@ -411,7 +411,7 @@ pub(super) fn words_of(command: &str) -> Vec<&'static str> {
     }
 }
 
-/// The command that the user probably meant by an unknown word.
+/// Returns the command that the user probably meant by an unknown word.
 pub(super) fn meant_command(word: &str, ui: &UiState) -> Option<&'static Command> {
     let (_, name) = OTHER_NAMES.iter().find(|(other, _)| *other == word)?;
     COMMANDS

@@ -11,17 +11,17 @@ use crate::state::input_line::InputLine;
 use crate::state::location::Screen;
 use crate::state::{RenderContext, UiState};
 use crate::view_id::ViewId;
-use commands::{COMMANDS, meant_command, words_of};
+use commands::{COMMANDS, Command, meant_command, words_of};
 use ratatui::layout::Rect;
 use rumormill_scenario::state::model::{ChainBlock, HostCommand, PlaybackRequest};
 use rumormill_scenario::values::{self, format};
 
-/// Candidates listed above the command line.
+/// The maximum number of completions listed above the command line.
 const MAX_CANDIDATES: usize = 8;
-/// Commands that can be recalled.
+/// The maximum number of commands in the command line's history.
 const MAX_HISTORY: usize = 100;
 
-/// A block by its height or the start of its id, the newest one first.
+/// Finds a block by its height or by a prefix of its id, preferring the newest.
 fn find_block<'a>(text: &str, ui: &'a UiState) -> Option<&'a ChainBlock> {
     let text = text.trim_start_matches('#');
     let height: Option<u64> = text.parse().ok();
@@ -30,8 +30,8 @@ fn find_block<'a>(text: &str, ui: &'a UiState) -> Option<&'a ChainBlock> {
     by_height.or_else(|| blocks().find(|block| starts_id(text, &block.id)))
 }
 
-/// Drops the colon with which the manual writes a command. That of a node's name, such as `:8081`,
-/// stays.
+/// Strips the leading colon with which the manual writes commands. The colon of a node's name, such
+/// as `:8081`, stays.
 pub(crate) fn without_prompt(text: &str) -> &str {
     match text.trim_start().strip_prefix(':') {
         Some(command) if command.starts_with(char::is_alphabetic) => command,
@@ -39,42 +39,19 @@ pub(crate) fn without_prompt(text: &str) -> &str {
     }
 }
 
-/// Carries out what was typed.
+/// Runs a line that was typed on the command line: a command, or a view, node, peer, block or time
+/// to go to.
 ///
 /// # Errors
-/// A message for the user.
+/// Returns a message for the user if the line is invalid.
 pub(crate) fn run(text: &str, ui: &mut UiState) -> Result<Outcome, String> {
     let mut words = without_prompt(text).split_whitespace();
     let Some(first) = words.next() else { return Ok(Outcome::Nothing) };
     let words: Vec<&str> = words.collect();
     if let Some(command) = COMMANDS.iter().find(|command| command.name == first) {
-        if !command.requires.is_met(ui.key_context()) {
-            return Err(format!(
-                "{first} is not available in this run: {}",
-                command.requires.reason(ui.key_context())
-            ));
-        }
-        let mut arguments = Arguments::new(words, ui);
-        let effect = (command.parse)(&mut arguments);
-        return Err(match (effect, arguments.mistake(), arguments.words.first()) {
-            // The word may have been meant as what else is missing.
-            (Err(error), Some((_, word)), _) if !words_of(first).is_empty() => {
-                format!("{}; {error}", Kind::Word.explain(word, ui))
-            }
-            (Err(error), Some((kind @ (Kind::Node | Kind::Topology), word)), _) => {
-                format!("{}; {error}", kind.explain(word, ui))
-            }
-            (_, Some((kind, word)), _) => kind.explain(word, ui),
-            (Ok(_), _, Some(word)) if first == "pause" => {
-                format!("pause pauses the run; for a node, use pause-node {word}")
-            }
-            (Ok(_), _, Some(word)) => format!(
-                "unexpected argument '{word}'; usage: {} {}",
-                command.name, command.arguments
-            ),
-            (effect, ..) => return effect,
-        });
+        return run_command(command, words, ui);
     }
+
     if let Some(command) = meant_command(first, ui)
         && find_node(first, ui).is_none()
         && find_peer(first, ui).is_none()
@@ -84,118 +61,231 @@ pub(crate) fn run(text: &str, ui: &mut UiState) -> Result<Outcome, String> {
             command.name, command.help
         ));
     }
-    let open = |view| Ok(Outcome::open_view(view));
     if !words.is_empty() {
         return Err(format!("unknown command '{first}'; press Tab to list all commands"));
     }
-    if let Some(view) = ViewId::find(first) {
-        return open(view);
-    }
-    if let (Some(at), Some(_)) = (values::parse_moment(first), &ui.snapshot.recording) {
-        return Ok(Outcome::Send(HostCommand::Playback(PlaybackRequest::Seek(at))));
-    }
-    if let Some(node) = find_node(first, ui) {
-        ui.select_node(node);
-        return open(ViewId::Node);
-    }
-    if let Some(connection) = find_peer(first, ui).map(|peer| peer.connection) {
-        ui.select_connection(connection);
-        return open(ViewId::Peers);
-    }
-    if let Some(block) = find_block(first, ui).map(|block| block.id.clone()) {
-        return Ok(Outcome::Open(Screen::ChainAt(block)));
-    }
-    Err(format!("there is no command, view, node, peer or block '{first}'"))
+    go_to(first, ui)
 }
 
-/// A text to complete the command line with, and its meaning.
+/// Parses the arguments of a command. A word that is left over is an error, and a mistyped word is
+/// reported in preference to the argument that is missing because of it.
+fn run_command(command: &Command, words: Vec<&str>, ui: &UiState) -> Result<Outcome, String> {
+    let name = command.name;
+    if !command.requires.is_met(ui.key_context()) {
+        let reason = command.requires.reason(ui.key_context());
+        return Err(format!("{name} is not available in this run: {reason}"));
+    }
+
+    let mut arguments = Arguments::new(words, ui);
+    let result = (command.parse)(&mut arguments);
+    if let Some((kind, word)) = arguments.mistake() {
+        return Err(match result {
+            // The word may have been meant as another argument that is missing.
+            Err(error) if !words_of(name).is_empty() => {
+                format!("{}; {error}", Kind::Word.explain(word, ui))
+            }
+            Err(error) if matches!(kind, Kind::Node | Kind::Topology) => {
+                format!("{}; {error}", kind.explain(word, ui))
+            }
+            _ => kind.explain(word, ui),
+        });
+    }
+
+    let outcome = result?;
+    match arguments.words.first() {
+        None => Ok(outcome),
+        Some(word) if name == "pause" => {
+            Err(format!("pause pauses the run; for a node, use pause-node {word}"))
+        }
+        Some(word) => {
+            Err(format!("unexpected argument '{word}'; usage: {name} {}", command.arguments))
+        }
+    }
+}
+
+/// Goes to the view, time in a replay, node, peer or block that a single word names.
+fn go_to(target: &str, ui: &mut UiState) -> Result<Outcome, String> {
+    if let Some(view) = ViewId::find(target) {
+        return Ok(Outcome::open_view(view));
+    }
+    if let (Some(at), Some(_)) = (values::parse_moment(target), &ui.snapshot.recording) {
+        return Ok(Outcome::Send(HostCommand::Playback(PlaybackRequest::Seek(at))));
+    }
+    if let Some(node) = find_node(target, ui) {
+        ui.select_node(node);
+        return Ok(Outcome::open_view(ViewId::Node));
+    }
+    if let Some(connection) = find_peer(target, ui).map(|peer| peer.connection) {
+        ui.select_connection(connection);
+        return Ok(Outcome::open_view(ViewId::Peers));
+    }
+    if let Some(block) = find_block(target, ui).map(|block| block.id.clone()) {
+        return Ok(Outcome::Open(Screen::ChainAt(block)));
+    }
+    Err(format!("there is no command, view, node, peer or block '{target}'"))
+}
+
+/// A completion for the command line: the completed text, and its description.
 type Candidate = (String, String);
 
+/// Returns the completions for the last word of `text`.
 fn candidates(text: &str, ui: &UiState) -> Vec<Candidate> {
     let start = text.rfind(' ').map_or(0, |space| space + 1);
     let (before, word) = text.split_at(start);
-    let starts =
-        |name: &str| name.get(..word.len()).is_some_and(|start| start.eq_ignore_ascii_case(word));
-    let nodes = ui.snapshot.nodes.iter().filter(|node| starts(&node.name));
-    let nodes = nodes.map(|node| (format!("{before}{}", node.name), node.address.clone()));
-    let is_payment = before.split(' ').next() == Some("pay");
-    let peers = match ui.selected_node() {
-        Some(node) if !is_payment => node.peers.iter().collect(),
-        _ => payable_peers(ui),
-    };
-    let peers = peers.into_iter().filter(|peer| peer.node.is_none() && starts(&peer.name));
-    let peers =
-        peers.map(|peer| (format!("{before}{}", peer.name), format!("peer {}", peer.address)));
-    if !before.trim().is_empty() {
-        let command = COMMANDS.iter().find(|command| text.split(' ').next() == Some(command.name));
-        let usage = command
-            .map(|command| (text.to_owned(), format!("{} {}", command.name, command.arguments)));
-        let takes_node = command.is_some_and(|command| command.arguments.contains("NODE"));
-        let takes_peer =
-            is_payment || command.is_some_and(|command| command.arguments.contains("PEER"));
-        let takes_ban = command.is_some_and(|command| command.name == "unban");
-        let bans = ui
-            .selected_node()
-            .into_iter()
-            .flat_map(|node| &node.bans)
-            .filter(|ban| takes_ban && starts(&ban.name));
-        let bans = bans.map(|ban| {
-            (format!("{before}{}", ban.name), format!("banned: {}", format::offense(&ban.reason)))
-        });
-        let forgets = command.is_some_and(|command| command.name == "forget");
-        let absent = ui
-            .selected_node()
-            .into_iter()
-            .flat_map(|node| &node.absent_peers)
-            .filter(|peer| forgets && starts(&peer.address));
-        let absent =
-            absent.map(|peer| (format!("{before}{}", peer.address), "not connected".to_owned()));
-        let names = nodes
-            .filter(|_| takes_node)
-            .chain(peers.filter(|_| takes_peer))
-            .filter(|_| !word.is_empty());
-        let fixed = words_of(command.map_or("", |command| command.name))
-            .into_iter()
-            .filter(|word| starts(word));
-        let names = fixed
-            .map(|word| (format!("{before}{word}"), String::new()))
-            .chain(names)
-            .chain(bans)
-            .chain(absent);
-        return names.take(MAX_CANDIDATES - 1).chain(usage).collect();
+    let completer = Completer { before, word, ui };
+    if before.trim().is_empty() { completer.first_word() } else { completer.argument() }
+}
+
+/// A search for the completions of the last word on the command line.
+struct Completer<'a> {
+    /// The text before the word that is being completed, including the space between them.
+    before: &'a str,
+    /// The part of the word that has been typed so far.
+    word: &'a str,
+    ui: &'a UiState,
+}
+
+impl Completer<'_> {
+    /// Completes the first word, which is a command or something to go to.
+    fn first_word(&self) -> Vec<Candidate> {
+        let mut found = self.commands();
+        if self.word.is_empty() {
+            return found;
+        }
+
+        for view in ViewId::ALL.iter() {
+            if self.matches(view.name()) {
+                found.push((view.name().to_lowercase(), "view".to_owned()));
+            }
+        }
+        found.extend(self.nodes());
+        found.extend(self.peers());
+        found.extend(self.blocks());
+        found.truncate(MAX_CANDIDATES);
+        found
     }
-    let commands = COMMANDS
-        .iter()
-        .filter(|command| command.requires.is_met(ui.key_context()) && starts(command.name));
-    let commands = commands.chain(meant_command(word, ui));
-    let commands = commands.map(|command| match command.arguments {
-        "" => (command.name.to_owned(), command.help.to_owned()),
-        // With a space, so that the arguments can be typed.
-        arguments => (format!("{} ", command.name), format!("{arguments}: {}", command.help)),
-    });
-    let views = ViewId::ALL.iter().map(|view| view.name()).filter(|name| starts(name));
-    let views = views.map(|name| (name.to_lowercase(), "view".to_owned()));
-    if word.is_empty() {
-        return commands.collect();
+
+    /// Completes an argument of a command. The last entry shows the command's usage.
+    fn argument(&self) -> Vec<Candidate> {
+        let name = self.command_name();
+        let Some(command) = COMMANDS.iter().find(|command| command.name == name) else {
+            return Vec::new();
+        };
+
+        let mut found = Vec::new();
+        for keyword in words_of(name) {
+            if self.matches(keyword) {
+                found.push(self.candidate(keyword, String::new()));
+            }
+        }
+        if !self.word.is_empty() {
+            if command.arguments.contains("NODE") {
+                found.extend(self.nodes());
+            }
+            if name == "pay" || command.arguments.contains("PEER") {
+                found.extend(self.peers());
+            }
+        }
+        match name {
+            "unban" => found.extend(self.bans()),
+            "forget" => found.extend(self.absent_addresses()),
+            _ => {}
+        }
+
+        found.truncate(MAX_CANDIDATES - 1);
+        found.push(self.candidate(self.word, format!("{name} {}", command.arguments)));
+        found
     }
-    let blocks = ui
-        .snapshot
-        .chain
-        .iter()
-        .rev()
-        .filter(|block| starts(&block.id) || starts(&block.height.to_string()));
-    let blocks = blocks.map(|block| (block.id.clone(), format!("block {}", block.height)));
-    commands.chain(views).chain(nodes).chain(peers).chain(blocks).take(MAX_CANDIDATES).collect()
+
+    fn command_name(&self) -> &str {
+        self.before.split(' ').next().unwrap_or_default()
+    }
+
+    /// Returns whether `name` starts with the typed word, ignoring case.
+    fn matches(&self, name: &str) -> bool {
+        name.get(..self.word.len()).is_some_and(|start| start.eq_ignore_ascii_case(self.word))
+    }
+
+    fn candidate(&self, word: &str, description: String) -> Candidate {
+        (format!("{}{word}", self.before), description)
+    }
+
+    fn commands(&self) -> Vec<Candidate> {
+        let context = self.ui.key_context();
+        COMMANDS
+            .iter()
+            .filter(|command| command.requires.is_met(context) && self.matches(command.name))
+            .chain(meant_command(self.word, self.ui))
+            .map(|command| match command.arguments {
+                "" => (command.name.to_owned(), command.help.to_owned()),
+                // With a space, so that the arguments can be typed.
+                arguments => {
+                    (format!("{} ", command.name), format!("{arguments}: {}", command.help))
+                }
+            })
+            .collect()
+    }
+
+    fn nodes(&self) -> Vec<Candidate> {
+        let nodes = self.ui.snapshot.nodes.iter().filter(|node| self.matches(&node.name));
+        nodes.map(|node| self.candidate(&node.name, node.address.clone())).collect()
+    }
+
+    /// Completes the names of peers that aren't nodes of the run. A payment can also go to a peer
+    /// that has left.
+    fn peers(&self) -> Vec<Candidate> {
+        let peers = match self.ui.selected_node() {
+            Some(node) if self.command_name() != "pay" => node.peers.iter().collect(),
+            _ => payable_peers(self.ui),
+        };
+        peers
+            .into_iter()
+            .filter(|peer| peer.node.is_none() && self.matches(&peer.name))
+            .map(|peer| self.candidate(&peer.name, format!("peer {}", peer.address)))
+            .collect()
+    }
+
+    fn bans(&self) -> Vec<Candidate> {
+        let Some(node) = self.ui.selected_node() else { return Vec::new() };
+        node.bans
+            .iter()
+            .filter(|ban| self.matches(&ban.name))
+            .map(|ban| {
+                self.candidate(&ban.name, format!("banned: {}", format::offense(&ban.reason)))
+            })
+            .collect()
+    }
+
+    fn absent_addresses(&self) -> Vec<Candidate> {
+        let Some(node) = self.ui.selected_node() else { return Vec::new() };
+        node.absent_peers
+            .iter()
+            .filter(|peer| self.matches(&peer.address))
+            .map(|peer| self.candidate(&peer.address, "not connected".to_owned()))
+            .collect()
+    }
+
+    /// Completes a block by its id or height, the newest first.
+    fn blocks(&self) -> Vec<Candidate> {
+        let newest_first = self.ui.snapshot.chain.iter().rev();
+        newest_first
+            .filter(|block| self.matches(&block.id) || self.matches(&block.height.to_string()))
+            .take(MAX_CANDIDATES)
+            .map(|block| (block.id.clone(), format!("block {}", block.height)))
+            .collect()
+    }
 }
 
 #[derive(Default)]
 pub(crate) struct CommandLine {
     line: InputLine,
-    /// What was typed before it was completed, and the position of the candidate.
+    /// The state of tab completion: the text as it was typed, and the position of the chosen
+    /// completion.
     candidate: Option<(String, usize)>,
-    /// Earlier commands, the latest last.
+    /// The history of entered commands, oldest first.
     history: Vec<String>,
-    /// What was typed before a command was recalled, and the position of that command.
+    /// The state of browsing the history: the text that was typed before, and the position of the
+    /// recalled command.
     recalled: Option<(String, usize)>,
 }
 
@@ -204,7 +294,7 @@ impl CommandLine {
         &self.line
     }
 
-    /// Begins a new command.
+    /// Clears the line for a new command, keeping the history.
     pub(crate) fn clear(&mut self) {
         *self = Self { history: std::mem::take(&mut self.history), ..Self::default() };
     }
@@ -214,8 +304,8 @@ impl CommandLine {
         self.candidate = None;
     }
 
-    /// Adds the command to the history, also if it is wrong, so that it can be corrected. Returns
-    /// it.
+    /// Returns the typed command and adds it to the history, even if it is invalid, so that it can
+    /// be corrected.
     pub(crate) fn accept(&mut self) -> &str {
         let text = self.line.text().trim();
         if !text.is_empty() {
@@ -233,8 +323,8 @@ impl CommandLine {
             .take()
             .unwrap_or_else(|| (self.line.text().to_owned(), self.history.len()));
         let position = if previous { position.saturating_sub(1) } else { position + 1 };
-        (self.line, self.candidate) =
-            (InputLine::new(self.history.get(position).unwrap_or(&typed)), None);
+        self.line = InputLine::new(self.history.get(position).unwrap_or(&typed));
+        self.candidate = None;
         self.recalled = (position < self.history.len()).then_some((typed, position));
     }
 
@@ -242,7 +332,7 @@ impl CommandLine {
         self.candidate.as_ref().map_or(self.line.text(), |(typed, _)| typed)
     }
 
-    /// Replaces the text by the next or previous candidate.
+    /// Replaces the text with the next or previous tab completion.
     pub(crate) fn complete(&mut self, ui: &UiState, forward: bool) {
         let typed = self.typed().to_owned();
         let candidates = candidates(&typed, ui);
@@ -258,7 +348,7 @@ impl CommandLine {
         }
     }
 
-    /// Lists the candidates at the lower edge of the page.
+    /// Draws the list of completions at the lower edge of the page.
     pub(crate) fn draw(&self, ctx: &mut RenderContext<'_>, area: Rect) {
         let candidates = candidates(self.typed(), ctx.ui);
         let rows = (candidates.len() as u16 + 2).min(area.height);

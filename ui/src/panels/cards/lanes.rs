@@ -5,7 +5,8 @@ use rumormill_scenario::state::model::{BlockPlace, ChainBlock};
 use std::cmp::Reverse;
 use std::ops::RangeInclusive;
 
-/// What decides the order of the lanes: public blocks come before secret ones, and stale ones last.
+/// The sort key for the lanes of blocks: public blocks come before secret ones, and stale ones
+/// last.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Rank {
     Shared,
@@ -23,8 +24,8 @@ fn rank(block: &ChainBlock) -> Rank {
     }
 }
 
-/// The lane of each block. On a chain with several streams, each stream has a lane, and blocks
-/// beside the main chain have none.
+/// Returns the lane (the row of cards) of each block. On a chain with several streams, each stream
+/// has a lane, and blocks off the main chain have none.
 pub(super) fn lanes(blocks: &[ChainBlock]) -> Vec<Option<usize>> {
     if blocks.iter().any(|block| block.stream > 0) {
         let mut taken = None;
@@ -37,7 +38,7 @@ pub(super) fn lanes(blocks: &[ChainBlock]) -> Vec<Option<usize>> {
     of_branches(blocks).into_iter().map(Some).collect()
 }
 
-/// The lane of each block by its branch alone.
+/// Returns the lane (the row of cards) of each block by its branch alone, ignoring streams.
 pub(crate) fn of_branches(blocks: &[ChainBlock]) -> Vec<usize> {
     let mut lanes = vec![0; blocks.len()];
     let mut taken: Vec<(usize, RangeInclusive<u64>)> = Vec::new();
@@ -50,14 +51,16 @@ pub(crate) fn of_branches(blocks: &[ChainBlock]) -> Vec<usize> {
             |lane: &usize| taken.iter().all(|(other, used)| other != lane || !overlaps(used));
         // The first lane is for what the honest nodes follow.
         let lane = (usize::from(rank >= Rank::Secret)..).find(is_free).unwrap_or_default();
-        run.into_iter().for_each(|position| lanes[position] = lane);
+        for position in run {
+            lanes[position] = lane;
+        }
         taken.push((lane, heights));
     }
     lanes
 }
 
-/// Successive blocks of the same rank, each run from its highest block down. They are sorted by
-/// rank, and the highest come first.
+/// Groups blocks into runs of ancestors with the same rank, as positions from the highest block
+/// down. The runs are sorted by rank, and then by height, highest first.
 fn runs(blocks: &[ChainBlock]) -> Vec<(Rank, Vec<usize>)> {
     let mut is_used = vec![false; blocks.len()];
     let mut runs = Vec::new();

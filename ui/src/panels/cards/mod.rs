@@ -16,18 +16,19 @@ use rumormill_scenario::state::diagnosis::block_time;
 use rumormill_scenario::state::model::{BlockPlace, ChainBlock, Node};
 use rumormill_scenario::values::format;
 
-/// Columns of a card, and of the gap before it.
+/// The width of a block's card, in columns.
 const CARD: u16 = 12;
+/// The number of columns between two cards, which hold the connector line.
 const GAP: u16 = 1;
-/// Most rows of a card. It has fewer where the branches need the room.
+/// The maximum height of a block's card, in rows. Cards are lower where the branches need the room.
 const ROWS: u16 = 4;
 const MAX_LANES: usize = 3;
 
-/// The blocks that fit into a width.
+/// The viewport of the chain cards: the newest blocks that fit into the panel's width.
 struct Window<'a> {
     blocks: &'a [ChainBlock],
     lanes: Vec<Option<usize>>,
-    /// Height of the first column.
+    /// The block height shown in the leftmost column of cards.
     first: u64,
 }
 
@@ -46,7 +47,7 @@ impl<'a> Window<'a> {
         }
     }
 
-    /// The blocks that have a lane, with it.
+    /// Returns each block that has a visible lane (a row of cards), together with that lane.
     fn placed(&self) -> impl Iterator<Item = (&'a ChainBlock, usize)> {
         self.blocks
             .iter()
@@ -54,8 +55,8 @@ impl<'a> Window<'a> {
             .filter_map(|(block, lane)| Some((block, lane.filter(|lane| *lane < MAX_LANES)?)))
     }
 
-    /// The number of lanes with a visible block, or with the tip of a branch that has fallen behind
-    /// the first column.
+    /// Returns the number of lanes that have a visible block, or the tip of a branch that has
+    /// scrolled out on the left.
     fn lane_count(&self) -> u16 {
         let is_shown = |block: &ChainBlock| {
             block.height >= self.first || block.stream > 0 || is_branch_tip(block)
@@ -67,11 +68,32 @@ impl<'a> Window<'a> {
             .unwrap_or(1)
     }
 
+    /// Returns the lane of a block's parent, or `None` if the parent is left of the first column or
+    /// has no lane.
+    fn parent_lane(&self, block: &ChainBlock) -> Option<usize> {
+        if block.height <= self.first {
+            return None;
+        }
+        *self.lanes.get(block.parent?)?
+    }
+
+    /// Returns the height and the lane of the block that would follow a node's tip, or `None` if
+    /// another block is already there.
+    fn place_after_tip(&self, node: u32) -> Option<(u64, usize)> {
+        let place = match self.placed().find(|(block, _)| block.tip_of.contains(&node)) {
+            Some((tip, lane)) => (tip.height.saturating_add(1), lane),
+            None => (self.first, 0),
+        };
+        let is_free = self.placed().all(|(block, lane)| (block.height, lane) != place);
+        is_free.then_some(place)
+    }
+
     fn has_streams(&self) -> bool {
         self.blocks.iter().any(|block| block.stream > 0)
     }
 
-    /// What a lane without a visible block has before the first column.
+    /// Returns the note for a lane that has no visible block, such as
+    /// `this branch ends at block 7`, with its style.
     fn behind(&self, ctx: &RenderContext<'_>, lane: usize) -> Option<(String, Style)> {
         let blocks = || self.placed().filter(move |(_, its)| *its == lane).map(|(block, _)| block);
         let text = match blocks().last() {
@@ -96,8 +118,8 @@ fn is_branch_tip(block: &ChainBlock) -> bool {
     matches!(block.place, BlockPlace::Branch(_)) && !block.tip_of.is_empty()
 }
 
-/// The rows of the panel on a page. They leave room for the cards of a fork, so that one does not
-/// move the other panels.
+/// Returns the height of the chain cards panel in rows. It leaves room for the cards of a fork, so
+/// that a fork does not move the other panels.
 pub(crate) fn height(ctx: &RenderContext<'_>, page: Rect) -> u16 {
     let size = Size::of(ctx.buf.area);
     let is_single = ctx.ui.is_single();
@@ -114,79 +136,125 @@ pub(crate) fn height(ctx: &RenderContext<'_>, page: Rect) -> u16 {
     size.border_rows() + rows.max(streams.min(MAX_LANES as u16))
 }
 
-pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect) {
-    let window = Window::new(&ctx.snapshot.chain, area.width);
-    let (lanes, room) =
-        (window.lane_count(), area.height.saturating_sub(Size::of(ctx.buf.area).border_rows()));
+/// The positions of the cards: a column for each block height, and a lane for each branch.
+struct Grid {
+    area: Rect,
+    /// The block height shown in the leftmost column of cards.
+    first_height: u64,
+    /// The height of each card, in rows.
+    card_rows: u16,
+}
+
+impl Grid {
+    /// Returns the area of the card for a block height in a lane, or `None` if it is not fully
+    /// visible.
+    fn card(&self, height: u64, lane: usize) -> Option<Rect> {
+        let column = u16::try_from(height.checked_sub(self.first_height)?).ok()?;
+        let x = self.area.x.checked_add(column.checked_mul(CARD + GAP)?)?.checked_add(GAP)?;
+        let y = self.area.y.saturating_add(lane as u16 * self.card_rows);
+        let card = Rect::new(x, y, CARD, self.card_rows);
+        (card.intersection(self.area) == card).then_some(card)
+    }
+
+    /// Returns the middle row of a lane's cards, counted from the top of the grid.
+    fn middle_row(&self, lane: usize) -> u16 {
+        lane as u16 * self.card_rows + (self.card_rows - 1) / 2
+    }
+
+    /// Returns the screen row in which connector lines meet the cards of a lane.
+    fn connector_y(&self, lane: usize) -> u16 {
+        self.area.y.saturating_add(self.middle_row(lane))
+    }
+}
+
+/// Returns the height of each card in a panel with `room` rows inside its frame.
+fn card_rows(window: &Window<'_>, room: u16) -> u16 {
+    let lanes = window.lane_count();
     // A third branch is left out rather than the frames of all cards, but no stream is.
     let required = if window.has_streams() || room >= 6 { lanes } else { lanes.min(2) };
-    let rows = (room / required).clamp(1, ROWS);
+    (room / required).clamp(1, ROWS)
+}
+
+pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect) {
+    let window = Window::new(&ctx.snapshot.chain, area.width);
+    let lanes = window.lane_count();
+    let room = area.height.saturating_sub(Size::of(ctx.buf.area).border_rows());
+    let rows = card_rows(&window, room);
+
     let inside = ctx.frame(area, "Chain", &note(ctx, rows, area.width));
-    let inside = layout::top(inside, inside.height.saturating_sub(lanes * rows) / 2).1;
-    let place = |height: u64, lane: usize| {
-        let column = u16::try_from(height.checked_sub(window.first)?).ok()?;
-        let x = inside.x.checked_add(column.checked_mul(CARD + GAP)?)?.checked_add(GAP)?;
-        Some(Rect::new(x, inside.y.saturating_add(lane as u16 * rows), CARD, rows))
-            .filter(|card| card.intersection(inside) == *card)
-    };
-    let (mut joints, finals) = (Joints::default(), final_blocks(ctx));
+    let top_margin = inside.height.saturating_sub(lanes * rows) / 2;
+    let (_, inside) = layout::top(inside, top_margin);
+    let grid = Grid { area: inside, first_height: window.first, card_rows: rows };
+
+    let finals = final_blocks(ctx);
+    let mut joints = Joints::default();
     for (block, lane) in window.placed() {
-        let Some(card) = place(block.height, lane) else { continue };
-        let title = match block.place {
-            // The letter by which the note and the nodes call the branch, as far as there is room.
-            BlockPlace::Branch(number) if ctx.ui.summary.has_fork => {
-                Some(format!("{} {}", block.height, ctx.theme.branch(number).0))
-            }
-            _ => None,
-        };
-        let room =
-            usize::from(CARD).saturating_sub(if rows > 1 { 4 } else { 3 + width(&block.miner) });
-        let title =
-            title.filter(|title| title.len() <= room).unwrap_or_else(|| block.height.to_string());
+        let Some(card) = grid.card(block.height, lane) else { continue };
         let is_final = finals.iter().any(|other| std::ptr::eq(*other, block));
-        let title = if is_final {
-            format!("{title}{}{}", if title.len() + 2 <= room { " " } else { "" }, final_mark(ctx))
-        } else {
-            title
-        };
-        let content = match block.place {
-            BlockPlace::Stale => ctx.ui.stale_or_invalid(block).to_owned(),
-            // Its content is unknown.
-            _ if block.size == 0 => String::new(),
-            _ => payments(ctx, block.transactions.into()),
-        };
-        // A low card has room for one text, and its color alone must not tell that it is stale.
-        let miner = ctx.short_name(&block.miner, usize::from(CARD) - 4).0;
-        let text: &str =
-            if block.place == BlockPlace::Stale && rows <= 2 { &content } else { &miner };
-        draw_card(ctx, card, [&title, text, &content], block_style(ctx, block), block.is_secret);
-        let from = block
-            .parent
-            .and_then(|parent| *window.lanes.get(parent)?)
-            .filter(|_| block.height > window.first);
-        let row = |lane: usize| inside.y.saturating_add(lane as u16 * rows + (rows - 1) / 2);
-        joints.connect(card.x - 1, row(from.unwrap_or(lane)), row(lane));
+        draw_block_card(ctx, card, block, is_final);
+
+        let parent_lane = window.parent_lane(block).unwrap_or(lane);
+        joints.connect(card.x - 1, grid.connector_y(parent_lane), grid.connector_y(lane));
     }
-    // The next block follows the tip of the selected node.
-    let tip = window.placed().find(|(block, _)| block.tip_of.contains(&ctx.ui.node));
-    let (height, lane) =
-        tip.map_or((window.first, 0), |(block, lane)| (block.height.saturating_add(1), lane));
-    let is_free = window.placed().all(|(block, other)| (block.height, other) != (height, lane));
-    if let Some((card, node)) = place(height, lane).filter(|_| is_free).zip(ctx.ui.selected_node())
+
+    if let Some(node) = ctx.ui.selected_node()
+        && let Some((height, lane)) = window.place_after_tip(ctx.ui.node)
+        && let Some(card) = grid.card(height, lane)
     {
         draw_next_card(ctx, card, node);
     }
     joints.draw(ctx, inside);
-    for lane in 0..usize::from(window.lane_count()) {
+
+    for lane in 0..usize::from(lanes) {
         if let Some((text, style)) = window.behind(ctx, lane) {
-            let row = layout::row(inside, lane * usize::from(rows) + usize::from((rows - 1) / 2));
+            let row = layout::row(inside, grid.middle_row(lane).into());
             let arrow = ctx.glyphs.set.choose("◂", "<");
             ctx.line(row).skip(1).put(&format!("{arrow} {text}"), style);
         }
     }
 }
 
-/// The block that a node would mine now.
+fn draw_block_card(ctx: &mut RenderContext<'_>, card: Rect, block: &ChainBlock, is_final: bool) {
+    // A card of one row has its title and its miner side by side.
+    let beside_title = if card.height > 1 { 4 } else { 3 + width(&block.miner) };
+    let title = card_title(ctx, block, is_final, usize::from(CARD).saturating_sub(beside_title));
+    let content = match block.place {
+        BlockPlace::Stale => ctx.ui.stale_or_invalid(block).to_owned(),
+        // Its content is unknown.
+        _ if block.size == 0 => String::new(),
+        _ => payments(ctx, block.transactions.into()),
+    };
+
+    // A low card has room for one text, and its color alone must not tell that it is stale.
+    let miner = ctx.short_name(&block.miner, usize::from(CARD) - 4).0;
+    let is_low_and_stale = block.place == BlockPlace::Stale && card.height <= 2;
+    let text: &str = if is_low_and_stale { &content } else { &miner };
+    draw_card(ctx, card, [&title, text, &content], block_style(ctx, block), block.is_secret);
+}
+
+/// Returns the title of a block's card: its height, its branch's letter during a fork if that fits
+/// into `room` columns, and a mark if the block is final.
+fn card_title(ctx: &RenderContext<'_>, block: &ChainBlock, is_final: bool, room: usize) -> String {
+    let mut title = block.height.to_string();
+    if let BlockPlace::Branch(number) = block.place
+        && ctx.ui.summary.has_fork
+    {
+        let with_letter = format!("{title} {}", ctx.theme.branch(number).0);
+        if with_letter.len() <= room {
+            title = with_letter;
+        }
+    }
+
+    if is_final {
+        if title.len() + 2 <= room {
+            title.push(' ');
+        }
+        title.push_str(final_mark(ctx));
+    }
+    title
+}
+
+/// Draws the dashed card for the block that a node would mine next.
 fn draw_next_card(ctx: &mut RenderContext<'_>, card: Rect, node: &Node) {
     let waiting = node.mempool.0.saturating_sub(node.left_mempool);
     let selected = node.next_block.map_or(waiting, |count| count.min(waiting));
@@ -205,7 +273,7 @@ fn draw_next_card(ctx: &mut RenderContext<'_>, card: Rect, node: &Node) {
     draw_card(ctx, card, texts, ctx.theme.label, true);
 }
 
-/// The blocks that are final for the selected node.
+/// Returns the blocks that the selected node considers final.
 fn final_blocks<'a>(ctx: &RenderContext<'a>) -> Vec<&'a ChainBlock> {
     let chain = &ctx.snapshot.chain;
     let Some(height) = ctx.ui.selected_node().and_then(|node| node.final_height) else {
@@ -221,7 +289,8 @@ fn final_mark(ctx: &RenderContext<'_>) -> &'static str {
     ctx.glyphs.set.choose("✓", "*")
 }
 
-/// A symbol for each payment, or their number if a card has no room for that.
+/// Returns a card's text for its payments: a symbol for each, or their number if the symbols don't
+/// fit.
 fn payments(ctx: &RenderContext<'_>, count: u64) -> String {
     let (symbol, times) = (ctx.glyphs.in_block, ctx.glyphs.set.choose("×", "x"));
     match usize::try_from(count) {
@@ -231,7 +300,7 @@ fn payments(ctx: &RenderContext<'_>, count: u64) -> String {
     }
 }
 
-/// What the rows and the symbols mean, as far as there is room in a frame of this width.
+/// Returns the legend for the frame of the chain cards, with as many parts as fit into `columns`.
 fn note(ctx: &RenderContext<'_>, rows: u16, columns: u16) -> String {
     let (snapshot, mark) = (ctx.snapshot, if rows > 1 { "dashed" } else { "in parentheses" });
     let secret = snapshot
@@ -272,8 +341,8 @@ fn note(ctx: &RenderContext<'_>, rows: u16, columns: u16) -> String {
     texts.find(|text| width(text) + " Chain ".len() + 8 <= columns.into()).unwrap_or_default()
 }
 
-/// The color of its miner. Where nodes share their colors, those of the branches tell more during a
-/// fork.
+/// Returns the color of a block's card, which is usually that of its miner. If nodes share colors,
+/// the branch's color is used during a fork, because it says more.
 fn block_style(ctx: &RenderContext<'_>, block: &ChainBlock) -> Style {
     let (theme, tint) = (ctx.theme, ctx.ui.tints.get(&block.miner));
     let has_own_color =
@@ -287,8 +356,8 @@ fn block_style(ctx: &RenderContext<'_>, block: &ChainBlock) -> Style {
     }
 }
 
-/// Draws a card with a title in its upper border. Of the other texts, the last one that fits is in
-/// the lower border of a low card.
+/// Draws a card with a title in its upper border and up to two lines of text. In a low card, the
+/// last line that fits goes into the lower border.
 fn draw_card(
     ctx: &mut RenderContext<'_>,
     area: Rect,
@@ -351,7 +420,8 @@ pub(crate) fn draw_outline(ctx: &mut RenderContext<'_>, area: Rect, style: Style
     }
 }
 
-/// The lines in the gaps between cards: for each cell, the sides that they touch.
+/// The connector lines in the gaps between cards: for each cell, a bit set of the sides that its
+/// lines touch.
 #[derive(Default)]
 pub(crate) struct Joints(SmallMap<(u16, u16), usize>);
 
@@ -360,7 +430,7 @@ impl Joints {
     const RIGHT: usize = 2;
     const UP: usize = 4;
     const DOWN: usize = 8;
-    /// By the sum of the sides.
+    /// The box-drawing character for each combination of sides, indexed by their bit set.
     const SYMBOLS: [&str; 16] =
         [" ", "─", "─", "─", "│", "╯", "╰", "┴", "│", "╮", "╭", "┬", "│", "┤", "├", "┼"];
 

@@ -14,12 +14,13 @@ use rumormill_scenario::state::model::{Direction, Node, Obstacle, Outbox, Peer, 
 use rumormill_scenario::values::format;
 use std::time::Duration;
 
-/// Columns of a label.
+/// The width of the label column in a peer's facts.
 const LABEL: usize = 12;
-/// Nodes report once a second, so a shorter time since the last message is not known.
+/// The age below which a peer's last message is shown as "just now". Nodes report once a second, so
+/// a shorter time is not known.
 const JUST_NOW: Duration = Duration::from_secs(2);
 
-/// A label, a value, and the style of the value.
+/// One fact about a peer: a label, a value, and the style of the value.
 type Fact = (&'static str, String, Style);
 
 pub(super) fn draw(
@@ -149,7 +150,7 @@ fn chain(ctx: &RenderContext<'_>, node: &Node, peer: &Peer) -> Fact {
     ("chain", value, if is_bad { ctx.theme.warn } else { ctx.theme.text })
 }
 
-/// `48 ms, at worst 310 ms`
+/// Formats a peer's last and worst round-trip times, as in `48 ms, at worst 310 ms`.
 fn round_trips(peer: &Peer) -> String {
     match (peer.rtt, peer.rtt_history.iter().max()) {
         _ if peer.silent_since.is_some() => "no answer".to_owned(),

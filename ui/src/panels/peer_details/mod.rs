@@ -18,21 +18,25 @@ use rumormill_scenario::values::format;
 use std::cmp::Reverse;
 use std::time::Duration;
 
-/// Nodes disconnect from peers with this reputation (see section 11 of the protocol).
+/// The reputation at which nodes disconnect from a peer (see section 11 of the protocol).
 pub(crate) const DISCONNECT_REPUTATION: f64 = -20.0;
-/// Round trips from which on a ping is slow, and very slow.
+/// The round-trip time from which a ping is shown as slow.
 const SLOW_PING: Duration = Duration::from_millis(500);
+/// The round-trip time from which a ping is shown as very slow.
 const VERY_SLOW_PING: Duration = Duration::from_secs(2);
-/// Columns from which the three panels are side by side.
+/// The minimum width at which the three panels about a peer are side by side.
 const ROOM_FOR_THREE: u16 = 118;
-/// Shares of the width that the facts and the traffic get there, in percent.
+/// The percentage of the width for a peer's facts when the three panels are side by side.
 const FACTS_SHARE: u16 = 32;
+/// The percentage of the width for a peer's traffic when the three panels are side by side.
 const TRAFFIC_SHARE: u16 = 31;
-/// The share of the facts beside the two others.
+/// The percentage of the width for a peer's facts when the other two panels are stacked beside
+/// them.
 const NARROW_FACTS_SHARE: u16 = 46;
-/// Rows that the panels can fill, without a frame: side by side, and with the traffic below the
-/// reputation.
+/// The number of rows that a peer's three panels can fill side by side, without a frame.
 const WIDE_ROWS: usize = 9;
+/// The number of rows that a peer's panels can fill with the traffic below the reputation, without
+/// a frame.
 const NARROW_ROWS: usize = 13;
 
 pub(crate) fn reputation_style(theme: &Theme, value: f64) -> Style {
@@ -47,7 +51,8 @@ pub(crate) fn reputation_style(theme: &Theme, value: f64) -> Style {
     }
 }
 
-/// What was dropped, the most frequent first: `3 duplicates, 1 message (rate limit exceeded)`
+/// Summarizes dropped messages by reason, the most frequent first:
+/// `3 duplicates, 1 message (rate limit exceeded)`.
 pub(crate) fn drops(drops: &[(String, u64)]) -> String {
     let mut drops: Vec<_> = drops.iter().collect();
     drops.shared_sort_by_key(|(_, count)| Reverse(*count));
@@ -69,8 +74,8 @@ fn is_duplicate(reason: &str) -> bool {
     reason == DropReason::Duplicate.to_string()
 }
 
-/// The program of a peer. Simulated nodes, which have no address, send a fixed one so that a new
-/// release changes no run.
+/// Returns a peer's user agent, or `simulated` for a simulated node. Those have no address, and
+/// send a fixed agent so that a new release changes no run.
 pub(super) fn agent<'a>(ctx: &RenderContext<'_>, peer: &'a Peer) -> &'a str {
     let is_simulated = peer
         .node
@@ -79,7 +84,7 @@ pub(super) fn agent<'a>(ctx: &RenderContext<'_>, peer: &'a Peer) -> &'a str {
     if is_simulated { "simulated" } else { &peer.agent }
 }
 
-/// The height of a peer for a table: `1,501`, or `≥1,501` for a lower bound.
+/// Formats a peer's chain height for a table: `1,501`, or `≥1,501` for a lower bound.
 pub(super) fn height(ctx: &RenderContext<'_>, peer: &Peer) -> String {
     match peer {
         Peer { is_ready: false, .. } => "?".to_owned(),
@@ -94,7 +99,7 @@ pub(super) const fn height_style(theme: &Theme, trouble: Option<PeerTrouble>) ->
     if matches!(trouble, Some(PeerTrouble::Behind(_))) { theme.warn } else { theme.text }
 }
 
-/// The width of a column with the heights of a node's peers.
+/// Returns the width of a column with the chain heights of a node's peers.
 pub(super) fn height_columns(node: &Node) -> usize {
     let columns = |peer: &Peer| {
         format::exact(peer.height).len() + if peer.is_height_lower_bound { ">=".len() } else { 0 }
@@ -102,7 +107,7 @@ pub(super) fn height_columns(node: &Node) -> usize {
     node.peers.iter().map(columns).max().unwrap_or(0).max("height".len()) + 1
 }
 
-/// The last round-trip time of a peer for a table.
+/// Formats a peer's last round-trip time for a table, with a warning style if it is slow.
 pub(super) fn ping(theme: &Theme, peer: &Peer) -> (String, Style) {
     match peer.rtt {
         Some(rtt) if rtt >= VERY_SLOW_PING => (format::millis(rtt), theme.bad),
@@ -113,7 +118,7 @@ pub(super) fn ping(theme: &Theme, peer: &Peer) -> (String, Style) {
     }
 }
 
-/// Where the three panels are.
+/// The screen areas of the three panels about a peer.
 #[derive(Debug, PartialEq, Eq)]
 struct Areas {
     facts: Rect,
@@ -122,7 +127,8 @@ struct Areas {
 }
 
 impl Areas {
-    /// On a narrow screen, the traffic gets the rows that the `sum_rows` of the reputation leave.
+    /// Lays out the three panels about a peer. On a narrow screen, the reputation gets its
+    /// `sum_rows`, and the traffic gets the rows below it.
     fn new(area: Rect, size: Size, sum_rows: usize) -> Self {
         if area.width >= ROOM_FOR_THREE {
             let (facts, rest) = layout::left(area, layout::share(area.width, FACTS_SHARE));
@@ -141,7 +147,8 @@ impl Areas {
     }
 }
 
-/// The three panels. The facts and the reputation scroll together.
+/// The state of the three panels about a peer: facts, traffic and reputation. The facts and the
+/// reputation scroll together.
 #[derive(Clone, Default)]
 pub(crate) struct PeerDetails {
     facts: Scroll,
@@ -149,7 +156,7 @@ pub(crate) struct PeerDetails {
 }
 
 impl PeerDetails {
-    /// The rows that the panels can fill at a width, without a frame.
+    /// Returns the number of rows that a peer's panels can fill at this width, without a frame.
     pub(crate) const fn most_rows(width: u16) -> usize {
         if width >= ROOM_FOR_THREE { WIDE_ROWS } else { NARROW_ROWS }
     }

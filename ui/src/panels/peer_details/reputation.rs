@@ -9,11 +9,11 @@ use ratatui::style::Style;
 use rumormill_scenario::state::model::{Peer, ReputationCause};
 use rumormill_scenario::values::format;
 
-/// Columns of a number of points.
+/// The width of a number of reputation points.
 const POINTS: usize = 6;
 
-/// The terms in tenths of a point, rounded so that they add up to the rounded sum. Those that round
-/// to nothing are left out.
+/// Returns the terms of a peer's reputation in tenths of a point, rounded so that they add up to
+/// the rounded sum. Terms that round to zero are left out.
 fn rounded_terms(peer: &Peer) -> Vec<(i64, &ReputationCause)> {
     let mut terms = Vec::new();
     let mut hundredths = 0_i64;
@@ -30,12 +30,13 @@ const fn tenths(hundredths: i64) -> i64 {
     hundredths.saturating_add(5).div_euclid(10)
 }
 
-/// `+2.0`, `-0.1`
+/// Formats tenths of a point with a sign, as in `+2.0` or `-0.1`.
 fn signed(tenths: i64) -> String {
     if tenths == 0 { "0".to_owned() } else { format!("{:+.1}", tenths as f64 / 10.0) }
 }
 
-/// Rows of the terms, their limits and their sum.
+/// Returns the number of rows needed for the terms of a peer's reputation, their hourly limits and
+/// their sum.
 pub(super) fn sum_rows(peer: &Peer) -> usize {
     let terms = rounded_terms(peer);
     let limits = terms.iter().filter(|(_, cause)| cause.hourly_limit().is_some()).count();
@@ -60,7 +61,7 @@ fn describe(ctx: &RenderContext<'_>, cause: &ReputationCause) -> String {
     }
 }
 
-/// Points, their style, and their cause.
+/// A line of the reputation sum: the points, their style, and their cause.
 type Line = (String, Style, String);
 
 fn sum_lines(ctx: &RenderContext<'_>, peer: &Peer) -> Vec<Line> {

@@ -11,26 +11,29 @@ use rumormill_scenario::state::model::{KindTraffic, Peer};
 use rumormill_scenario::values::format;
 use std::cmp::Reverse;
 
-/// Columns of a number with the gap before it.
+/// The width of a byte count, including the gap before it.
 const NUMBER: usize = format::BYTES_WIDTH + 2;
-/// Columns of the longest common name of a kind, and of the longest one.
+/// The width of the longest common name of a message kind.
 const KIND: usize = 13;
+/// The width of the longest name of any message kind.
 const MAX_KIND: usize = 22;
-/// Columns of the shortest bar that is worth drawing.
+/// The width of the shortest bar that is worth drawing.
 const MIN_BAR: usize = 3;
-/// The list takes this many rows before the remark below it gets one.
+/// The number of rows that the traffic list gets before one is reserved for the remark below it.
 const MIN_ROWS: usize = 5;
-/// With fewer rows, a header would leave none for the busiest kind.
+/// The minimum height at which the traffic list has a header. With fewer rows, it would leave none
+/// for the busiest kind.
 const ROOM_FOR_HEADER: u16 = 3;
 
 #[derive(Debug, PartialEq, Eq)]
 struct Row {
     kind: String,
-    /// Received and sent.
+    /// The bytes received and the bytes sent for this kind of message.
     bytes: (u64, u64),
 }
 
-/// At most `room` rows, the busiest first. They add up to the connection's total.
+/// Returns at most `room` rows of a peer's traffic by message kind, the busiest first. They add up
+/// to the connection's total.
 fn rows(peer: &Peer, room: usize) -> Vec<Row> {
     let mut kinds: Vec<_> = peer.kinds.as_deref().unwrap_or_default().iter().collect();
     kinds.shared_sort_by_key(|kind| Reverse(kind.bytes.0.saturating_add(kind.bytes.1)));
@@ -52,15 +55,15 @@ fn rows(peer: &Peer, room: usize) -> Vec<Row> {
     rows
 }
 
-/// The bytes of a connection that are not of these kinds.
+/// Returns the bytes received and sent on a connection that are not of these message kinds.
 fn remainder(peer: &Peer, kinds: &[&KindTraffic]) -> (u64, u64) {
     kinds.iter().fold(peer.bytes, |rest, kind| {
         (rest.0.saturating_sub(kind.bytes.0), rest.1.saturating_sub(kind.bytes.1))
     })
 }
 
-/// The line below the list. Duplicates are normal in gossip, so any other reason for dropping a
-/// message comes first.
+/// Returns the remark below the traffic list, usually about dropped messages. Duplicates are normal
+/// in gossip, so any other reason takes precedence.
 fn remark(theme: &Theme, peer: &Peer) -> Option<(String, Style)> {
     match peer.drops.iter().max_by_key(|(reason, count)| (!is_duplicate(reason), *count)) {
         Some((reason, count)) => {

@@ -12,10 +12,10 @@ const NODES: &str = "nodes";
 const ALL: &str = "all";
 const REPEATS: &str = "(repeats)";
 const DISCOVERY: &str = "(discovery)";
-/// What a conversation hides at first.
+/// The kinds of messages that the diagram of a link hides by default.
 const PINGS: [&str; 2] = ["ping", "pong"];
-/// The kinds by which nodes exchange and check addresses. They share one choice, because they would
-/// fill the pop-up.
+/// The kinds of messages by which nodes exchange and check addresses. They share one toggle,
+/// because they would fill the pop-up.
 const DISCOVERY_KINDS: [&str; 9] = [
     "get-peers",
     "get-peers-except",
@@ -27,7 +27,8 @@ const DISCOVERY_KINDS: [&str; 9] = [
     "get-local-address",
     "local-address",
 ];
-/// Kinds that the pop-up lists, so that it fits on a screen of 24 rows.
+/// The maximum number of message kinds in the diagram's pop-up, so that it fits on a screen of 24
+/// rows.
 const MAX_KINDS: usize = 11;
 
 #[derive(Clone, Default)]
@@ -35,9 +36,10 @@ pub(crate) struct Choice {
     pub(super) shows_repeats: bool,
     hidden_kinds: BTreeSet<String>,
     hides_discovery: bool,
-    /// As typed, and their names; `None` for all.
+    /// The nodes that the user chose for the diagram, as the typed text and the resolved names.
+    /// `None` shows all.
     nodes: Option<(String, Vec<String>)>,
-    /// The first column, if not all nodes fit.
+    /// The diagram's horizontal scroll position in nodes, used if not all nodes fit.
     offset: usize,
 }
 
@@ -62,7 +64,7 @@ impl Choice {
         self.hides_discovery && self.hidden_kinds.iter().eq(PINGS)
     }
 
-    /// The kinds that a conversation leaves out.
+    /// Returns the kinds of messages that the diagram of a link leaves out.
     pub(super) fn hidden_on_link(&self) -> BTreeSet<String> {
         let mut kinds = self.hidden_kinds.clone();
         if self.hides_discovery {
@@ -71,16 +73,18 @@ impl Choice {
         kinds
     }
 
-    /// Shows the nodes to the left or to the right.
+    /// Scrolls the diagram's nodes to the left or to the right.
     pub(crate) fn shift(&mut self, by: isize) {
         self.offset = self.offset.saturating_add_signed(by);
     }
 
     pub(crate) fn show_all_nodes(&mut self) {
-        (self.nodes, self.offset) = (None, 0);
+        self.nodes = None;
+        self.offset = 0;
     }
 
-    /// The chosen nodes that get a column. Those of a failure come first if not all fit.
+    /// Returns the chosen nodes that get a column in the diagram. Nodes involved in a failure take
+    /// precedence if not all fit.
     pub(super) fn columns(
         &mut self,
         all: &[&String],
@@ -103,8 +107,8 @@ impl Choice {
         kept.into_iter().map(|index| chosen[index].clone()).collect()
     }
 
-    /// The hidden kinds and the most frequent ones, with whether each is shown. `messages` has the
-    /// kind of each message.
+    /// Returns up to `most` message kinds for the pop-up, each with whether it is shown: the hidden
+    /// ones and the most frequent ones. `messages` has the kind of each message.
     fn kinds(&self, messages: &[&str], most: usize) -> Vec<(String, bool)> {
         let mut counts: SmallMap<&str, usize> =
             self.hidden_kinds.iter().map(|kind| (kind.as_str(), 0)).collect();
@@ -120,7 +124,8 @@ impl Choice {
         kinds.into_iter().map(|kind| (kind.to_owned(), !self.hides(kind))).collect()
     }
 
-    /// A pop-up for a conversation. `messages` has the kind of each message, hidden or not.
+    /// Returns the pop-up for choosing which of a link's messages to show. `messages` has the kind
+    /// of each message, hidden or not.
     pub(super) fn ask_about_link(&self, mut messages: Vec<&str>) -> PopUp {
         messages.retain(|kind| !DISCOVERY_KINDS.contains(kind));
 
@@ -134,7 +139,8 @@ impl Choice {
         )
     }
 
-    /// A pop-up with the nodes, the hidden kinds and the most frequent ones.
+    /// Returns the pop-up for choosing the diagram's nodes and message kinds. It lists the hidden
+    /// kinds and the most frequent ones.
     pub(super) fn ask(&self, sequence: Option<&Sequence>, about_nodes: bool) -> PopUp {
         let messages = sequence
             .into_iter()
@@ -158,8 +164,10 @@ impl Choice {
         popup
     }
 
+    /// Applies the nodes and kinds of messages that the user chose in the diagram's pop-up.
+    ///
     /// # Errors
-    /// A message for the user, if a node is not among `all`.
+    /// Returns a message for the user if a named node is not among `all`.
     pub(super) fn apply(&mut self, popup: &PopUp, all: &[&String]) -> Result<(), String> {
         let (text, mut names) = (popup.text(NODES), Vec::new());
         for part in text.split(',').filter(|part| !part.is_empty() && text != ALL) {
@@ -171,7 +179,8 @@ impl Choice {
                     .into_inner();
             names.extend(all[first.min(last)..=first.max(last)].iter().copied().cloned());
         }
-        (self.nodes, self.offset) = ((!names.is_empty()).then(|| (text.to_owned(), names)), 0);
+        self.nodes = (!names.is_empty()).then(|| (text.to_owned(), names));
+        self.offset = 0;
         self.hidden_kinds = popup.hidden().map(str::to_owned).collect();
         self.shows_repeats = !self.hidden_kinds.remove(REPEATS);
         self.hides_discovery = self.hidden_kinds.remove(DISCOVERY);

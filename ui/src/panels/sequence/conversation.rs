@@ -13,13 +13,15 @@ use rumormill_scenario::state::model::{
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-/// The width from which a message is explained beside the diagram, and the columns that this takes.
+/// The minimum width at which the selected message is explained beside the diagram.
 pub(crate) const ROOM_FOR_SIDE: u16 = 110;
+/// The width of the explanation of the selected message beside the diagram.
 pub(crate) const SIDE: u16 = 44;
-/// Rows for the purpose of a message below the diagram, with its title.
+/// The height of the panel below the diagram that explains a message's purpose, including its
+/// title.
 pub(crate) const PURPOSE_ROWS: u16 = 3;
 
-/// A sequence, and what it was made from.
+/// A cached sequence diagram, with the conversation and the filter that it was built from.
 #[derive(Clone)]
 struct Built {
     conversation: Arc<Conversation>,
@@ -30,7 +32,7 @@ struct Built {
 #[derive(Clone)]
 pub(crate) struct ConversationDiagram {
     pub diagram: Diagram,
-    /// The numbers of the rows whose runs the user has unfolded.
+    /// The numbers of the rows whose runs of repeated messages the user has expanded.
     unfolded: BTreeSet<u64>,
     built: Option<Built>,
 }
@@ -50,14 +52,15 @@ impl ConversationDiagram {
         Self { diagram, unfolded: BTreeSet::new(), built: None }
     }
 
-    /// Asks what to show.
+    /// Returns the pop-up for choosing which kinds of messages to show.
     pub(crate) fn ask(&self) -> PopUp {
         let lines = self.built.iter().flat_map(|built| &built.conversation.lines);
         let kinds = lines.filter(|line| line.frame().is_some()).map(|line| line.counted_as());
         self.diagram.choice.ask_about_link(kinds.collect())
     }
 
-    /// The current rows; `None` until the node has answered.
+    /// Returns the diagram of a link's messages, rebuilding it if they or the filter changed.
+    /// Returns `None` until the node has answered.
     pub(crate) fn update(
         &mut self,
         snapshot: &Snapshot,
@@ -88,7 +91,7 @@ impl ConversationDiagram {
         self.built.as_ref().map(|built| Arc::clone(&built.sequence))
     }
 
-    /// The rows as of the last [`update`](Self::update).
+    /// Returns the diagram's rows as of the last [`update`](Self::update).
     pub(crate) fn sequence(&self) -> Option<&Sequence> {
         self.built.as_ref().map(|built| &*built.sequence)
     }
@@ -97,7 +100,8 @@ impl ConversationDiagram {
         self.diagram.selected(self.sequence()).map(|(sequence, position)| &*sequence.rows[position])
     }
 
-    /// Gives each message of the selected run a row. Returns false if that is no run.
+    /// Expands the selected run of repeated messages into a row for each. Returns false if the
+    /// selected row is not such a run.
     pub(crate) fn unfold(&mut self) -> bool {
         let run = self
             .selected()
@@ -141,7 +145,7 @@ impl ConversationDiagram {
         }
     }
 
-    /// Draws the fields or the bytes of a row.
+    /// Draws the panel with the decoded fields, or with the raw bytes, of a row's captured message.
     pub(crate) fn draw_row(
         &self,
         ctx: &mut RenderContext<'_>,

@@ -7,7 +7,7 @@ use crate::widgets::list::Scroll;
 use ratatui::layout::Rect;
 use rumormill_scenario::state::model::{Mark, NodeValues, Sequence, SequenceEntry};
 
-/// Columns between those of the table of values.
+/// The number of blank columns between two columns of the table of protocol values.
 const GAP: usize = 2;
 
 /// A sequence, and the position of its selected row.
@@ -85,13 +85,14 @@ pub(crate) fn draw(
     }
 }
 
-/// The columns that the panel of values needs, if no value is much longer than its name.
+/// Returns the width that the panel of protocol values needs, assuming that no value is much longer
+/// than its name.
 pub(crate) fn values_width(sequence: &Sequence) -> u16 {
     let columns = sequence.value_names.iter().map(|name| name.len() + GAP).sum::<usize>();
     u16::try_from(columns).unwrap_or(u16::MAX).saturating_add(14)
 }
 
-/// Draws the values of these nodes after the selected row.
+/// Draws the protocol values that these nodes had just after the selected row of the diagram.
 pub(crate) fn draw_values(
     ctx: &mut RenderContext<'_>,
     area: Rect,
@@ -131,7 +132,9 @@ pub(crate) fn draw_values(
     let (head, list) = layout::top(layout::inset(inside), 1);
     let mut writer = ctx.line(head);
     writer.left(names, "node", theme.label);
-    columns.iter().for_each(|(name, columns)| _ = writer.left(*columns, name, theme.label));
+    for (name, columns) in &columns {
+        writer.left(*columns, name, theme.label);
+    }
     let visible = scroll.visible(list.height.into(), rows.len());
     ctx.mark_cut(&visible, rows.len());
     for (at, index) in layout::rows(list, visible) {
@@ -139,9 +142,11 @@ pub(crate) fn draw_values(
         let mut writer = ctx.line(at);
         writer.left(names, name, style.bold());
         match &rows[index].1 {
-            Some(values) => columns.iter().for_each(|(name, columns)| {
-                _ = writer.left(*columns, &text(values, name), theme.text)
-            }),
+            Some(values) => {
+                for (name, columns) in &columns {
+                    writer.left(*columns, &text(values, name), theme.text);
+                }
+            }
             None => _ = writer.put("down", theme.bad),
         }
     }

@@ -13,23 +13,24 @@ use rumormill_scenario::state::model::{
 };
 use rumormill_scenario::values::format;
 
-/// Columns by which the parts of a struct or a list are indented.
+/// The number of columns by which the parts of a struct or a list are indented.
 const INDENT: usize = 1;
-/// Columns between a name and its value.
+/// The number of blank columns between a field's name and its value.
 const GAP: usize = 2;
-/// Columns of the offset that begins a row of bytes, and of each byte.
+/// The width of the offset that begins a row of the hex dump.
 const OFFSET: usize = 5;
+/// The width of each byte in the hex dump, including the space before it.
 const BYTE: usize = 3;
-/// A row has a multiple of this many bytes.
+/// The granularity of the hex dump: each row has a multiple of this many bytes.
 const BYTE_GROUP: usize = 4;
 
-/// Which panel to draw, with its scroll position.
+/// The panel to draw for a captured message, fields or bytes, with its scroll position.
 pub(crate) enum Part<'a> {
     Fields(&'a mut Scroll),
     Bytes(&'a mut Scroll),
 }
 
-/// A line of the panel with the fields.
+/// A line of the panel with a captured message's fields.
 enum Line {
     Text(String, Style),
     Field(FieldLine, Style),
@@ -64,7 +65,8 @@ pub(super) fn draw(
     }
 }
 
-/// The style of each field. Neighbors differ, also without colors.
+/// Returns a style for each field of a message, so that adjacent fields differ, even without
+/// colors.
 fn styles(theme: &Theme, fields: &[FieldLine]) -> Vec<Style> {
     let mut styles = Vec::with_capacity(fields.len());
     let mut colored = 0;
@@ -86,7 +88,8 @@ fn paragraph(text: &str, inside: Rect, style: Style) -> Vec<Line> {
         .collect()
 }
 
-/// What else there is to know about a frame.
+/// Returns remarks on a captured frame: whether it is one of a run, compressed, chunked or
+/// truncated.
 fn remarks(message: &SequenceMessage, frame: &Frame) -> Vec<String> {
     let run = message.frames.len() as u64;
     let is_cut = frame.start.len() < frame.size as usize;
@@ -178,7 +181,7 @@ fn draw_lines(ctx: &mut RenderContext<'_>, inside: Rect, lines: &[Line], scroll:
     }
 }
 
-/// How many bytes fit into a row.
+/// Returns the number of bytes that fit into a row of the hex dump.
 fn bytes_per_row(columns: u16) -> usize {
     let fitting = usize::from(columns).saturating_sub(OFFSET + 1) / BYTE;
     (fitting - fitting % BYTE_GROUP).max(BYTE_GROUP)

@@ -27,18 +27,21 @@ use rumormill_scenario::state::model::{Mark, Sequence, SequenceEntry, SequenceRo
 use rumormill_scenario::values::format;
 use std::time::Duration;
 
-/// A longer pause between two rows is an empty line, in a panel with at least so many lines.
+/// The pause between two rows of the sequence diagram from which an empty line separates them.
 const PAUSE: Duration = Duration::from_millis(100);
+/// The minimum height of a sequence diagram that shows pauses as empty lines.
 const ROOM_FOR_PAUSES: usize = 14;
-/// The same for a conversation, in which a round trip is no pause.
+/// The pause between two captured messages from which an empty line separates them. It is long
+/// enough that a round trip doesn't count.
 const PAUSE_IN_CONVERSATION: Duration = Duration::from_secs(1);
-/// Columns for the size of a captured message.
+/// The width of the column for a captured message's size.
 const SIZE: u16 = format::BYTES_WIDTH as u16 + 2;
 
-/// Identifies a row, and its place once it is hidden or forgotten.
+/// The identity of a diagram's row: its number, and its time, which locates it once it is hidden or
+/// discarded.
 type RowKey = (u64, Duration);
 
-/// No row has this number and none is earlier, so it stands for the beginning.
+/// A sentinel key for the start of the diagram: no row has this number, and none is earlier.
 const FIRST_ROW: RowKey = (u64::MAX, Duration::ZERO);
 
 fn key(row: &SequenceRow) -> RowKey {
@@ -49,28 +52,29 @@ fn key(row: &SequenceRow) -> RowKey {
 pub(crate) struct Diagram {
     pub filter: String,
     pub choice: Choice,
-    /// `None`: always the newest row.
+    /// The selected row of the diagram, or `None` to follow the newest row.
     selected: Option<RowKey>,
-    /// The first visible row while one is selected.
+    /// The first visible row of the diagram, which stays in place while a row is selected.
     top: Option<RowKey>,
-    /// The nodes that were drawn last.
+    /// The names of the nodes that had a column in the last frame.
     columns: Vec<String>,
-    /// Only on a stage.
+    /// The highlighting of the rows that are new in the story's current step. Set only on a stage.
     pub news: Option<News>,
 }
 
-/// The rows that are shown, as positions in the sequence, and the numbers of hidden messages:
-/// repeated ones, and others.
+/// The result of filtering a sequence diagram: the positions of the rows that are shown, and the
+/// counts of hidden messages, both repeats and others.
 struct Shown {
     positions: Vec<usize>,
-    /// For each of them, the hidden repeats before it, counted from the start.
+    /// For each shown row, the cumulative number of hidden repeats before it.
     repeats_before: Vec<u64>,
     repeats: u64,
     others: u64,
 }
 
 impl Shown {
-    /// The index of a row, or of the next one that is shown, or of the last one.
+    /// Returns the index of a row among the shown ones. If the row is hidden, returns that of the
+    /// next shown row, or else of the last.
     fn index(&self, sequence: &Sequence, row: Option<RowKey>) -> usize {
         let find = |is_wanted: &dyn Fn(&SequenceRow) -> bool| {
             self.positions.iter().position(|position| is_wanted(&sequence.rows[*position]))
@@ -90,7 +94,8 @@ impl Shown {
     }
 }
 
-/// The nodes of the run, and then the others that its protocols have talked to.
+/// Returns the names of the run's nodes, followed by those of other nodes that its protocols have
+/// talked to.
 fn participants(snapshot: &Snapshot) -> Vec<&String> {
     let own = || snapshot.nodes.iter().map(|node| &node.name);
     let mut others: SmallSet<_> = snapshot
@@ -105,7 +110,7 @@ fn participants(snapshot: &Snapshot) -> Vec<&String> {
     own().chain(others).collect()
 }
 
-/// The bytes of all captured frames that a row stands for.
+/// Returns the total size in bytes of the captured frames that a diagram's row stands for.
 fn size(entry: &SequenceEntry) -> Option<u64> {
     let frames = entry.message()?.frames.iter().filter_map(|line| line.frame());
     frames.map(|frame| u64::from(frame.size)).reduce(u64::saturating_add)
@@ -121,33 +126,44 @@ impl Diagram {
         };
         for ((position, row), is_repeat) in sequence.rows.iter().enumerate().zip(sequence.repeats())
         {
-            let (mut nodes, message) = (row.entry.nodes().peekable(), row.entry.message());
-            if nodes.peek().is_some()
-                && !self.columns.is_empty()
-                && !nodes.any(|node| self.columns.contains(node))
-            {
+            if !self.has_column_for(&row.entry) {
                 continue;
             }
-            // Marks stay, because they say what the messages are about.
-            let is_wanted = message.is_none_or(|message| {
-                let mut texts = row.entry.nodes().chain([&message.kind, &message.data]);
-                (sequence.ends.is_some() || !self.choice.hides(&message.kind))
-                    && (texts.any(|text| contains(text, &self.filter))
-                        || contains(&row.entry.label().1, &self.filter))
-            });
-            match is_wanted {
-                false => shown.others += 1,
-                true if is_repeat && !self.choice.shows_repeats => shown.repeats += 1,
-                true => {
-                    shown.positions.push(position);
-                    shown.repeats_before.push(shown.repeats);
-                }
+
+            if !self.passes_filters(sequence, &row.entry) {
+                shown.others += 1;
+            } else if is_repeat && !self.choice.shows_repeats {
+                shown.repeats += 1;
+            } else {
+                shown.positions.push(position);
+                shown.repeats_before.push(shown.repeats);
             }
         }
         shown
     }
 
-    /// The position of the selected row in its sequence.
+    /// Returns whether an entry involves a node that has a column. That is assumed for an entry
+    /// without nodes, and before the columns have been chosen.
+    fn has_column_for(&self, entry: &SequenceEntry) -> bool {
+        self.columns.is_empty()
+            || entry.nodes().next().is_none()
+            || entry.nodes().any(|node| self.columns.contains(node))
+    }
+
+    /// Returns whether an entry is of a shown kind and matches the filter text.
+    fn passes_filters(&self, sequence: &Sequence, entry: &SequenceEntry) -> bool {
+        // Marks stay, because they say what the messages are about.
+        let Some(message) = entry.message() else { return true };
+        // The sequence of a link is built without the hidden kinds.
+        if sequence.ends.is_none() && self.choice.hides(&message.kind) {
+            return false;
+        }
+
+        let mut texts = entry.nodes().chain([&message.kind, &message.data]);
+        texts.any(|text| contains(text, &self.filter)) || contains(&entry.label().1, &self.filter)
+    }
+
+    /// Returns the sequence together with the position of its selected row.
     pub(crate) fn selected<'a>(
         &self,
         sequence: Option<&'a Sequence>,
@@ -161,7 +177,7 @@ impl Diagram {
         &self.columns
     }
 
-    /// Moves by some rows. Beyond the last one, the newest row is selected from then on.
+    /// Moves the selection by `by` rows. Moving past the last row makes it follow the newest row.
     pub(crate) fn step(&mut self, by: isize, sequence: Option<&Sequence>) {
         let Some(sequence) = sequence.filter(|sequence| !sequence.rows.is_empty()) else {
             // The key may be faster than the node that is asked for the rows.
@@ -182,7 +198,7 @@ impl Diagram {
         }
     }
 
-    /// Selects the newest row from now on.
+    /// Makes the selection follow the newest row.
     pub(crate) const fn follow(&mut self) {
         self.selected = None;
     }
@@ -193,17 +209,16 @@ impl Diagram {
             sequence.and_then(|sequence| sequence.rows.get(position)).map(|row| key(row));
     }
 
-    /// Selects the last failure, with what has led to it above.
+    /// Selects the row of the last failure, scrolled so that what led to it is visible above.
     pub(crate) fn select_failure(&mut self, ui: &UiState) {
-        let is_last = |row: &&SequenceRow| matches!(&row.entry, SequenceEntry::Failure(it) if Some(it) == ui.snapshot.failures.last());
-        let failure = ui
-            .snapshot
-            .sequence
-            .iter()
-            .flat_map(|sequence| &sequence.rows)
-            .map(|row| &**row)
-            .find(is_last);
-        (self.selected, self.top) = (failure.map(key), None);
+        let last = ui.snapshot.failures.last();
+        let mut rows = ui.snapshot.sequence.iter().flat_map(|sequence| &sequence.rows);
+        let row = rows.find(|row| match &row.entry {
+            SequenceEntry::Failure(failure) => Some(failure) == last,
+            _ => false,
+        });
+        self.selected = row.map(|row| key(row));
+        self.top = None;
     }
 
     /// Selects the next of the rows that may explain a failure: its claims, and then the faults,
@@ -228,16 +243,19 @@ impl Diagram {
 
     /// Selects the row that another diagram has selected.
     pub(crate) fn open(&mut self, row: &SequenceRow) {
-        (self.selected, self.top) = (Some(key(row)), None);
+        self.selected = Some(key(row));
+        self.top = None;
     }
 
-    /// Asks what to show.
+    /// Returns the pop-up for choosing which nodes and kinds of messages the diagram shows.
     pub(crate) fn ask(&self, sequence: Option<&Sequence>, about_nodes: bool) -> PopUp {
         self.choice.ask(sequence, about_nodes)
     }
 
+    /// Applies the nodes and kinds of messages that the user chose in the diagram's pop-up.
+    ///
     /// # Errors
-    /// A message for the user.
+    /// Returns a message for the user if a named node doesn't exist.
     pub(crate) fn choose(&mut self, popup: &PopUp, ui: &UiState) -> Result<(), String> {
         self.choice.apply(popup, &participants(&ui.snapshot))
     }
@@ -261,7 +279,7 @@ impl Diagram {
         self.draw_rows(ctx, area, sequence, &title, None);
     }
 
-    /// `remark` goes into the frame.
+    /// Draws a sequence diagram with its frame. A `remark` replaces the frame's usual note.
     fn draw_rows(
         &mut self,
         ctx: &mut RenderContext<'_>,
@@ -297,11 +315,13 @@ impl Diagram {
             ctx.mark_cut(&(*first..last + 1), shown.positions.len());
         }
         lanes.draw_names(ctx, head);
-        (0..list.height).for_each(|row| lanes.draw_lifelines(ctx, layout::row(list, row.into())));
+        for row in 0..list.height {
+            lanes.draw_lifelines(ctx, layout::row(list, row.into()));
+        }
 
         let selected = shown.index(sequence, self.selected);
         for pair in visible.windows(2).filter(|pair| pair[0].0.bottom() < pair[1].0.y) {
-            // A pause must not look like silence.
+            // A gap with hidden repeats must not look like silence.
             let repeats = shown.repeats_before[pair[1].1] - shown.repeats_before[pair[0].1];
             if repeats > 0 {
                 let text = format::plural(repeats, "repeat", "repeats");
@@ -367,38 +387,55 @@ impl Diagram {
         Some(format!("{hidden} hidden"))
     }
 
-    /// The visible ones of the shown rows, with their places. They stay there while a row is
-    /// selected.
+    /// Scrolls to the selected row, and returns the screen area and the index of each visible row.
+    /// The scroll position is kept while a row is selected.
     fn visible(&mut self, sequence: &Sequence, shown: &Shown, list: Rect) -> Vec<(Rect, usize)> {
-        let (height, row) =
-            (usize::from(list.height), |index: usize| &sequence.rows[shown.positions[index]]);
-        let pause = if sequence.ends.is_some() { PAUSE_IN_CONVERSATION } else { PAUSE };
-        // A stage spreads a few rows over its panel.
-        let is_spread = self.news.is_some() && 2 * shown.positions.len() <= height + 1;
-        // The line of each row, if all were drawn.
-        let mut lines: Vec<usize> = Vec::with_capacity(shown.positions.len());
-        for index in 0..shown.positions.len() {
-            let has_pause = || {
-                height >= ROOM_FOR_PAUSES
-                    && row(index).at.saturating_sub(row(index - 1).at) >= pause
-            };
-            lines.push(
-                lines.last().map_or(0, |last| last + 1 + usize::from(is_spread || has_pause())),
-            );
-        }
-        let Some(selected) = lines.get(shown.index(sequence, self.selected)).filter(|_| height > 0)
-        else {
+        let height = usize::from(list.height);
+        let lines = self.line_numbers(sequence, shown, height);
+        let Some(&selected_line) = lines.get(shown.index(sequence, self.selected)) else {
             return Vec::new();
         };
-        let lowest = (selected + 1).saturating_sub(height);
-        let kept = self
-            .top
-            .filter(|_| self.selected.is_some())
-            .map_or(lowest, |top| lines[shown.index(sequence, Some(top))]);
-        let first = lines.partition_point(|line| *line < kept.clamp(lowest, *selected));
-        self.top = Some(key(row(first)));
-        let places = (first..lines.len())
-            .map(|index| (layout::row(list, lines[index] - lines[first]), index));
-        places.take_while(|(at, _)| !at.is_empty()).collect()
+        if height == 0 {
+            return Vec::new();
+        }
+
+        // With this line at the top, the selected row is at the bottom.
+        let earliest_top = (selected_line + 1).saturating_sub(height);
+        let top_line = match self.top {
+            Some(top) if self.selected.is_some() => {
+                lines[shown.index(sequence, Some(top))].clamp(earliest_top, selected_line)
+            }
+            _ => earliest_top,
+        };
+        let first = lines.partition_point(|line| *line < top_line);
+        self.top = Some(key(&sequence.rows[shown.positions[first]]));
+
+        (first..lines.len())
+            .map(|index| (layout::row(list, lines[index] - lines[first]), index))
+            .take_while(|(at, _)| !at.is_empty())
+            .collect()
+    }
+
+    /// Returns the line on which each shown row would be if all were drawn, counting the empty
+    /// lines that stand for pauses in a panel of this `height`.
+    fn line_numbers(&self, sequence: &Sequence, shown: &Shown, height: usize) -> Vec<usize> {
+        let min_pause = if sequence.ends.is_some() { PAUSE_IN_CONVERSATION } else { PAUSE };
+        let shows_pauses = height >= ROOM_FOR_PAUSES;
+        // A stage spreads a few rows over its panel.
+        let is_spread = self.news.is_some() && 2 * shown.positions.len() <= height + 1;
+
+        let mut lines = Vec::with_capacity(shown.positions.len());
+        let mut line = 0;
+        let mut previous_time = None;
+        for position in &shown.positions {
+            let time = sequence.rows[*position].at;
+            if let Some(previous) = previous_time {
+                let has_pause = shows_pauses && time.saturating_sub(previous) >= min_pause;
+                line += if is_spread || has_pause { 2 } else { 1 };
+            }
+            lines.push(line);
+            previous_time = Some(time);
+        }
+        lines
     }
 }

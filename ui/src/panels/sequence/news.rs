@@ -10,14 +10,15 @@ use std::time::Duration;
 
 #[derive(Clone, Copy)]
 pub(crate) struct News {
-    /// Later rows are new.
+    /// The run time after which a diagram's rows count as new in the current step.
     pub since: Duration,
     /// The number of the row that is explained beside the diagram.
     pub explained: Option<u64>,
 }
 
 impl News {
-    /// Restyles a row that has been drawn.
+    /// Restyles a diagram's row after it has been drawn: dims it if it is old, and otherwise
+    /// highlights it and what the note mentions in it.
     pub(super) fn mark(self, ctx: &mut RenderContext<'_>, area: Rect, row: &SequenceRow) {
         let theme = ctx.theme;
         let area = area.intersection(ctx.buf.area);
@@ -43,13 +44,14 @@ impl News {
     }
 }
 
-/// A run of messages is new as long as it grows.
+/// Returns whether a diagram's row is later than `since`. A run of messages stays new as long as it
+/// grows.
 pub(crate) fn is_new(row: &SequenceRow, since: Duration) -> bool {
     let last = row.entry.message().and_then(|message| message.frames.last());
     last.map_or(row.at, |line| line.at) > since
 }
 
-/// How the summary of a message has a subject.
+/// Returns the phrases by which a message's summary may refer to something that a note mentions.
 fn spellings(ctx: &RenderContext<'_>, subject: &Subject) -> Vec<String> {
     match subject {
         Subject::Node(index) => {
@@ -64,7 +66,7 @@ fn spellings(ctx: &RenderContext<'_>, subject: &Subject) -> Vec<String> {
     }
 }
 
-/// The cells of a row that have these whole words.
+/// Finds these whole words in a row on the screen, and returns their cells.
 fn find(ctx: &RenderContext<'_>, row: Rect, words: &str) -> Option<Rect> {
     // One byte for each cell, so that a position in the text is a column.
     let mut text = String::new();

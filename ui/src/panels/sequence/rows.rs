@@ -7,20 +7,23 @@ use ratatui::style::Style;
 use rumormill_scenario::state::model::{Delivery, Mark, SequenceEntry, SequenceMessage, Severity};
 use rumormill_scenario::values::format;
 
-/// Least columns from one node to the next: an arrow with a short word.
+/// The minimum distance between two nodes' lifelines, in columns: enough for an arrow with a short
+/// word.
 const MIN_LANE: u16 = 12;
-/// Columns outside of the outer nodes, for half of a usual mark.
+/// The maximum margin outside the outermost lifelines, in columns: half of a typical mark.
 const MARGIN: u16 = 11;
-/// Columns of an arrow around its label: the line at both ends, the head, and spaces.
+/// The number of columns that an arrow needs besides its label: the line at both ends, the head,
+/// and spaces.
 const AROUND_LABEL: u16 = 6;
-/// The arrow to or from a node that is not shown.
+/// The length in columns of an arrow to or from a node that is not shown.
 const STUB: u16 = 4;
-/// Columns outside of the two ends of a conversation, whose arrows need the room.
+/// The margin outside the two lifelines of a link's diagram, in columns. It is small because the
+/// arrows need the room.
 const EDGE_MARGIN: u16 = 1;
 
-/// Where the nodes are.
+/// The horizontal layout of a sequence diagram: the screen column of each node's lifeline.
 pub(super) struct Lanes<'a> {
-    /// Each with the column of its line.
+    /// The name of each shown node, with the screen column of its lifeline.
     nodes: Vec<(&'a str, u16)>,
     left: u16,
     right: u16,
@@ -30,7 +33,7 @@ fn columns(text: &str) -> u16 {
     u16::try_from(width(text)).unwrap_or(u16::MAX)
 }
 
-/// The cells of a row from one column up to another.
+/// Returns the cells of a row from column `from` up to, but not including, `to`.
 fn span(row: Rect, from: u16, to: u16) -> Rect {
     Rect { x: from, width: to.saturating_sub(from), ..row }
 }
@@ -40,7 +43,7 @@ fn fill(ctx: &mut RenderContext<'_>, area: Rect, symbol: &str, style: Style) {
 }
 
 impl<'a> Lanes<'a> {
-    /// How many nodes fit into a width.
+    /// Returns the number of lifelines that fit into a width, but at least two.
     pub(super) fn capacity(width: u16) -> usize {
         usize::from(width / MIN_LANE).max(2)
     }
@@ -72,7 +75,8 @@ impl<'a> Lanes<'a> {
         self.nodes.iter().find(|(name, _)| *name == node).map(|(_, x)| *x)
     }
 
-    /// Room for a text around a column, as far as the edges allow.
+    /// Returns the area for a text centered on column `x`, shifted as needed to stay within the
+    /// diagram.
     fn around(&self, row: Rect, x: u16, text: &str) -> Rect {
         let from = x
             .saturating_sub(columns(text) / 2)

@@ -24,7 +24,7 @@ const GAP: usize = 2;
 
 /// A legend entry for one network statistic, such as `12 nodes`.
 pub(crate) struct Count {
-    /// What a story's note has to mention for this entry to be shown.
+    /// The value that a story's note has to mention for this legend entry to be shown.
     subject: Subject,
     symbol: &'static str,
     symbol_style: Style,

@@ -12,9 +12,10 @@ use ratatui::layout::{Margin, Rect};
 use rumormill_scenario::preset::Subject;
 use rumormill_scenario::state::model::Layout;
 
-/// Rows from which a graph has one to spare for its legend.
+/// The minimum graph height at which a row is spared for an optional legend.
 const ROOM_FOR_LEGEND: u16 = 9;
-/// Among more lines, a click could mean any of several.
+/// The maximum number of links that are made clickable. Among more, a click could mean any of
+/// several.
 const MAX_CLICKABLE: usize = 100;
 
 pub(super) fn draw(
@@ -85,8 +86,8 @@ fn note(
     }
 }
 
-/// On a poster, nodes are cards if all of them have room for one. Otherwise they have their names,
-/// or else only its subjects do.
+/// Positions the nodes in the graph, with as much detail as fits: cards (only on a stage), or else
+/// all names, or else only the names that the story is about.
 fn place(ctx: &RenderContext<'_>, area: Rect) -> Places {
     let is_poster = ctx.poster.is_some();
     let longest = area.width / 4;
@@ -108,8 +109,8 @@ fn place(ctx: &RenderContext<'_>, area: Rect) -> Places {
     place_with(ctx, area, &name_columns(ctx, Naming::Subjects, longest))
 }
 
-/// Parts that aren't connected are drawn apart. A poster keeps its sides apart even while they are
-/// connected.
+/// Positions the nodes, given the widths of their names. Disconnected parts of the network are
+/// drawn apart, and a stage keeps its sides apart even while they are connected.
 fn place_with(ctx: &RenderContext<'_>, area: Rect, names: &[u16]) -> Places {
     let points = picture::points(ctx);
     let parts = &ctx.ui.summary.sides;
@@ -122,16 +123,16 @@ fn place_with(ctx: &RenderContext<'_>, area: Rect, names: &[u16]) -> Places {
     }
 }
 
-/// Which points have a name.
+/// The choice of which nodes in the graph are labeled with their names.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Naming {
     All,
-    /// The node that a story has selected, and those that its note names.
+    /// Only the node that a story has selected, and those that its note mentions, get a name.
     Subjects,
 }
 
-/// The columns for the name of each node and external peer. Only the names in a note may be longer
-/// than `longest`.
+/// Returns the width for the name of each node and external peer, or 0 if it gets none. Only names
+/// that a note mentions may be longer than `longest`.
 fn name_columns(ctx: &RenderContext<'_>, naming: Naming, longest: u16) -> Vec<u16> {
     let selected = ctx.poster.and_then(|poster| poster.subject);
     let mut columns = Vec::new();
@@ -164,7 +165,8 @@ fn draw_dividers(ctx: &mut RenderContext<'_>, area: Rect, columns: &[u16], has_c
     }
 }
 
-/// A line is thin, so the cells on either side of it count too.
+/// Registers each link's line as a click target. A line is thin, so the cells on either side of it
+/// count too.
 fn make_clickable(ctx: &mut RenderContext<'_>, links: &[DrawnLink], routes: &[(Route, Kind)]) {
     if links.len() > MAX_CLICKABLE || ctx.poster.is_some() {
         return;

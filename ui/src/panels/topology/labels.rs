@@ -12,10 +12,11 @@ use ratatui::layout::Rect;
 use ratatui::style::Style;
 use rumormill_scenario::state::model::{FaultKind, Snapshot};
 
-/// Columns that a label keeps from the name of an unrelated node, in addition to the usual gap.
+/// The distance in columns that a link's label keeps from the name of an unrelated node, in
+/// addition to the usual gap.
 const CLEARANCE: u16 = 2;
 
-/// Where labels can go.
+/// The graph's area and the parts of it that are occupied, for finding free places for labels.
 struct Board<'a> {
     area: Rect,
     places: &'a [Place],
@@ -50,7 +51,8 @@ pub(super) fn draw(
     }
 }
 
-/// The positions of the nodes of which one has banned the other, unless there are too many.
+/// Returns the pairs of node positions in which the first has banned the second, or none if there
+/// are too many to label.
 fn bans(snapshot: &Snapshot) -> Vec<(usize, usize)> {
     let mut pairs = Vec::new();
     for (judge, node) in snapshot.nodes.iter().enumerate().filter(|(_, node)| node.is_running()) {
@@ -66,7 +68,8 @@ fn bans(snapshot: &Snapshot) -> Vec<(usize, usize)> {
     if pairs.len() > MAX_LABELS { Vec::new() } else { pairs }
 }
 
-/// The position of each node that the user has set to work, and what it does.
+/// Returns a tag for each node that is carrying out a user's action: the node's position, a text
+/// that says what it does, and a style.
 fn tags(ctx: &RenderContext<'_>) -> Vec<(usize, String, Style)> {
     let snapshot = ctx.snapshot;
     let mut tags = Vec::new();
@@ -89,8 +92,8 @@ fn tags(ctx: &RenderContext<'_>) -> Vec<(usize, String, Style)> {
 }
 
 impl Board<'_> {
-    /// A label right beside a name reads as a remark on that node, so it keeps away from all but
-    /// those that it is `about`.
+    /// Draws a label at a free place along a route. A label right beside a name reads as a remark
+    /// on that node, so it keeps away from all nodes but those that it is `about`.
     fn put_on(
         &mut self,
         ctx: &mut RenderContext<'_>,
@@ -115,7 +118,8 @@ impl Board<'_> {
         }
     }
 
-    /// Prefers the side that faces away from the middle, where the links are.
+    /// Draws a label at a free place beside a node's name, preferring the side that faces away from
+    /// the middle, where the links are.
     fn put_beside(&mut self, ctx: &mut RenderContext<'_>, name: Rect, text: &str, style: Style) {
         let columns = width(text) as u16;
         let centered = (name.x + name.width / 2).saturating_sub(columns / 2);

@@ -20,10 +20,11 @@ const UNUSUAL_LINES: [(Kind, &str); 8] = [
     (Kind::Flooded, "busy, with an attacker"),
 ];
 
-/// A symbol, its style, and what it means.
+/// A legend entry: a symbol, its style, and what it means.
 pub(super) type Entry = (&'static str, Style, String);
 
-/// Explains the symbols of nodes that are not in sync, with the number of nodes for each.
+/// Returns the legend entries for the symbols of nodes that are not in sync, with the number of
+/// nodes for each.
 pub(super) fn states(ctx: &RenderContext<'_>) -> Vec<Entry> {
     let (theme, snapshot) = (ctx.theme, ctx.snapshot);
     let mut states = ctx.ui.summary.assessment.counts();
@@ -49,7 +50,7 @@ pub(super) fn states(ctx: &RenderContext<'_>) -> Vec<Entry> {
     entries
 }
 
-/// `3 down`
+/// Describes a number of nodes in a condition, as in `3 down`.
 pub(super) fn describe(condition: Condition, count: u64) -> String {
     match condition {
         Condition::Adversary => format::plural(count, "attacker", "attackers"),
@@ -71,7 +72,8 @@ pub(super) fn draw_entries(
     }
 }
 
-/// Explains the symbols of nodes, the unusual lines that are drawn, and what moves along them.
+/// Draws the network's legend: the symbols of nodes, the unusual lines that are drawn, and what
+/// moves along them.
 pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, lines: Lines, drawn: &[Kind]) {
     // It comes first, because it says what the lines are.
     let mut entries = Vec::new();
@@ -124,7 +126,8 @@ fn of_line(ctx: &RenderContext<'_>, kind: Kind, text: String) -> Entry {
     (symbol, style, text)
 }
 
-/// Nobody can count that many lines.
+/// Describes the links of a network that is too dense to count its lines: their number, or that it
+/// is a full mesh.
 fn describe_dense(nodes: usize, links: usize) -> String {
     if 2 * links == nodes * nodes.saturating_sub(1) {
         return "each is linked to all".to_owned();

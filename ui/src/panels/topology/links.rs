@@ -18,54 +18,55 @@ use strum::VariantArray;
 const BUSY_SHARE: u64 = 75;
 /// Minimum rate of a busy link, in bytes per second.
 const BUSY_RATE: u64 = 10_000;
-/// With more links, their labels would overlap.
+/// The maximum number of links that get labels. With more, the labels would overlap.
 pub(super) const MAX_LABELS: usize = 24;
-/// Straight pieces of an arc.
+/// The number of straight segments that approximate an arc.
 const PIECES: u8 = 12;
-/// From one dot of a faint line to the next. It grows by one for so many lines, which would
-/// otherwise fill the picture.
+/// The base distance between the dots of a faint line, in Braille dots.
 const FAINT_SPACING: usize = 3;
+/// The number of lines for which the spacing of faint dots grows by one, so that many lines don't
+/// fill the picture.
 const LINES_PER_SPACING: usize = 120;
 
-/// Which links a graph has lines for.
+/// The choice of which links a picture of the network draws, and how.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Lines {
     All,
-    /// All, but the ordinary ones are faint, so that the nodes and the blocks on their way stand
-    /// out.
+    /// All links are drawn, but the ordinary ones are faint, so that the nodes and the blocks in
+    /// transit stand out.
     Faint,
-    /// Those of the selected node, and those in trouble.
+    /// Only the selected node's links and those in trouble are drawn.
     OfSelected,
     /// Each line stands for as many links as the number on it says.
     Counted,
-    /// An arrow points at the group that was dialed.
+    /// Each line has an arrow that points at the group that was dialed.
     Directed,
 }
 
-/// Later kinds are drawn over earlier ones.
+/// The visual category of a link's line. Later kinds are drawn over earlier ones.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, VariantArray)]
 pub(super) enum Kind {
-    /// One of many.
+    /// An ordinary link in a dense network, drawn faintly.
     Faint,
     Slow,
     Normal,
-    /// Hole punching made it.
+    /// A link that was opened by NAT hole punching.
     Punched,
-    /// It leads to an adversary.
+    /// A link between an honest node and an adversary.
     Hostile,
     Busy,
-    /// Both.
+    /// A busy link that has an adversary at one or both ends.
     Flooded,
-    /// One end finds the other silent, is flooded by it, or has penalized it.
+    /// A link on which one end finds the other silent, is flooded by it, or has penalized it.
     Troubled,
-    /// A fault has added latency or loss, or limits its bandwidth.
+    /// A link to which a fault has added latency or loss, or whose bandwidth it limits.
     Impaired,
     Cut,
-    /// It is one of those that the note counts for a node.
+    /// A link of the node whose number of peers the story's note mentions.
     Named,
-    /// The user has chosen it, or the note names its latency.
+    /// A link that the user has selected, or whose latency the story's note mentions.
     Selected,
-    /// The user has chosen it, and it still shows what a fault has done to it.
+    /// A link that the user has selected, drawn so that it still shows that a fault impairs it.
     SelectedImpaired,
     SelectedCut,
 }
@@ -75,7 +76,8 @@ impl Kind {
         self >= Self::Selected
     }
 
-    /// The same for a link that isn't selected.
+    /// Maps a selected link that is impaired or cut to the plain impaired or cut kind. Other kinds
+    /// are unchanged.
     pub(super) const fn unselected(self) -> Self {
         match self {
             Self::SelectedImpaired => Self::Impaired,
@@ -106,7 +108,7 @@ impl Kind {
         }
     }
 
-    /// A piece of such a line, for a legend.
+    /// Returns a short sample of this kind of line, with its style, for a legend.
     pub(super) fn sample(self, ctx: &RenderContext<'_>) -> (&'static str, Style) {
         let (unicode, ascii) = match self {
             Self::Faint | Self::Slow | Self::Impaired | Self::SelectedImpaired => ("··", "- -"),
@@ -119,10 +121,10 @@ impl Kind {
     }
 }
 
-/// Tells the kind of each link of a network.
+/// A classifier that determines the visual category of each link in a network.
 pub(super) struct Kinds<'a> {
     snapshot: &'a Snapshot,
-    /// A poster leaves the faults to its notes.
+    /// The effects of faults on links, or `None` on a stage, which leaves faults to its notes.
     impairments: Option<&'a Impairments>,
     selected: Option<(u32, LinkEnd)>,
     troubled: BTreeSet<(u32, LinkEnd)>,
@@ -179,12 +181,12 @@ impl<'a> Kinds<'a> {
     }
 }
 
-/// The ends of the link between two nodes.
+/// Returns the ends of the link between two nodes, the lower index first.
 fn between(one: u32, other: u32) -> (u32, LinkEnd) {
     (one.min(other), LinkEnd::Node(one.max(other)))
 }
 
-/// The observed nodes at the ends of a link.
+/// Returns the observed nodes at the ends of a link.
 fn nodes(link: &Link) -> impl Iterator<Item = u32> {
     let to = match link.to {
         LinkEnd::Node(node) => Some(node),
@@ -193,7 +195,8 @@ fn nodes(link: &Link) -> impl Iterator<Item = u32> {
     std::iter::once(link.from).chain(to)
 }
 
-/// The pairs of nodes of which one has trouble with the other.
+/// Returns the pairs of nodes in which one finds the other silent, is flooded by it, or has
+/// penalized it.
 fn troubled_pairs(snapshot: &Snapshot) -> BTreeSet<(u32, LinkEnd)> {
     let mut pairs = BTreeSet::new();
     for node in &snapshot.nodes {
@@ -214,8 +217,8 @@ fn troubled_pairs(snapshot: &Snapshot) -> BTreeSet<(u32, LinkEnd)> {
     pairs
 }
 
-/// The links that a picture has to account for, each with the positions of its ends among the nodes
-/// and the external peers.
+/// Returns the links that a picture has to account for, each with the positions of its ends among
+/// the nodes and the external peers.
 pub(super) fn existing<'a>(ctx: &RenderContext<'a>) -> Vec<(&'a Link, (usize, usize))> {
     let snapshot = ctx.snapshot;
     let mut links = Vec::new();
@@ -238,7 +241,7 @@ pub(super) fn existing<'a>(ctx: &RenderContext<'a>) -> Vec<(&'a Link, (usize, us
 }
 
 pub(super) struct DrawnLink {
-    /// Positions of two nodes or external peers.
+    /// The link's two ends, as positions among the nodes followed by the external peers.
     pub ends: (usize, usize),
     pub kind: Kind,
     pub label: Option<String>,
@@ -250,7 +253,8 @@ pub(super) struct Chosen<'a> {
     pub left_out: Vec<&'a Link>,
 }
 
-/// While the sides of a partition are apart, a line between them stands for the cut links.
+/// Chooses the links to draw, with their kinds and labels. While the sides of a partition are drawn
+/// apart, cut links are left out, because a divider stands for them.
 pub(super) fn choose<'a>(
     ctx: &RenderContext<'a>,
     lines: Lines,
@@ -311,7 +315,7 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, routes: &[(Route, Ki
     dots.paint(ctx.buf, ctx.glyphs.set, |rank| styles[usize::from(rank)]);
 }
 
-/// The symbol of what is on its way.
+/// Returns the symbol and the style of the message that is traveling along the links.
 pub(super) fn traveler(ctx: &RenderContext<'_>) -> (&'static str, Style) {
     if ctx.ui.spread.is_yours() {
         (ctx.glyphs.yours, ctx.theme.ok.bold())
@@ -320,8 +324,8 @@ pub(super) fn traveler(ctx: &RenderContext<'_>) -> (&'static str, Style) {
     }
 }
 
-/// Draws a copy of a block at a share of its way. It stays clear of the ends, which are drawn
-/// later.
+/// Draws a copy of a block that has covered the fraction `share` of its route. It stays clear of
+/// the ends, which are drawn later.
 pub(super) fn draw_block(ctx: &mut RenderContext<'_>, route: &Route, share: f64) {
     let (symbol, style) = traveler(ctx);
     ctx.line(route.cell(0.08 + 0.84 * share)).put(symbol, style);

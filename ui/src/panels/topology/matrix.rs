@@ -15,19 +15,21 @@ use rumormill_scenario::state::model::{LinkEnd, Node};
 use rumormill_scenario::values::format;
 
 const LETTERS: &str = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
-/// Columns for the letter of a row, and for the margin at its end.
+/// The number of columns before a matrix row's cells, which hold its letter.
 const BEFORE_CELLS: u16 = 3;
+/// The margin after a matrix row's cells, in columns.
 const AFTER_CELLS: u16 = 1;
 const FRAME: u16 = 2;
 const WIDEST_CELL: u16 = 3;
-/// The matrix takes the last row of the table for its legend.
+/// The number of rows at the bottom of the node table that the link matrix beside it takes for its
+/// legend.
 pub(crate) const LEGEND_ROWS: u16 = 1;
 
 /// The rows that the table of nodes has drawn: where each is on the screen, and the index of its
 /// node.
 pub(crate) type SharedRows = Vec<(u16, u32)>;
 
-/// The letter of the node at a position in the snapshot.
+/// Returns the letter that stands for the node at a position in the snapshot.
 pub(crate) fn letter(position: usize) -> &'static str {
     LETTERS.get(position..=position).unwrap_or(" ")
 }
@@ -37,7 +39,8 @@ pub(super) fn fits(nodes: usize, columns: u16) -> bool {
         && nodes + usize::from(BEFORE_CELLS + AFTER_CELLS) <= usize::from(columns)
 }
 
-/// The columns of the widest matrix that needs no more than `spare`, or else of the narrowest.
+/// Returns the width of the widest link matrix that needs no more than `spare` columns, or else of
+/// the narrowest.
 pub(crate) fn width(nodes: usize, spare: u16) -> u16 {
     let nodes = nodes.min(LETTERS.len()) as u16;
     let with_cells = |cell: u16| nodes * cell + BEFORE_CELLS + AFTER_CELLS + FRAME;
@@ -76,8 +79,8 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, rows: &SharedRows) {
     ctx.mark_undrawn_links(left_out(ctx, rows), "");
 }
 
-/// The links without a cell: those to peers that aren't observed, and those between two nodes that
-/// the table has no row for.
+/// Counts the links without a matrix cell: those to peers that aren't observed, and those between
+/// two nodes that the table has no row for.
 fn left_out(ctx: &RenderContext<'_>, rows: &SharedRows) -> usize {
     let has_row = |node: u32| rows.iter().any(|(_, index)| *index == node);
     let links = ctx.snapshot.links.iter();
@@ -86,7 +89,7 @@ fn left_out(ctx: &RenderContext<'_>, rows: &SharedRows) -> usize {
         .count()
 }
 
-/// The cell of a row that belongs to the node at a position.
+/// Returns the cell of a matrix row that belongs to the node at `position`.
 fn cell_at(row: Rect, cell: u16, position: usize) -> Rect {
     Rect { x: row.x + BEFORE_CELLS + position as u16 * cell, width: 1, ..row }.intersection(row)
 }
@@ -131,7 +134,8 @@ fn draw_row(ctx: &mut RenderContext<'_>, row: Rect, cell: u16, node: &Node, stat
     }
 }
 
-/// During a fork, the open links of a node have the color of its branch.
+/// Returns the symbol and the style for a link's state. During a fork, the open links of `node`
+/// have the color of its branch.
 pub(crate) fn look(
     ctx: &RenderContext<'_>,
     state: LinkState,
@@ -153,7 +157,8 @@ pub(crate) fn look(
     }
 }
 
-/// Explains the symbols that occur. While a link is selected, it describes that one instead.
+/// Draws the matrix's legend, which explains the symbols that occur. While a link is selected, it
+/// describes that link instead.
 fn draw_legend(ctx: &mut RenderContext<'_>, area: Rect, states: &LinkStates) {
     let selected =
         ctx.ui.here().link_to.and_then(|other| Some((other, states.between(ctx.ui.node, other)?)));
@@ -171,7 +176,7 @@ fn draw_legend(ctx: &mut RenderContext<'_>, area: Rect, states: &LinkStates) {
     legend::draw_entries(ctx, area, &entries);
 }
 
-/// Each symbol with its words, the worst first.
+/// Returns a legend entry for each symbol that occurs in the link matrix, the worst state first.
 fn occurring(ctx: &RenderContext<'_>, states: &LinkStates) -> Vec<(&'static str, Style, String)> {
     let occurring: SmallSet<LinkState> = states.iter().map(|(_, state)| state).collect();
     let mut entries: Vec<(&str, Style, String)> = Vec::new();

@@ -26,11 +26,11 @@ use picture::{Picture, Setting};
 use ratatui::layout::Rect;
 use strum::VariantArray;
 
-/// Columns of the frame's upper edge that its note can't have: the title, the corners and the
-/// spaces.
+/// The number of columns in the frame's upper edge that aren't available for its note: the title,
+/// the corners and the spaces.
 const AROUND_NOTE: usize = 16;
 
-/// The labels of links.
+/// The measurement with which the network's links are labeled.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, VariantArray)]
 enum Metric {
     Off,
@@ -38,11 +38,11 @@ enum Metric {
     Rtt,
 }
 
-/// The network, and what is shown about its links or nodes.
+/// The network topology panel, with the user's choice of what to show about its links or nodes.
 #[derive(Clone, Default)]
 pub(crate) struct Topology {
-    /// How often the user has asked for the next one. The values of protocols come first, then
-    /// [`Metric::VARIANTS`].
+    /// The number of times that the user has switched to the next metric. It cycles through the
+    /// protocols' values, and then [`Metric::VARIANTS`].
     metric: usize,
 }
 
@@ -51,14 +51,14 @@ impl Topology {
         self.metric += 1;
     }
 
-    /// Whether the network is drawn as a [`matrix`] if it gets this many columns beside the table
-    /// of nodes.
+    /// Returns whether the network is drawn as a [`matrix`] if it gets this many columns beside the
+    /// table of nodes.
     pub(crate) fn is_matrix(ctx: &RenderContext<'_>, columns: u16) -> bool {
         let area = Rect { width: columns, ..ctx.buf.area };
         matches!(Picture::choose(ctx, inside(ctx, area), Setting::BesideTable), Picture::Matrix)
     }
 
-    /// Draws it without the table of nodes.
+    /// Draws the network on its own, without the table of nodes.
     pub(crate) fn draw(&self, ctx: &mut RenderContext<'_>, area: Rect) {
         let names = values::names(ctx.snapshot);
         let position = self.metric % (names.len() + Metric::VARIANTS.len());
@@ -82,7 +82,7 @@ impl Topology {
     }
 }
 
-/// The area that a frame would leave.
+/// Returns the area that would remain inside a frame around `area`.
 fn inside(ctx: &RenderContext<'_>, area: Rect) -> Rect {
     let size = Size::of(ctx.buf.area);
     let side = u16::from(size == Size::Full);
@@ -94,7 +94,8 @@ fn inside(ctx: &RenderContext<'_>, area: Rect) -> Rect {
     )
 }
 
-/// What the frame says about the colors of the nodes, or else about the block on its way.
+/// Returns the note for the network's frame: what the nodes' colors mean, or else which block is
+/// spreading.
 fn note(ctx: &RenderContext<'_>, area: Rect, colors: Option<&Colors<'_>>) -> String {
     if let Some(colors) = colors {
         return format!("colors: {}", colors.name);

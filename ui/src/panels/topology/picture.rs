@@ -1,12 +1,11 @@
 //! Decides which picture of the network fits. The first that applies is taken:
 //!
-//! | The network | Picture |
-//! |---|---|
-//! | is on a poster about an eclipsed node | That node, surrounded |
-//! | has groups, and no split runs through one of them | Boxes, with one line for all links between two of them |
-//! | is dense, and its table of nodes is beside it | A matrix |
-//! | has too many nodes for lines | The paths of the latest block or message |
-//! | any other | A graph, with all links if it is sparse |
+//! - On a poster about an eclipsed node: that node, surrounded.
+//! - If the network has groups, and no split runs through one of them: boxes, with one line for all
+//!   links between two of them.
+//! - If it is dense, and its table of nodes is beside it: a matrix.
+//! - If it has too many nodes for lines: the paths of the latest block or message.
+//! - Otherwise: a graph, with all links if it is sparse.
 //!
 //! Each picture says how many links it leaves out.
 
@@ -17,23 +16,24 @@ use crate::state::RenderContext;
 use ratatui::layout::Rect;
 use rumormill_scenario::state::model::{HostKind, Layout, RunKind, Snapshot};
 
-/// Nodes that a large panel can have on one ring.
+/// The maximum number of nodes that a large panel can draw on one ring.
 const MAX_RING: usize = 80;
-/// Nodes and external peers that can be added without moving the others.
+/// The number of nodes and external peers that can be added to a graph without moving the others.
 const ADDED_NODES: usize = 12;
-/// A poster has no table for a matrix, so it draws all links of a dense network. More than these
-/// would hide its nodes.
+/// The maximum number of links that a stage draws at full brightness. It has no table for a matrix,
+/// so it draws all links of a dense network, and more than this would hide the nodes.
 const BRIGHT_LINKS: usize = 40;
-/// The table of more watched nodes leaves no room for both a graph and the bandwidth.
+/// The maximum number of watched nodes that are drawn as a graph. The table of more leaves no room
+/// for both a graph and the bandwidth chart.
 const MAX_WATCHED_GRAPH: usize = 6;
-/// Columns from which a matrix leaves the table of watched nodes their reputation and their last
-/// half hour.
+/// The minimum screen width at which a link matrix leaves the table of watched nodes room for their
+/// reputation and their last half hour.
 const WIDE_SCREEN: u16 = 120;
-/// The smallest area in which links can be followed.
+/// The minimum width and height of a drawing in which links can be followed.
 const MIN_DRAWING: (u16, u16) = (12, 4);
 
 pub(super) enum Picture {
-    /// With the index of the eclipsed node.
+    /// A picture of an eclipse attack, centered on the node with this index.
     Siege(u32),
     Groups(Boxes),
     Matrix,
@@ -41,17 +41,17 @@ pub(super) enum Picture {
     Graph(Lines),
 }
 
-/// Where the picture goes, and what it has to show.
+/// The context in which the network is drawn, which limits the choice of picture.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Setting {
     BesideTable,
     Alone,
-    /// Each link is to have a label, so none can stand for others.
+    /// Each link is to get a label, so links can't be bundled.
     WithLabels,
 }
 
 impl Picture {
-    /// `inside` is the area within the frame.
+    /// Chooses the picture that suits the network. `inside` is the area within the panel's frame.
     pub(super) fn choose(ctx: &RenderContext<'_>, inside: Rect, setting: Setting) -> Self {
         if let Some(victim) = siege::victim(ctx, inside) {
             return Self::Siege(victim);
@@ -82,8 +82,8 @@ impl Picture {
     }
 }
 
-/// Whether a graph would take the place of the bandwidth. A narrow screen has no graph, and needs
-/// its columns for the table.
+/// Returns whether a graph of watched nodes would take the place of the bandwidth chart. A narrow
+/// screen has no graph, and needs its columns for the table.
 fn displaces_bandwidth(ctx: &RenderContext<'_>) -> bool {
     let snapshot = ctx.snapshot;
     snapshot.kind == RunKind::Watch
@@ -139,8 +139,8 @@ fn has_groups(snapshot: &Snapshot) -> bool {
     snapshot.nodes.iter().any(|node| node.group.is_some())
 }
 
-/// The number of places that a graph needs. Nodes that are added find room between the others,
-/// unless they become many.
+/// Returns the number of positions that the graph is laid out for. Nodes that are added later find
+/// room between the others, unless they become many.
 pub(super) fn points(ctx: &RenderContext<'_>) -> usize {
     let all = ctx.snapshot.nodes.len() + ctx.snapshot.external_peers.len();
     if all > ctx.ui.planned + ADDED_NODES || ctx.ui.host.kind == HostKind::Class {

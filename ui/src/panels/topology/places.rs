@@ -5,36 +5,38 @@ use ratatui::layout::{Margin, Rect};
 use rumormill_scenario::state::model::{Layout, RunKind, Snapshot};
 use std::f64::consts::TAU;
 
-/// How far a node may move from its place to find room for its label, in rows and columns. The
-/// nearest come first.
+/// The row offsets by which a node may move from its place to find room for its label, the nearest
+/// first.
 const ROWS: [i32; 5] = [0, 1, -1, 2, -2];
+/// The column offsets by which a node may move from its place to find room for its label, the
+/// nearest first.
 const COLUMNS: [i32; 9] = [0, 1, -1, 2, -2, 3, -3, 5, -5];
-/// More sides would be too narrow.
+/// The maximum number of a partition's sides that are drawn apart. More would be too narrow.
 const MAX_SIDES: usize = 4;
-/// Columns between the nodes of two sides.
+/// The number of columns between the nodes of two sides of a partition.
 const DIVIDE: u16 = 3;
 
-/// Steps of the grid on which added nodes are placed.
+/// The number of steps along each axis of the grid on which added nodes are placed.
 const GRID: u8 = 8;
-/// Most places that are kept for removed nodes.
+/// The maximum number of positions that are kept free for removed nodes.
 const MAX_GAPS: usize = 32;
-/// Columns that are left for a name at least, so that `n10` moves nothing.
+/// The minimum width reserved for a node's name, so that adding `n10` moves nothing.
 const MIN_NAME: u16 = 4;
 
-/// What the frame of a card adds to a label.
+/// The margin that a card's frame adds around a node's label.
 pub(super) const CARD_MARGIN: Margin = Margin::new(2, 1);
-/// The room between two cards in which a link can be seen.
+/// The minimum gap between two nodes' cards, in which a link can be seen.
 const CARD_GAP: Margin = Margin::new(2, 1);
 
-/// Shares of the width and the height.
+/// A position in the drawing, as fractions of its width and height.
 type Point = (f64, f64);
 
-/// Where a node is drawn.
+/// The screen position of a node in the picture of the network.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Place {
-    /// The cell of its symbol, where its links end.
+    /// The cell of the node's symbol, where its links end.
     pub cell: (u16, u16),
-    /// The symbol together with the name, and the frame of a card.
+    /// The area of the node's symbol and name, including the frame if it is drawn as a card.
     pub label: Rect,
 }
 
@@ -44,7 +46,7 @@ impl Place {
     }
 }
 
-/// An area with a margin around it.
+/// Returns an area enlarged by a margin on all sides.
 pub(super) const fn grown(area: Rect, margin: Margin) -> Rect {
     Rect {
         x: area.x.saturating_sub(margin.horizontal),
@@ -54,7 +56,7 @@ pub(super) const fn grown(area: Rect, margin: Margin) -> Rect {
     }
 }
 
-/// Whether each label has this much room around it.
+/// Returns whether all labels are at least `gap` apart.
 pub(super) fn are_apart(places: &[Place], gap: Margin) -> bool {
     let mut all = places.iter().enumerate();
     all.all(|(position, place)| {
@@ -63,17 +65,17 @@ pub(super) fn are_apart(places: &[Place], gap: Margin) -> bool {
 }
 
 pub(super) struct Places {
-    /// Those of the nodes, and then those of the external peers.
+    /// The screen position of each node, followed by that of each external peer.
     pub places: Vec<Place>,
-    /// The columns between the sides of a partition.
+    /// The screen columns of the dividers between the sides of a partition.
     pub dividers: Vec<u16>,
-    /// No label covers another, or leaves the area.
+    /// Whether all labels fit, without overlapping or leaving the area.
     pub all_fit: bool,
 }
 
 impl Places {
-    /// `names` are the columns of each name. Without a layout, an ellipse has places for the first
-    /// `planned` nodes.
+    /// Places the nodes in an area, keeping `sides` apart. `names` holds the width of each name. If
+    /// the run has no layout, the first `planned` nodes go on an ellipse.
     pub(super) fn new(
         snapshot: &Snapshot,
         planned: usize,
@@ -107,8 +109,8 @@ impl Places {
         Self { places, dividers, all_fit }
     }
 
-    /// Puts a frame around each label, at whose middle the links aim. Returns whether that leaves
-    /// room for them.
+    /// Turns each label into a framed card, at whose middle the links aim. Returns whether that
+    /// leaves room for the links.
     pub(super) fn grow_into_cards(&mut self) -> bool {
         for place in &mut self.places {
             place.cell.0 = place.label.x + place.label.width / 2;
@@ -123,8 +125,8 @@ impl Places {
     }
 }
 
-/// The places of the nodes and the external peers, whatever the size of the screen. That of a node
-/// depends only on its index.
+/// Returns the relative positions of the nodes and the external peers, whatever the size of the
+/// screen. A node's position depends only on its index.
 fn points(snapshot: &Snapshot, planned: usize) -> Vec<Point> {
     let share = |at: u16| f64::from(at.min(Layout::SIZE)) / f64::from(Layout::SIZE);
     let on_circle = |position: usize| {
@@ -155,7 +157,7 @@ fn points(snapshot: &Snapshot, planned: usize) -> Vec<Point> {
     slots.into_iter().map(|slot| points[slot]).collect()
 }
 
-/// The point of a grid that is farthest from all others.
+/// Returns the grid point that is farthest from all `points`.
 fn emptiest(points: &[Point]) -> Point {
     let grid = (0..=GRID)
         .flat_map(|row| (0..=GRID).map(move |column| (f64::from(column), f64::from(row))));
@@ -168,18 +170,66 @@ fn emptiest(points: &[Point]) -> Point {
     candidates.max_by(|a, b| a.0.total_cmp(&b.0)).map_or((0.5, 0.5), |(_, point)| point)
 }
 
-/// Divides the width among the sides, by their numbers of nodes.
+/// Divides an area into a vertical band for each side of a partition, in proportion to their
+/// numbers of nodes.
 fn bands(area: Rect, sides: &[Vec<usize>]) -> Vec<Rect> {
     // A single node needs room for its name too.
     let weight = |side: &Vec<usize>| side.len() as u32 + 2;
     let room = u32::from(area.width.saturating_sub(DIVIDE * (sides.len() as u16 - 1)));
-    let (all, mut x) = (sides.iter().map(weight).sum::<u32>(), area.x);
-    let band = |side| {
-        let band = Rect { x, width: (room * weight(side) / all) as u16, ..area };
+    let total_weight: u32 = sides.iter().map(weight).sum();
+
+    let mut bands = Vec::new();
+    let mut x = area.x;
+    for side in sides {
+        let band = Rect { x, width: (room * weight(side) / total_weight) as u16, ..area };
         x = band.right().saturating_add(DIVIDE);
-        band
-    };
-    sides.iter().map(band).collect()
+        bands.push(band);
+    }
+    bands
+}
+
+/// A linear map from one coordinate of the nodes' relative positions to screen cells.
+struct Axis {
+    /// The lowest and the highest coordinate, which are mapped to the two ends of the axis.
+    bounds: (f64, f64),
+    start: u16,
+    length: u16,
+}
+
+impl Axis {
+    /// Returns how far along the axis a coordinate is, from 0 to 1. If all nodes have the same
+    /// coordinate, they are centered.
+    fn share(&self, coordinate: f64) -> f64 {
+        let (low, high) = self.bounds;
+        if high - low < 1e-6 { 0.5 } else { (coordinate - low) / (high - low) }
+    }
+
+    fn cell(&self, coordinate: f64) -> i32 {
+        i32::from(self.start) + (self.share(coordinate) * f64::from(self.length)).round() as i32
+    }
+}
+
+/// Returns the range of one coordinate that is stretched over a side's area: the whole layout if
+/// the side has all nodes, and otherwise only the extent of its members.
+fn bounds(points: &[Point], members: &[usize], coordinate: fn(&Point) -> f64) -> (f64, f64) {
+    let initial = if members.len() == points.len() { (0.0, 1.0) } else { (f64::MAX, f64::MIN) };
+    let values = members.iter().map(|member| coordinate(&points[*member]));
+    values.fold(initial, |(low, high), value| (low.min(value), high.max(value)))
+}
+
+/// Returns the place of a node whose symbol is at a cell, with a name of `name` columns to its left
+/// or right. Returns `None` if that is off the screen.
+fn place_at(x: i32, y: i32, name: u16, is_name_on_left: bool) -> Option<Place> {
+    let x = u16::try_from(x).ok()?;
+    let y = u16::try_from(y).ok()?;
+    let left = if is_name_on_left { x.checked_sub(name)? } else { x };
+    Some(Place { cell: (x, y), label: Rect::new(left, y, name + 1, 1) })
+}
+
+/// Returns whether a label lies within `area`, and leaves a gap to all `taken` labels in its row.
+fn is_free(label: Rect, area: Rect, taken: &[Rect]) -> bool {
+    let with_gaps = Rect { x: label.x.saturating_sub(1), width: label.width + 2, ..label };
+    label.intersection(area) == label && taken.iter().all(|other| !other.intersects(with_gaps))
 }
 
 /// Stretches all points, or those of one side of a partition, over an area, and moves each to the
@@ -193,50 +243,41 @@ fn place_side(
     is_ellipse: bool,
     places: &mut [Place],
 ) -> bool {
-    let longest = members
-        .iter()
-        .map(|member| names[*member])
-        .max()
-        .filter(|longest| *longest > 0)
-        .map_or(0, |longest| longest.max(MIN_NAME));
-    let margins = (if is_ellipse { longest + 1 } else { 1 }, longest + 1);
-    let room = area.width.saturating_sub(margins.0 + margins.1 + 1);
+    let longest = members.iter().map(|member| names[*member]).max().unwrap_or(0);
+    let name_room = if longest > 0 { longest.max(MIN_NAME) } else { 0 };
+    let left_margin = if is_ellipse { name_room + 1 } else { 1 };
+    let right_margin = name_room + 1;
+    let room = area.width.saturating_sub(left_margin + right_margin + 1);
     // A cell is twice as high as wide, and a flat ellipse is hard to follow.
     let width = if is_ellipse { room.min(area.height.saturating_mul(7) / 2) } else { room };
-    let scale = |axis: fn(&Point) -> f64, start: u16, length: u16| {
-        let values = members.iter().map(|member| axis(&points[*member]));
-        let bounds = if members.len() == points.len() { (0.0, 1.0) } else { (f64::MAX, f64::MIN) };
-        let (low, high) = values.fold(bounds, |(low, high), at| (low.min(at), high.max(at)));
-        move |point: &Point| {
-            let share = if high - low < 1e-6 { 0.5 } else { (axis(point) - low) / (high - low) };
-            (i32::from(start) + (share * f64::from(length)).round() as i32, share)
-        }
+
+    let horizontal = Axis {
+        bounds: bounds(points, members, |point| point.0),
+        start: area.x.saturating_add(left_margin + (room - width) / 2),
+        length: width,
     };
-    let column =
-        scale(|point| point.0, area.x.saturating_add(margins.0 + (room - width) / 2), width);
-    let row = scale(|point| point.1, area.y, area.height.saturating_sub(1));
+    let vertical = Axis {
+        bounds: bounds(points, members, |point| point.1),
+        start: area.y,
+        length: area.height.saturating_sub(1),
+    };
+
     let mut taken: Vec<Rect> = Vec::new();
     let mut all_fit = true;
     for &member in members {
-        let ((x, share), (y, _), name) =
-            (column(&points[member]), row(&points[member]), names[member]);
-        let moved = |(right, down): (i32, i32)| {
-            let cell = (u16::try_from(x + right).ok()?, u16::try_from(y + down).ok()?);
-            let left = if is_ellipse && share < 0.5 { cell.0.checked_sub(name)? } else { cell.0 };
-            Some(Place { cell, label: Rect::new(left, cell.1, name + 1, 1) })
-        };
-        let is_free = |Place { label, .. }: &Place| {
-            let with_gaps = Rect { x: label.x.saturating_sub(1), width: label.width + 2, ..*label };
-            label.intersection(area) == *label
-                && taken.iter().all(|other| !other.intersects(with_gaps))
-        };
+        let point = points[member];
+        let x = horizontal.cell(point.0);
+        let y = vertical.cell(point.1);
+        let name = names[member];
+        let is_name_on_left = is_ellipse && horizontal.share(point.0) < 0.5;
+
         let free = ROWS
             .into_iter()
             .flat_map(|down| COLUMNS.map(|right| (right, down)))
-            .filter_map(moved)
-            .find(is_free);
+            .filter_map(|(right, down)| place_at(x + right, y + down, name, is_name_on_left))
+            .find(|place| is_free(place.label, area, &taken));
         all_fit &= free.is_some();
-        if let Some(place) = free.or_else(|| moved((0, 0))) {
+        if let Some(place) = free.or_else(|| place_at(x, y, name, is_name_on_left)) {
             taken.push(place.label);
             places[member] = place;
         }

@@ -10,7 +10,8 @@ use ratatui::widgets::{Block, Widget as _};
 use rumormill_scenario::preset::Subject;
 use rumormill_scenario::state::model::Node;
 
-/// `places` has those of the nodes, and then those of the external peers.
+/// Draws the nodes and the external peers. `places` holds the position of each node, followed by
+/// that of each external peer.
 pub(super) fn draw(
     ctx: &mut RenderContext<'_>,
     area: Rect,
@@ -92,7 +93,7 @@ pub(super) fn has_cursor(ctx: &RenderContext<'_>, node: &Node) -> bool {
         && !ctx.spotlight.subjects().any(|subject| matches!(subject, Subject::Node(_)))
 }
 
-/// The cells of the symbol and the name.
+/// Returns the area of a node's symbol and name, without the frame of a card.
 const fn text_area(place: &Place) -> Rect {
     if place.is_card() { place.label.inner(CARD_MARGIN) } else { place.label }
 }

@@ -6,19 +6,21 @@
 use super::places::Place;
 use ratatui::layout::{Position, Rect};
 
-/// How far the middle of an arc may be from the straight line, in rows. The flattest come first.
+/// The curvatures to try for a link, as the distance in rows between the arc's middle and the
+/// straight line. The flattest come first.
 pub(super) const BULGES: [f64; 9] = [0.0, 1.0, -1.0, 2.0, -2.0, 3.0, -3.0, 4.5, -4.5];
-/// A cell is twice as high as it is wide.
+/// The aspect ratio of a terminal cell, which is twice as high as it is wide.
 const ASPECT: f64 = 2.0;
-/// Crossing the symbol of a node looks like a link to it, which is worse than crossing its name.
+/// The routing cost of crossing a node's symbol. That looks like a link to the node, so it is worse
+/// than crossing its name, which costs 1.
 const SYMBOL_COST: u32 = 20;
-/// Leaving the drawing is worse than any crossing.
+/// The routing cost of leaving the drawing, which is worse than any crossing.
 const OUTSIDE_COST: u32 = 1_000;
 
-/// A column and a row.
+/// A screen position as a fractional column and row.
 type Point = (f64, f64);
 
-/// A quadratic Bézier curve.
+/// The path of a link on the screen, as a quadratic Bézier curve.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(super) struct Route {
     from: Point,
@@ -45,7 +47,7 @@ impl Route {
             == (f64::midpoint(self.from.0, self.to.0), f64::midpoint(self.from.1, self.to.1))
     }
 
-    /// The point at a share of the way.
+    /// Returns the point at a fraction of the route, from 0 at its start to 1 at its end.
     pub(super) fn point(&self, share: f64) -> Point {
         let rest = 1.0 - share;
         let mix = |from: f64, control: f64, to: f64| {
@@ -54,26 +56,26 @@ impl Route {
         (mix(self.from.0, self.control.0, self.to.0), mix(self.from.1, self.control.1, self.to.1))
     }
 
-    /// The cell at a share of the way.
+    /// Returns the screen cell at a fraction of the route, from 0 at its start to 1 at its end.
     pub(super) fn cell(&self, share: f64) -> Rect {
         let (x, y) = self.point(share);
         Rect::new(x.round() as u16, y.round() as u16, 1, 1)
     }
 
-    /// The same way in the other direction.
+    /// Returns the same route in the opposite direction.
     pub(super) const fn reversed(self) -> Self {
         Self { from: self.to, control: self.control, to: self.from }
     }
 
-    /// The cells on the way, some of them several times. `None` stands for one that is above or
-    /// left of the screen.
+    /// Returns the cells along the route, some of them several times. `None` stands for one that is
+    /// above or left of the screen.
     pub(super) fn cells(&self) -> impl Iterator<Item = Option<Position>> {
         self.samples().map(|(x, y)| {
             (x >= -0.5 && y >= -0.5).then(|| Position::new(x.round() as u16, y.round() as u16))
         })
     }
 
-    /// Enough points to hit every cell on the way.
+    /// Returns enough points along the route to hit every cell on it.
     fn samples(&self) -> impl Iterator<Item = Point> {
         let distance = |a: Point, b: Point| (a.0 - b.0).abs().max((a.1 - b.1).abs());
         let steps = (2.0 * (distance(self.from, self.control) + distance(self.control, self.to)))
@@ -83,8 +85,8 @@ impl Route {
     }
 }
 
-/// The place for a label on a route that is nearest to its middle, and has a gap to all that is
-/// `taken`.
+/// Finds the place for a label that is nearest to a route's middle and leaves a gap to all `taken`
+/// areas.
 pub(super) fn label_place(route: &Route, columns: u16, area: Rect, taken: &[Rect]) -> Option<Rect> {
     for share in [0.5, 0.38, 0.62, 0.26, 0.74, 0.15, 0.85] {
         let middle = route.cell(share);
@@ -103,11 +105,12 @@ pub(super) fn label_place(route: &Route, columns: u16, area: Rect, taken: &[Rect
     None
 }
 
-/// Knows which node each cell of a drawing belongs to.
+/// A route finder for links, which knows the node that covers each cell of a drawing.
 pub(super) struct Router<'a> {
     area: Rect,
     places: &'a [Place],
-    /// For each cell, row by row, a position in `places`.
+    /// For each cell of the drawing, row by row, the position in `places` of the node that covers
+    /// it.
     owners: Vec<Option<usize>>,
 }
 
@@ -128,7 +131,8 @@ impl<'a> Router<'a> {
             + usize::from(cell.x - self.area.x)
     }
 
-    /// The way from one place to another. It is the same in both directions.
+    /// Returns the route between two nodes that crosses the fewest others. It is the same in both
+    /// directions.
     pub(super) fn route(&self, from: usize, to: usize) -> Route {
         if from > to {
             return self.route(to, from).reversed();
@@ -149,7 +153,7 @@ impl<'a> Router<'a> {
         best.1
     }
 
-    /// Whether the names and symbols of nodes leave any part of a route uncovered.
+    /// Returns whether any part of a route is left uncovered by the names and symbols of nodes.
     pub(super) fn is_visible(&self, route: &Route) -> bool {
         route
             .cells()

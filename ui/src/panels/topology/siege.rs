@@ -1,5 +1,5 @@
-//! An eclipsed node as the middle of the picture: the adversaries on a ring around it, and the
-//! honest nodes outside of that.
+//! The picture of an eclipse attack: the victim in the middle, the adversaries on a ring around it,
+//! and the honest nodes outside of that.
 
 use super::links::{self, Kind, Kinds, Lines};
 use super::places::Place;
@@ -15,7 +15,7 @@ use std::f64::consts::TAU;
 
 /// The radius of the adversaries' ring, as a share of the outer one.
 const INNER_RADIUS: f64 = 0.55;
-/// The columns and rows in which the two rings stay apart.
+/// The minimum width and height at which the two rings of the eclipse picture stay apart.
 const MIN_SIZE: (u16, u16) = (34, 11);
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -25,7 +25,8 @@ enum Ring {
     Others,
 }
 
-/// Where a node stands: on which ring, and as which of how many.
+/// A node's position in the eclipse picture: its ring, its rank there, and the number of nodes on
+/// that ring.
 #[derive(Clone, Copy)]
 struct Seat {
     ring: Ring,
@@ -57,8 +58,8 @@ impl Seat {
     }
 }
 
-/// The node that a story is about, if all its peers are adversaries and the picture has room for
-/// that.
+/// Returns the node that the story is about, if all its peers are adversaries and there is room to
+/// draw the eclipse.
 pub(super) fn victim(ctx: &RenderContext<'_>, inside: Rect) -> Option<u32> {
     let snapshot = ctx.snapshot;
     let node = snapshot.node(ctx.poster?.subject?)?;
@@ -107,7 +108,8 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, victim: u32) {
     ctx.mark_undrawn_links(left_out, "");
 }
 
-/// The victim's peers are spread over their ring, so that its links lead in all directions.
+/// Assigns each node a position on its ring. The victim's peers are spread evenly, so that its
+/// links lead in all directions.
 fn seats(nodes: &[Node], victim: u32) -> Vec<Seat> {
     let rings: Vec<Ring> = nodes.iter().map(|node| ring_of(node, victim)).collect();
     let mut seats = vec![Seat { ring: Ring::Middle, rank: 0, count: 1 }; nodes.len()];
@@ -141,7 +143,8 @@ fn ring_of(node: &Node, victim: u32) -> Ring {
     }
 }
 
-/// Only the victim and the nodes in the note have a name.
+/// Returns a node's place on the screen. Only the victim and the nodes that the story's note
+/// mentions get room for a name.
 fn place(ctx: &RenderContext<'_>, node: &Node, seat: Seat, area: Rect) -> Place {
     let (column, row) = seat.cell(area);
     let has_name = seat.ring == Ring::Middle || ctx.spotlight.names(&Subject::Node(node.index));

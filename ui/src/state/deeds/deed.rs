@@ -17,7 +17,7 @@ use std::time::Duration;
 /// be in the way.
 const SETTLING: Duration = Duration::from_secs(30);
 
-/// What a receipt has announced, with what has to be remembered of its course.
+/// A user's action whose outcome is being tracked, with the state that is needed to follow it.
 pub(super) enum Deed {
     Sent(Sent),
     Misconduct {
@@ -30,7 +30,7 @@ pub(super) enum Deed {
     Newcomer(u32),
     Restart(u32),
     Link(u32, u32),
-    /// Nodes with their new hashes per second.
+    /// A change of mining power: each affected node with its new rate in hashes per second.
     Mining(Vec<(u32, u64)>),
     Fault {
         number: u32,
@@ -40,7 +40,8 @@ pub(super) enum Deed {
 }
 
 impl Deed {
-    /// `None` if the receipt says all there is.
+    /// Starts tracking the action that a command began, or returns `None` if its receipt already
+    /// says everything.
     pub(super) fn of(began: &Began) -> Option<Self> {
         Some(match *began {
             Began::Nothing | Began::Recovery | Began::Ban(_) => return None,
@@ -59,8 +60,8 @@ impl Deed {
         })
     }
 
-    /// `None` while the receipt, the problems or the list of faults tell it. `yours` is what the
-    /// user has sent.
+    /// Returns the action's current status, or `None` while the receipt, the problems or the list
+    /// of faults already describe it. `yours` holds the messages that the user has sent.
     pub(super) fn progress(
         &mut self,
         snapshot: &Snapshot,
@@ -131,13 +132,13 @@ fn running(snapshot: &Snapshot, node: u32) -> Option<&Node> {
     snapshot.node(node).filter(|node| node.is_running())
 }
 
-/// The fault with this number, while it lasts.
+/// Returns the fault with this number, if it is still active.
 pub(super) fn listed(snapshot: &Snapshot, number: u32) -> Option<&FaultLine> {
     snapshot.faults.iter().find(|fault| fault.number == number)
 }
 
-/// `None` unless it takes nodes away for a limited time. Other faults are only listed, so that a
-/// problem can take the line.
+/// Returns the status for a fault that takes nodes away for a limited time. Other faults get `None`
+/// and are only listed, so that a problem can take the message line.
 fn of_fault(snapshot: &Snapshot, fault: &FaultLine) -> Option<Progress> {
     let verb = match (fault.kind, fault.until) {
         (FaultKind::Kill, Some(_)) => "killed",
@@ -151,7 +152,7 @@ fn of_fault(snapshot: &Snapshot, fault: &FaultLine) -> Option<Progress> {
     Some(Progress::ongoing(Tone::Busy, text).during(Some(fault)))
 }
 
-/// Follows the network after a fault that ended at the time `since`.
+/// Returns the status of the network's recovery from a fault that ended at the time `since`.
 fn of_recovery(
     snapshot: &Snapshot,
     assessment: &Assessment,
@@ -181,7 +182,8 @@ fn speed(node: &Node) -> u64 {
     node.mining.filter(|_| node.is_running()).map_or(0, |mining| mining.tries_per_second)
 }
 
-/// `Your rumor has reached 8 of 8 nodes in 4 hops, 204 ms`
+/// Returns the status of a message that the user sent, as in
+/// `Your rumor has reached 8 of 8 nodes, the last after 4 hops, in 204 ms`.
 fn of_sent(snapshot: &Snapshot, host: Host, relay: &Relay) -> Progress {
     let (seen, running) = relay.seen;
     let mut is_outcome = seen >= running || snapshot.clock.elapsed >= relay.at + SETTLING;
@@ -246,7 +248,8 @@ fn of_newcomer(snapshot: &Snapshot, node: &Node) -> Progress {
     Progress { bar: Some((*height, target)), is_outcome, ..progress }.tagged(node.index, step)
 }
 
-/// The most bytes a second that a fault lets a peer send to a node.
+/// Returns the highest bandwidth limit on the links towards a node, in bytes per second, while a
+/// bandwidth fault is active.
 fn inbound_limit(snapshot: &Snapshot, node: u32) -> Option<u64> {
     if !snapshot.faults.iter().any(|fault| fault.kind == FaultKind::Bandwidth) {
         return None;
@@ -262,7 +265,8 @@ fn inbound_limit(snapshot: &Snapshot, node: u32) -> Option<u64> {
     towards_node.max()
 }
 
-/// Follows a node back into the network. `event` is what it did at the time `since`.
+/// Returns the status of a node that is rejoining the network. `event` is what it did at the time
+/// `since`, such as `has restarted`.
 fn of_return(
     snapshot: &Snapshot,
     assessment: &Assessment,
@@ -288,7 +292,8 @@ fn of_return(
     }
 }
 
-/// `None` unless the nodes report these rates.
+/// Returns the outcome of a change of mining power, or `None` until the nodes report the new
+/// `rates`.
 fn of_speed(snapshot: &Snapshot, host: Host, rates: &[(u32, u64)]) -> Option<Progress> {
     if rates
         .iter()

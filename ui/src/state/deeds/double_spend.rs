@@ -11,12 +11,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 pub(super) struct Race {
-    /// The number of its fault, if it has one.
+    /// The number of the double spend's fault, if it has one.
     fault: Option<u32>,
     attacker: u32,
     attempt: DoubleSpend,
     since: Duration,
-    /// Whether the attacker has reported it. The receipt can be a moment ahead.
+    /// Whether a snapshot has shown the double spend yet. The receipt can arrive a moment earlier.
     is_reported: bool,
     /// The payment to the victim, as it was last listed.
     payment: Option<Arc<Payment>>,
@@ -89,7 +89,8 @@ impl Race {
         total_blocks(secret.filter(|block| block.miner == attacker.name && block.at >= self.since))
     }
 
-    /// The victim's payment tells who has won.
+    /// Returns the status of a double spend whose race is over. The state of the victim's payment
+    /// tells who has won.
     fn ending(&self, attacker: &Node, victim: &Node) -> Progress {
         let name = &attacker.name;
         let coins = format::coins(self.attempt.amount);

@@ -9,7 +9,8 @@ pub(super) fn progress(snapshot: &Snapshot, node: &Node, how: Misconduct) -> Pro
     Progress::ongoing(Tone::Hostile, text)
 }
 
-/// `. n4 has banned it, and n2 rates it -35`
+/// Describes how other nodes have reacted to a misbehaving one, as the end of a sentence:
+/// `. n4 has banned it, and n2 rates it -35`.
 fn reaction(snapshot: &Snapshot, culprit: &Node) -> String {
     let mut banned_by = Vec::new();
     let mut lowest: Option<(&Node, &Peer)> = None;
@@ -39,8 +40,8 @@ fn reaction(snapshot: &Snapshot, culprit: &Node) -> String {
     format!(". {}", verdicts.join(", and "))
 }
 
-/// How a node sees another one, or last saw it. A poor reputation ends the connection long before
-/// it leads to a ban.
+/// Returns `judge`'s record of another node as a current or former peer. Former peers count because
+/// a poor reputation ends the connection long before it leads to a ban.
 pub(crate) fn latest_view<'a>(judge: &'a Node, other: &Node) -> Option<&'a Peer> {
     let former = judge.absent_peers.iter().filter_map(|absent| absent.last_seen.as_deref());
     judge.peers.iter().filter(|peer| peer.is_ready).chain(former).find(|peer| peer.id == other.id)

@@ -1,4 +1,4 @@
-//! Follows the user's latest action to its outcome.
+//! Tracks the user's latest action to its outcome.
 //!
 //! The host's receipt says what has begun. Everything after that is read from the snapshots.
 
@@ -18,35 +18,39 @@ use rumormill_scenario::state::model::{Answer, Began, Host, Relay, RelayKind, Se
 use std::sync::Arc;
 use std::time::Duration;
 
-/// Snapshots for which a deed's outcome stays on the screen: twelve seconds.
+/// How long the outcome of the user's action stays on the screen, in snapshots: twelve seconds.
 const OUTCOME_SNAPSHOTS: u8 = 48;
-/// Snapshots for which its beginning and its outcome go before an urgent problem, as the answer to
-/// a command does: six seconds.
+/// How long the start or the outcome of the user's action takes precedence over an urgent problem,
+/// in snapshots: six seconds, as for the answer to a command.
 const NEWS_SNAPSHOTS: u8 = 24;
-/// The user's messages, payments and blocks that stay in the lists, the latest ones.
+/// The maximum number of the user's own messages, payments and blocks that are kept for the lists.
 pub(crate) const MAX_YOURS: usize = 16;
 
 struct Followed {
     deed: Deed,
-    /// Counts down once it has had its outcome.
+    /// The number of snapshots for which the action's outcome remains on the screen, or `None`
+    /// until it has one.
     snapshots_left: Option<u8>,
-    /// The user has done something else since, and wants to read the answer to that.
+    /// Whether the user has sent another command since this action, and wants to read the answer to
+    /// that.
     is_superseded: bool,
 }
 
 #[derive(Default)]
 pub(crate) struct Deeds {
     current: Option<Followed>,
-    /// What the line says about it.
+    /// The status to show in the message line for the user's latest action.
     pub progress: Option<Progress>,
-    /// What the user has sent, until a snapshot lists it.
+    /// The messages that the user has sent and that no snapshot has listed yet.
     unlisted: Vec<Sent>,
-    /// The same from then on, the latest last. Automatic payments would displace it from the
-    /// snapshot.
+    /// The user's own messages once a snapshot has listed them, oldest first. They are kept here
+    /// because automatic payments would displace them from the snapshot.
     yours: Vec<Arc<Relay>>,
-    /// The time of the latest snapshot. An earlier one is a look into the past.
+    /// The run time of the latest snapshot. An earlier snapshot means that the user is looking at
+    /// the past.
     present: Duration,
-    /// Snapshots since the line began to follow the user's latest action, or told its outcome.
+    /// The number of snapshots since the message line began to show the user's latest action, or
+    /// its outcome.
     age_of_news: Option<u8>,
 }
 
@@ -54,7 +58,7 @@ impl Deeds {
     pub(crate) fn on_answer(&mut self, answer: &Answer) {
         self.age_of_news = None;
         match answer.as_ref().map(|receipt| &receipt.began) {
-            // The outcome of the current deed may be what the user is waiting for.
+            // The outcome of the tracked action may be what the user is waiting for.
             Ok(Began::Recovery) => {}
             Ok(Began::Nothing | Began::Ban(_)) | Err(_) => {
                 if let Some(current) = &mut self.current {
@@ -125,8 +129,8 @@ impl Deeds {
         }
     }
 
-    /// Whether the line tells an outcome; `None` while it has nothing to say about the user's
-    /// latest action.
+    /// Returns whether the user's latest action has reached its outcome, or `None` while there is
+    /// nothing to say about it.
     fn milestone(&self) -> Option<bool> {
         if self.current.as_ref()?.is_superseded {
             return None;
@@ -134,18 +138,19 @@ impl Deeds {
         Some(self.progress.as_ref()?.is_outcome)
     }
 
-    /// Whether the last snapshot has shown the beginning or the outcome of the user's latest
+    /// Returns whether the last snapshot showed the start or the outcome of the user's latest
     /// action.
     pub(crate) fn has_just_advanced(&self) -> bool {
         self.age_of_news == Some(0)
     }
 
-    /// Whether the user may not have read that yet.
+    /// Returns whether the start or the outcome of the user's latest action is so recent that they
+    /// may not have read it yet.
     pub(crate) fn has_news(&self) -> bool {
         self.age_of_news.is_some_and(|age| age < NEWS_SNAPSHOTS)
     }
 
-    /// What the user had sent by this time, the latest last.
+    /// Returns the messages that the user had sent by the time `until`, oldest first.
     pub(crate) fn yours(&self, until: Duration) -> impl DoubleEndedIterator<Item = &Arc<Relay>> {
         self.yours.iter().filter(move |relay| relay.at <= until)
     }
@@ -160,7 +165,7 @@ fn push_latest<T>(list: &mut Vec<T>, item: T) {
     list.drain(..list.len().saturating_sub(MAX_YOURS));
 }
 
-/// Whether a relay is the one that a receipt names.
+/// Returns whether a relayed message is the one that a receipt says was sent.
 fn identifies(sent: Sent, relay: &Relay) -> bool {
     match sent {
         Sent::Known { kind, id } => relay.kind == kind && relay.key == Some(id_prefix(&id.0)),

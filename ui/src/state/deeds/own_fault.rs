@@ -30,8 +30,9 @@ fn during_misconduct(node: &Node, sanctions: &Sanctions, fault: &FaultLine) -> P
     Progress::ongoing(Tone::Hostile, text).during(Some(fault))
 }
 
-/// What has come of a fault, which was this `misconduct` if any. `None` while the header and the
-/// problems say why the node isn't in sync, which may have nothing to do with the fault.
+/// Returns the status of a single node after its fault has ended. `misconduct` is the misbehavior
+/// that the fault was, if any. Returns `None` while the header and the problems say why the node
+/// isn't in sync, which may have nothing to do with the fault.
 pub(super) fn after(
     node: &Node,
     assessment: &Assessment,
@@ -66,12 +67,14 @@ pub(super) fn after(
     (assessment.condition(node) == Condition::InSync).then(|| Progress::outcome(Tone::Good, text))
 }
 
-/// `ann banned you`, or `None` without any names.
+/// Says which peers have banned the user's node, as in `ann banned you`, or returns `None` if
+/// `names` is empty.
 fn bans(names: &[String]) -> Option<String> {
     (!names.is_empty()).then(|| format!("{} banned you", format::enumerate(names, "peers")))
 }
 
-/// `ann dropped you twice`, or `None` if nobody has.
+/// Says which peers have disconnected the user's node, as in `ann dropped you twice`, or returns
+/// `None` if none has.
 fn drops(sanctions: &Sanctions) -> Option<String> {
     if sanctions.drops == 0 {
         return None;

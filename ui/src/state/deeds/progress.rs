@@ -4,9 +4,9 @@ use rumormill_scenario::state::model::FaultLine;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Tone {
-    /// About what the user has sent.
+    /// The status is about a message that the user has sent.
     Yours,
-    /// About an attack.
+    /// The status is about an attack.
     Hostile,
     Busy,
     Good,
@@ -16,13 +16,13 @@ pub(crate) enum Tone {
 pub(crate) struct Progress {
     pub tone: Tone,
     pub text: String,
-    /// Nothing more is going to happen.
+    /// Whether this is the action's final status.
     pub is_outcome: bool,
-    /// The fault that it lasts for.
+    /// The fault that is in effect during the action, whose remaining time is shown.
     pub fault: Option<FaultLine>,
-    /// How much is done, and of how much.
+    /// The values for a progress bar: the amount done, and the total.
     pub bar: Option<(u64, u64)>,
-    /// A node, and a few words to put beside it on the map.
+    /// A node's index, and a few words to put beside that node on the network map.
     pub tag: Option<(u32, String)>,
 }
 

@@ -9,6 +9,7 @@ use crate::keys::{KeyBinding, Requires, Scope, view_names};
 use crate::panels::relays::contains;
 use crate::state::{Condition, RenderContext};
 use crate::style::glossary::WORDS;
+use crate::style::theme::Theme;
 use crate::view_id::ViewId;
 use crate::widgets::frame::filter_note;
 use crate::widgets::list::Scroll;
@@ -21,26 +22,41 @@ struct HelpLine {
     parts: Vec<(String, Style)>,
 }
 
+impl HelpLine {
+    fn heading(theme: &Theme, text: &str) -> Self {
+        Self { indent: HEADING, parts: vec![(text.to_owned(), theme.title)] }
+    }
+}
+
+/// The indentation of the help's headings.
 const HEADING: usize = 1;
+/// The indentation of the help's text below a heading.
 const TEXT: usize = 3;
+/// The number of blank columns between the longest term of a section and the descriptions.
+const GAP: usize = 3;
+/// The minimum width to which the help's text is wrapped.
+const MIN_TEXT: usize = 12;
+/// The minimum width at which the full help has two columns.
+const ROOM_FOR_TWO_COLUMNS: u16 = 108;
 
 const MOUSE: &str = "Click on a node, a link, a row or a key. To select text, hold Shift while \
                      you drag, or Option or Fn on a Mac";
 
-/// The help page while it is open.
+/// The state of the help page while it is open.
 #[derive(Default)]
 pub(crate) struct Help {
-    /// The user has gone on from the short list to the full one.
+    /// Whether the user has gone on from the short help to the full one.
     pub is_full: bool,
     /// Whether the panel with the focus has a filter.
     pub can_filter: bool,
     pub scroll: Scroll,
-    /// Only words and keys whose description contains this text are shown.
+    /// The help's search text. Only keys and glossary terms whose name or description contains it
+    /// are shown.
     pub search: String,
 }
 
 impl Help {
-    /// Draws the page. The keys of the view that it was opened in come first.
+    /// Draws the help page. The keys of the view that it was opened in come first.
     pub(crate) fn draw(&mut self, ctx: &mut RenderContext<'_>, area: Rect, view: ViewId) {
         if !self.is_full {
             return short::draw(ctx, area, view, self.can_filter, &mut self.scroll);
@@ -51,8 +67,8 @@ impl Help {
         let search = filter_note(&self.search).unwrap_or("/ search".to_owned());
         let inside =
             ctx.frame(area, "Help", &format!("{search} {separator} {keys} {separator} Esc closes"));
-        let theme = ctx.theme;
-        let columns = if inside.width >= 108 { 2 } else { 1 };
+
+        let columns = if inside.width >= ROOM_FOR_TWO_COLUMNS { 2 } else { 1 };
         let width = inside.width / columns;
         let mut lines = key_lines(ctx, view, usize::from(width), &self.search);
         lines.extend(word_lines(ctx, usize::from(width), &self.search));
@@ -63,30 +79,8 @@ impl Help {
             );
         }
         if self.search.is_empty() {
-            lines
-                .push(HelpLine { indent: HEADING, parts: vec![("Mouse".to_owned(), theme.title)] });
-            for text in wrap(MOUSE, usize::from(width).saturating_sub(TEXT + 1).max(12)) {
-                lines.push(HelpLine { indent: TEXT, parts: vec![(text.to_owned(), theme.text)] });
-            }
-            lines.push(HelpLine {
-                indent: HEADING,
-                parts: vec![("Symbols".to_owned(), theme.title)],
-            });
-            let states = [
-                Condition::InSync,
-                Condition::Syncing,
-                Condition::Behind,
-                Condition::Down,
-                Condition::ToStart,
-            ];
-            let symbol = |condition: Condition| {
-                let (symbol, style) = ctx.look(condition);
-                [(symbol.to_owned(), style), (format!(" {}   ", condition.word()), theme.text)]
-            };
-            lines.push(HelpLine {
-                indent: TEXT,
-                parts: states.into_iter().flat_map(symbol).collect(),
-            });
+            lines.extend(mouse_lines(ctx.theme, usize::from(width)));
+            lines.extend(symbol_lines(ctx));
         }
 
         let height = usize::from(inside.height);
@@ -104,93 +98,122 @@ impl Help {
     }
 }
 
-/// The words that are found, with their meanings.
-fn word_lines(ctx: &RenderContext<'_>, columns: usize, search: &str) -> Vec<HelpLine> {
-    let theme = ctx.theme;
-    let found = || {
-        WORDS.iter().filter(|(word, meaning)| contains(word, search) || contains(meaning, search))
-    };
-    let longest = found().map(|(word, _)| width(word)).max().unwrap_or(0) + 3;
+/// Returns the lines that define a term or a key: the term padded to `term_width`, and its
+/// description, wrapped to fit into a help column that is `columns` wide.
+fn definition_lines(
+    theme: &Theme,
+    term: &str,
+    description: &str,
+    term_width: usize,
+    columns: usize,
+) -> Vec<HelpLine> {
+    let text_width = columns.saturating_sub(TEXT + term_width + 1).max(MIN_TEXT);
     let mut lines = Vec::new();
-    for (word, meaning) in found() {
-        if lines.is_empty() {
-            lines
-                .push(HelpLine { indent: HEADING, parts: vec![("Words".to_owned(), theme.title)] });
-        }
-        for (row, text) in
-            wrap(meaning, columns.saturating_sub(longest + 4).max(12)).into_iter().enumerate()
-        {
-            let word = if row == 0 { *word } else { "" };
-            lines.push(HelpLine {
-                indent: TEXT,
-                parts: vec![
-                    (format!("{word:longest$}"), theme.accent),
-                    (text.to_owned(), theme.text),
-                ],
-            });
+    for (row, text) in wrap(description, text_width).into_iter().enumerate() {
+        let term = if row == 0 { term } else { "" };
+        let padded = format!("{term}{}", " ".repeat(term_width - width(term)));
+        let parts = vec![(padded, theme.accent), (text.to_owned(), theme.text)];
+        lines.push(HelpLine { indent: TEXT, parts });
+    }
+    lines
+}
+
+/// Returns the help's lines for the enabled key bindings that match `search`, grouped by scope.
+fn key_lines(ctx: &RenderContext<'_>, view: ViewId, columns: usize, search: &str) -> Vec<HelpLine> {
+    let set = ctx.glyphs.set;
+    let mut bindings: Vec<&KeyBinding> = ctx.keys.bindings().iter().collect();
+    bindings.retain(|binding| is_available(ctx, binding) && matches_search(ctx, binding, search));
+    let longest = bindings.iter().map(|binding| width(&binding.key_labels(set))).max().unwrap_or(0);
+
+    let mut lines = Vec::new();
+    for (heading, section) in sections(&bindings, view) {
+        lines.push(HelpLine::heading(ctx.theme, &heading));
+        for binding in section {
+            let keys = binding.key_labels(set);
+            lines.extend(definition_lines(ctx.theme, &keys, binding.help, longest + GAP, columns));
         }
     }
     lines
 }
 
-/// The enabled key bindings, grouped by scope.
-fn key_lines(ctx: &RenderContext<'_>, view: ViewId, columns: usize, search: &str) -> Vec<HelpLine> {
-    let (theme, set) = (ctx.theme, ctx.glyphs.set);
-    let is_met = |requires: Requires| requires.is_met(ctx.ui.key_context());
-    let is_enabled = |binding: &&KeyBinding| {
-        is_met(binding.requires)
-            && (!matches!(binding.scope, Scope::PopUp | Scope::Number)
-                || is_met(Requires::Can(Capability::NodeRequests)))
-    };
-    let is_found = |binding: &&KeyBinding| {
-        [binding.name, binding.help, &binding.key_labels(set)]
-            .into_iter()
-            .any(|text| contains(text, search))
-    };
-    let bindings: Vec<&KeyBinding> = ctx
-        .keys
-        .bindings()
-        .iter()
-        .filter(|binding| !binding.keys.is_empty())
-        .filter(is_enabled)
-        .filter(is_found)
-        .collect();
-    let is_here = |scope: Scope| matches!(scope, Scope::Views(views) if views.contains(&view));
-    let mut groups: Vec<(String, Vec<&KeyBinding>)> = vec![
-        (format!("Here, in {}", view.name()), Vec::new()),
-        ("Everywhere".to_owned(), Vec::new()),
-    ];
-    for binding in &bindings {
+/// Returns whether a binding has keys that work somewhere in this run. Those of pop-ups count only
+/// if the host takes requests for nodes.
+fn is_available(ctx: &RenderContext<'_>, binding: &KeyBinding) -> bool {
+    let context = ctx.ui.key_context();
+    let is_for_popups = matches!(binding.scope, Scope::PopUp | Scope::Number);
+    if is_for_popups && !Requires::Can(Capability::NodeRequests).is_met(context) {
+        return false;
+    }
+    !binding.keys.is_empty() && binding.requires.is_met(context)
+}
+
+fn matches_search(ctx: &RenderContext<'_>, binding: &KeyBinding, search: &str) -> bool {
+    let keys = binding.key_labels(ctx.glyphs.set);
+    [binding.name, binding.help, &keys].into_iter().any(|text| contains(text, search))
+}
+
+/// Groups key bindings under a heading for their scope. The bindings of the current `view` come
+/// first, then those that work everywhere, and then the rest in their order.
+fn sections<'a>(bindings: &[&'a KeyBinding], view: ViewId) -> Vec<(String, Vec<&'a KeyBinding>)> {
+    let here = format!("Here, in {}", view.name());
+    let everywhere = "Everywhere".to_owned();
+    let mut sections: Vec<(String, Vec<&KeyBinding>)> =
+        vec![(here.clone(), Vec::new()), (everywhere.clone(), Vec::new())];
+    for &binding in bindings {
         let heading = match binding.scope {
-            scope if is_here(scope) => groups[0].0.clone(),
-            Scope::Everywhere => groups[1].0.clone(),
+            Scope::Views(views) if views.contains(&view) => here.clone(),
+            Scope::Views(views) => format!("In {}", view_names(views)),
+            Scope::Everywhere => everywhere.clone(),
             Scope::Input | Scope::Text => "While typing".to_owned(),
             Scope::Stage => "On the stage".to_owned(),
             Scope::CommandLine => "In the command line".to_owned(),
             Scope::PopUp | Scope::Number => "In a pop-up".to_owned(),
-            Scope::Views(views) => format!("In {}", view_names(views)),
         };
-        match groups.iter_mut().find(|(known, _)| *known == heading) {
-            Some((_, group)) => group.push(binding),
-            None => groups.push((heading, vec![binding])),
+        match sections.iter_mut().find(|(known, _)| *known == heading) {
+            Some((_, section)) => section.push(binding),
+            None => sections.push((heading, vec![binding])),
         }
     }
-    let labels =
-        bindings.iter().map(|binding| width(&binding.key_labels(set))).max().unwrap_or(0) + 3;
-    let mut lines = Vec::new();
-    for (heading, group) in groups.into_iter().filter(|(_, group)| !group.is_empty()) {
-        lines.push(HelpLine { indent: HEADING, parts: vec![(heading, theme.title)] });
-        for binding in group {
-            let mut label = binding.key_labels(set);
-            for text in wrap(binding.help, columns.saturating_sub(labels + 4).max(12)) {
-                let padding = " ".repeat(labels - width(&label));
-                lines.push(HelpLine {
-                    indent: TEXT,
-                    parts: vec![(label + &padding, theme.accent), (text.to_owned(), theme.text)],
-                });
-                label = String::new();
-            }
-        }
+    sections.retain(|(_, section)| !section.is_empty());
+    sections
+}
+
+/// Returns the help's lines for the glossary terms that match `search`, with their meanings.
+fn word_lines(ctx: &RenderContext<'_>, columns: usize, search: &str) -> Vec<HelpLine> {
+    let found: Vec<_> = WORDS
+        .iter()
+        .filter(|(word, meaning)| contains(word, search) || contains(meaning, search))
+        .collect();
+    let Some(longest) = found.iter().map(|(word, _)| width(word)).max() else { return Vec::new() };
+
+    let mut lines = vec![HelpLine::heading(ctx.theme, "Words")];
+    for (word, meaning) in found {
+        lines.extend(definition_lines(ctx.theme, word, meaning, longest + GAP, columns));
     }
     lines
+}
+
+fn mouse_lines(theme: &Theme, columns: usize) -> Vec<HelpLine> {
+    let mut lines = vec![HelpLine::heading(theme, "Mouse")];
+    for text in wrap(MOUSE, columns.saturating_sub(TEXT + 1).max(MIN_TEXT)) {
+        lines.push(HelpLine { indent: TEXT, parts: vec![(text.to_owned(), theme.text)] });
+    }
+    lines
+}
+
+fn symbol_lines(ctx: &RenderContext<'_>) -> [HelpLine; 2] {
+    let conditions = [
+        Condition::InSync,
+        Condition::Syncing,
+        Condition::Behind,
+        Condition::Down,
+        Condition::ToStart,
+    ];
+    let mut parts = Vec::new();
+    for condition in conditions {
+        let (symbol, style) = ctx.look(condition);
+        parts.push((symbol.to_owned(), style));
+        parts.push((format!(" {}   ", condition.word()), ctx.theme.text));
+    }
+    [HelpLine::heading(ctx.theme, "Symbols"), HelpLine { indent: TEXT, parts }]
 }

@@ -10,10 +10,11 @@ use crate::widgets::list::Scroll;
 use ratatui::layout::Rect;
 use rumormill_node::shared_sort::SharedSort;
 
-/// Columns of an entry, and of the keys in it.
+/// The width of an entry in the short help.
 const ENTRY: u16 = 26;
+/// The minimum width of the keys in an entry of the short help.
 const KEYS: usize = 6;
-/// Most entries in a row.
+/// The maximum number of entries in a row of the short help.
 const MAX_COLUMNS: u16 = 4;
 
 struct Entry {

@@ -12,12 +12,12 @@ use std::sync::Arc;
 
 /// Bytes that the allocator adds to each allocation.
 const OVERHEAD: usize = 16;
-/// Bytes of a name, a short id or an address: the smallest allocation.
+/// The estimated heap size in bytes of a name, a short id or an address: the smallest allocation.
 const NAME: usize = 32;
-/// Bytes of a whole id or a short sentence.
+/// The estimated heap size in bytes of a full id or a short sentence.
 const TEXT: usize = 80;
 
-/// Weighs the snapshots that are kept, in their order.
+/// An estimator of the memory that each snapshot in a sequence adds to the previous one.
 #[derive(Default)]
 pub(super) struct Scale {
     /// The addresses of the shared rows in the previous snapshot.
@@ -27,7 +27,8 @@ pub(super) struct Scale {
 }
 
 impl Scale {
-    /// The bytes that a snapshot adds to the one that was weighed before, which must still exist.
+    /// Returns the estimated bytes that a snapshot adds to the previously measured one, which must
+    /// still exist.
     pub(super) fn weigh(&mut self, snapshot: &RunSnapshot) -> usize {
         for network in snapshot.networks() {
             self.network(network);
@@ -43,14 +44,15 @@ impl Scale {
         std::mem::take(&mut self.bytes)
     }
 
-    /// Adds a list whose items each own `extra` further bytes.
+    /// Adds the size of a list to the estimate. Each item owns `extra` further bytes on the heap.
     fn list<T>(&mut self, items: &[T], extra: usize) {
         if !items.is_empty() {
             self.bytes += OVERHEAD + size_of_val(items) + items.len() * extra;
         }
     }
 
-    /// Adds a shared row unless it is counted already. Returns whether it was added.
+    /// Adds the size of a shared row to the estimate, unless it is counted already. Returns whether
+    /// it was added.
     fn row<T: ?Sized>(&mut self, row: &Arc<T>) -> bool {
         self.row_at(Arc::as_ptr(row).addr(), size_of_val(&**row))
     }
@@ -206,7 +208,7 @@ impl Scale {
         }
     }
 
-    /// The messages of protocols, and the captured ones.
+    /// Adds the size of the snapshot's protocol messages and captured messages to the estimate.
     fn messages(&mut self, snapshot: &Snapshot) {
         if let Some(sequence) = &snapshot.sequence {
             self.list(&sequence.rows, 0);

@@ -30,7 +30,8 @@ use rumormill_scenario::state::model::{
 use slides::{Autoplay, Slides};
 use std::time::Duration;
 
-/// Nobody reacts to a new slide this fast, so a key within this time was meant to get there.
+/// The time after a slide appears during which "next" key presses are ignored. Nobody reacts this
+/// fast, so such a key was meant to get to that slide.
 const REACTION_TIME: Duration = Duration::from_millis(400);
 
 #[derive(Default)]
@@ -42,10 +43,11 @@ pub(crate) struct Playback {
     pending: Option<RunSnapshot>,
     autoplay: Option<Autoplay>,
     requests: Requests,
-    /// The slide from which the presenter has gone on, and how, until the next one is there.
+    /// The slide that the presenter has advanced from, and whether the run plays or skips ahead.
+    /// Cleared when the next slide arrives.
     leaving: Option<(u32, Approach)>,
     latest_slide: u32,
-    /// For how long that has been there.
+    /// The time since the latest slide arrived.
     slide_age: Duration,
 }
 
@@ -54,7 +56,8 @@ impl Playback {
         Self { autoplay: autoplays.then(Autoplay::default), ..Self::default() }
     }
 
-    /// Keeps the latest snapshot. Returns the one to show now, unless the screen stands still.
+    /// Stores the latest snapshot. Returns the snapshot to show, or `None` while the screen is
+    /// frozen or shows an earlier slide.
     pub(crate) fn receive(&mut self, latest: RunSnapshot) -> Option<RunSnapshot> {
         self.leaving.take_if(|(slide, _)| *slide != latest.slide);
         if self.latest_slide != latest.slide {
@@ -77,17 +80,18 @@ impl Playback {
         self.slide_age = self.slide_age.saturating_add(by);
     }
 
-    /// Whether the slide on the screen has only just arrived.
+    /// Returns whether the slide on the screen has only just arrived.
     pub(crate) fn has_unread_slide(&self) -> bool {
         self.latest_slide > 0 && self.slide_age < REACTION_TIME && !self.slides.is_in_past()
     }
 
-    /// Counts a snapshot that is shown.
+    /// Ages the pending speed and seek requests by one displayed snapshot.
     pub(crate) fn age_requests(&mut self) {
         self.requests.snapshot_received();
     }
 
-    /// Returns the snapshot to show then; `None` if the present is shown already.
+    /// Ends freezing, rewinding and viewing earlier slides. Returns the snapshot to show, or `None`
+    /// if the present is already shown.
     pub(crate) fn return_to_present(&mut self) -> Option<RunSnapshot> {
         self.is_frozen = false;
         let pending = self.pending.take();
@@ -150,7 +154,7 @@ impl Playback {
         self.pending.take().map_or(Outcome::Nothing, Outcome::Show)
     }
 
-    /// Moves a few seconds: in a replay, or else among the last moments.
+    /// Seeks a few seconds forward or back, in a replay or in the rewind buffer of a live run.
     fn seek(&mut self, shown: &Snapshot, forward: bool) -> Outcome {
         if let Some(command) = self.requests.seek(shown, forward) {
             return Outcome::Send(command);
@@ -162,7 +166,8 @@ impl Playback {
         }
     }
 
-    /// Catches up with the run, or else asks it to go on.
+    /// Advances to the next slide: catches up with the run if the screen is behind it, and
+    /// otherwise asks the run to continue.
     fn next_slide(&mut self, ui: &mut UiState) -> Outcome {
         if self.slides.is_in_past() {
             let slide = self.slides.forward();
@@ -219,7 +224,8 @@ impl Playback {
         if self.waits_on_slide(&ui.snapshot) { Outcome::Nothing } else { self.next_slide(ui) }
     }
 
-    /// Lets time pass for autoplay. `None` until it goes on to the next slide.
+    /// Advances the autoplay timer. Returns the outcome of moving to the next slide once that is
+    /// due, and `None` until then.
     pub(crate) fn advance_autoplay(&mut self, ui: &mut UiState, by: Duration) -> Option<Outcome> {
         if self.is_frozen || !self.waits_on_slide(&ui.snapshot) || is_at_answer(&ui.snapshot) {
             return None;
@@ -249,13 +255,13 @@ impl Playback {
         self.moments.age().is_some()
     }
 
-    /// Whether the picture stands still at a note until somebody goes on.
+    /// Returns whether the presentation is paused at a note, waiting for the user to continue.
     pub(crate) fn waits_on_slide(&self, shown: &Snapshot) -> bool {
         self.slides.is_in_past() || !self.is_rewound() && shown.waits_for_reader()
     }
 
-    /// How the run gets to the slide that the presenter has asked for, while the screen follows it
-    /// there.
+    /// Returns whether the run is playing or skipping to the slide that the presenter asked for, or
+    /// `None` if no slide is pending or the screen isn't following the run live.
     pub(crate) fn approach(&self, shown: &Snapshot) -> Option<Approach> {
         let is_live = shown.clock.mode == ClockMode::Live
             && !self.is_frozen
@@ -280,12 +286,12 @@ fn send_or(command: Option<HostCommand>, reason: &str) -> Outcome {
     command.map_or_else(|| Outcome::rejected(reason), Outcome::Send)
 }
 
-/// Whether this is the last slide of a lesson, after which nothing comes.
+/// Returns whether the snapshot is at the final slide of a lesson, which gives its answer.
 pub(crate) fn is_at_answer(shown: &Snapshot) -> bool {
     shown.stage.as_ref().is_some_and(|stage| stage.comparison.is_some())
 }
 
-/// Whether a replay has gone back to another slide, or a lesson has begun another run.
+/// Returns whether a replay has gone back to another slide, or a lesson has begun another run.
 pub(crate) fn starts_over(shown: &Snapshot, next: &Snapshot) -> bool {
     let is_other_slide = next.slide != shown.slide || next.title != shown.title;
     is_other_slide && next.clock.elapsed < shown.clock.elapsed

@@ -1,44 +1,46 @@
-//! The last moments of a live run, to which the user can rewind.
+//! The rewind buffer: the recent snapshots of a live run, to which the user can go back.
 
 use super::footprint::Scale;
 use rumormill_scenario::state::model::{ClockMode, RunSnapshot};
 use std::collections::VecDeque;
 use std::time::Duration;
 
-/// Bytes of all snapshots that are kept: a minute of twelve busy nodes, with a frame every few
-/// seconds.
+/// The memory budget in bytes for all snapshots in the rewind buffer: a minute of twelve busy
+/// nodes, with a frame every few seconds.
 const BUDGET: usize = 16 << 20;
-/// How many snapshots back the history goes: a minute at four snapshots a second.
+/// The length of the rewind history in snapshots: a minute at four snapshots a second.
 const SPAN: usize = 240;
-/// How far one step goes back: five seconds at four snapshots a second, whatever the speed of the
-/// run is.
+/// The number of snapshots in one rewind step: five seconds at four snapshots a second, whatever
+/// the speed of the run is.
 const STEP: usize = 20;
 /// The fewest snapshots that are kept, however large they are: enough for one whole step.
 const MIN_SNAPSHOTS: usize = 2;
 
 struct Kept {
     number: usize,
-    /// What it adds to the one before.
+    /// The estimated memory in bytes that this snapshot adds to the previous kept one.
     bytes: usize,
     snapshot: RunSnapshot,
 }
 
-/// The last minute of a run, within [`BUDGET`]. The larger the snapshots, the fewer frames the past
-/// has, down to one for each step. Beyond that, it gets shorter.
+/// A buffer of the last minute of a run's snapshots, within [`BUDGET`]. The larger the snapshots,
+/// the fewer are kept, down to one for each rewind step. Beyond that, the history gets shorter.
 #[derive(Default)]
 pub(super) struct Moments {
-    /// Oldest first.
+    /// The snapshots that the user can rewind to, oldest first.
     kept: VecDeque<Kept>,
     scale: Scale,
     latest: Option<RunSnapshot>,
-    /// The number of the latest one.
+    /// The number of snapshots received so far, which is also the sequence number of the latest
+    /// one.
     count: usize,
-    /// How many snapshots the shown one is behind the latest.
+    /// The number of snapshots by which the screen is rewound, or 0 for the present.
     behind: usize,
 }
 
 impl Moments {
-    /// Keeps a snapshot. Returns the one to show.
+    /// Adds the latest snapshot to the rewind buffer. Returns the snapshot to show, which is an
+    /// older one while the user has rewound.
     pub(super) fn add(&mut self, snapshot: RunSnapshot) -> RunSnapshot {
         if snapshot.recording.is_some() {
             // A recording can be played from any moment.
@@ -66,7 +68,8 @@ impl Moments {
         self.shown().cloned().unwrap_or(snapshot)
     }
 
-    /// Each snapshot has to last for its share of the budget.
+    /// Returns whether the next snapshot should be kept. The larger the last kept one was, the
+    /// longer the interval, so that the history stays within its memory budget.
     fn is_next_due(&self) -> bool {
         let Some(last) = self.kept.back() else { return true };
         let interval = last.bytes.div_ceil(BUDGET / SPAN).min(STEP);
@@ -77,7 +80,7 @@ impl Moments {
         self.kept.iter().map(|kept| kept.bytes).sum()
     }
 
-    /// How many snapshots the oldest one is behind the latest.
+    /// Returns the number of snapshots by which the oldest kept one is behind the latest.
     fn reach(&self) -> usize {
         self.kept.front().map_or(0, |oldest| self.count - oldest.number)
     }
@@ -92,7 +95,8 @@ impl Moments {
             .map(|kept| &kept.snapshot)
     }
 
-    /// Goes back or towards the present. Returns what to show then; `None` if it cannot go further.
+    /// Moves one rewind step back, or towards the present. Returns the snapshot to show, or `None`
+    /// if it cannot go further.
     pub(super) fn step(&mut self, back: bool) -> Option<RunSnapshot> {
         let behind = if back {
             (self.behind + STEP).min(self.reach())
@@ -106,12 +110,12 @@ impl Moments {
         self.shown().cloned()
     }
 
-    /// Returns to the present, with what to show then; `None` if it is shown already.
+    /// Ends rewinding. Returns the latest snapshot, or `None` if it is already shown.
     pub(super) fn end(&mut self) -> Option<RunSnapshot> {
         if std::mem::take(&mut self.behind) > 0 { self.latest.clone() } else { None }
     }
 
-    /// How long ago that happened which is shown, in time of the run; `None` for the present.
+    /// Returns how far the screen is rewound, in run time, or `None` if it shows the present.
     pub(super) fn age(&self) -> Option<Duration> {
         let (latest, shown) = self.latest.as_ref().zip(self.shown())?;
         (self.behind > 0).then(|| latest.clock.elapsed.saturating_sub(shown.clock.elapsed))

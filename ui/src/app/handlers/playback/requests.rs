@@ -6,11 +6,13 @@ use std::time::Duration;
 /// Speeds that `+` and `-` step through, in percent of real time.
 const SPEEDS: [u32; 11] =
     [10, 20, 50, 100, 200, 500, 1_000, 2_000, 5_000, 10_000, Clock::FULL_SPEED];
-/// Distance of a seek.
+/// The distance that one key press seeks in a replay.
 const SEEK: Duration = Duration::from_secs(5);
-/// Within this time after a mark, the previous mark is the one before it, as in music players.
+/// The time after a replay's mark during which "previous mark" skips to the mark before it, as in
+/// music players.
 const MARK_GRACE: Duration = Duration::from_secs(1);
-/// Snapshots after which a requested value is dropped if the run has not adopted it.
+/// The number of snapshots after which a requested speed or position is dropped if the run has not
+/// adopted it.
 const REQUEST_SNAPSHOTS: u8 = 3;
 
 /// Remembers requested values until snapshots show them, so that several quick key presses add up.
@@ -44,7 +46,8 @@ impl Requests {
         self.position.age();
     }
 
-    /// Returns `None` at the lowest and the highest speed.
+    /// Returns the command for the next higher or lower playback speed, or `None` at the end of the
+    /// range.
     pub(super) fn change_speed(&mut self, snapshot: &Snapshot, up: bool) -> Option<HostCommand> {
         let now = self.speed.get().unwrap_or(snapshot.clock.speed_percent);
         let next = if up {
@@ -66,7 +69,8 @@ impl Requests {
         HostCommand::Playback(PlaybackRequest::Seek(to))
     }
 
-    /// Seeks a few seconds, within the recording.
+    /// Returns the command to seek a few seconds within the recording, or `None` if the run is
+    /// live.
     pub(super) fn seek(&mut self, snapshot: &Snapshot, forward: bool) -> Option<HostCommand> {
         let recording = snapshot.recording.as_ref()?;
         let now = self.position(snapshot);
@@ -77,12 +81,13 @@ impl Requests {
         }))
     }
 
-    /// Seeks to the start or the end.
+    /// Returns the command to seek to the end of the recording if `last`, and otherwise to its
+    /// start.
     pub(super) fn seek_to_end(&mut self, recording: &Recording, last: bool) -> HostCommand {
         self.seek_to(if last { recording.length } else { Duration::ZERO })
     }
 
-    /// Seeks to the next or the previous mark, if there is one.
+    /// Returns the command to seek to the recording's next or previous mark, if there is one.
     pub(super) fn seek_mark(&mut self, snapshot: &Snapshot, next: bool) -> Option<HostCommand> {
         let marks = &snapshot.recording.as_ref()?.marks;
         let now = self.position(snapshot);

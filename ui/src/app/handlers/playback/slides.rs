@@ -5,19 +5,23 @@ use rumormill_scenario::state::model::{RunSnapshot, Snapshot};
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-/// Notes that repeat have no end, so only the latest are kept. All steps are.
+/// The number of slides that are kept for repeating notes, which never end. Slides for the story's
+/// steps are all kept.
 const REPEATED_NOTES: usize = 20;
-/// Autoplay leaves a note up for a look at the picture, and for reading it at 200 words a minute.
+/// The time that autoplay allows for looking at a slide's picture, on top of the time for reading
+/// its note.
 const LOOK: Duration = Duration::from_secs(2);
+/// The time that autoplay allows for reading each word of a note: 200 words a minute.
 const WORD: Duration = Duration::from_millis(300);
 
-/// The slides of a live run. A recording needs none, because it can go to any of its own.
+/// The history of a live run's slides, to which the presenter can go back. A recording needs none,
+/// because it can seek to any slide.
 #[derive(Default)]
 pub(super) struct Slides {
-    /// The run at each note, by the number of its slide.
+    /// The snapshot of the run at each note, by slide number.
     kept: BTreeMap<u32, RunSnapshot>,
     present: RunSnapshot,
-    /// The earlier slide that is shown in place of the present.
+    /// The number of the earlier slide that is shown in place of the present, if any.
     shown: Option<u32>,
 }
 
@@ -55,7 +59,7 @@ impl Slides {
         self.shown.is_some()
     }
 
-    /// The slide before what is shown; `None` at the first one.
+    /// Goes back one slide and returns its snapshot, or returns `None` at the first slide.
     pub(super) fn back(&mut self) -> Option<RunSnapshot> {
         let (slide, snapshot) =
             self.kept.range(..self.shown.unwrap_or(position(&self.present))).next_back()?;
@@ -63,7 +67,8 @@ impl Slides {
         Some(snapshot.clone())
     }
 
-    /// The slide after the earlier one that is shown, or else the present.
+    /// Goes forward from an earlier slide. Returns the next slide's snapshot, or the present if
+    /// there is none in between.
     pub(super) fn forward(&mut self) -> RunSnapshot {
         let after = self.shown.map_or(u32::MAX, |slide| slide + 1);
         let next =
@@ -72,27 +77,29 @@ impl Slides {
         next.map_or(&self.present, |(_, snapshot)| snapshot).clone()
     }
 
-    /// Returns to the present, with what to show then; `None` if it is shown already.
+    /// Stops showing an earlier slide. Returns the present snapshot, or `None` if it is already
+    /// shown.
     pub(super) fn end(&mut self) -> Option<RunSnapshot> {
         self.shown.take().map(|_| self.present.clone())
     }
 }
 
-/// The slide at which a run waits, or the one that it is on its way to.
+/// Returns the number of the slide at which a run waits, or that it is on its way to.
 pub(super) fn position(snapshot: &Snapshot) -> u32 {
     snapshot.slide.saturating_add((!snapshot.waits_for_reader()).into())
 }
 
-/// Goes from slide to slide without a key.
+/// The timer that advances from slide to slide without a key press.
 #[derive(Default)]
 pub(super) struct Autoplay {
     slide: u32,
-    /// For how long that one has waited.
+    /// The time for which the current slide has been shown.
     waited: Duration,
 }
 
 impl Autoplay {
-    /// Lets time pass on a slide. Returns whether it has been up long enough.
+    /// Adds `by` to the time spent on the current slide. Returns whether the slide has been up long
+    /// enough.
     pub(super) fn is_due(&mut self, snapshot: &Snapshot, by: Duration) -> bool {
         if self.slide != snapshot.slide {
             *self = Self { slide: snapshot.slide, waited: Duration::ZERO };

@@ -1,4 +1,5 @@
-//! The last block's way through the groups, while a note says how long a typical block takes.
+//! The last block's route through the groups, shown while a note says how long a typical block
+//! takes to propagate.
 
 use super::boxes::Group;
 use super::{Boxes, Line, draw_arrowhead, draw_solid, route};
@@ -11,7 +12,7 @@ use rumormill_scenario::preset::{StageFigure, Subject};
 use rumormill_scenario::state::model::{Hop, Relay};
 use rumormill_scenario::values::format;
 
-/// `None` unless the note names that time.
+/// Returns the latest block to spread, if the current note mentions the propagation time.
 pub(super) fn timed_block<'a>(ctx: &RenderContext<'a>) -> Option<&'a Relay> {
     if !ctx.spotlight.names(&Subject::Figure(StageFigure::Propagation)) {
         return None;
@@ -50,8 +51,8 @@ pub(super) fn draw_route(ctx: &mut RenderContext<'_>, boxes: &Boxes, block: &Rel
     arrows.len()
 }
 
-/// The lower border of a box says when all of its nodes had the block, or that one of them has
-/// mined it.
+/// Writes into the lower border of a group's box when all its nodes had the block, or that one of
+/// them mined it.
 pub(super) fn draw_time(ctx: &mut RenderContext<'_>, group: &Group, block: &Relay) {
     let hops = hops_of(ctx, group, block);
     let text = match hops.iter().map(|hop| hop.after).max() {

@@ -13,47 +13,48 @@ use rumormill_node::shared_sort::SharedSort;
 use rumormill_scenario::preset::Subject;
 use rumormill_scenario::state::model::{Layout, Snapshot};
 
-/// What the nodes without a group are called, such as those that were added.
+/// The name of the box for nodes without a group, such as those that were added later.
 const UNGROUPED: &str = "other nodes";
 const MAX_GROUPS: usize = 9;
-/// Columns and rows between two boxes: at least enough for a number on a line, and if possible for
-/// `24 links`.
+/// The minimum gap between two groups' boxes, in columns and rows: enough for a number on a line.
 const MIN_GAP: (u16, u16) = (5, 1);
+/// The preferred gap between two groups' boxes, in columns and rows: enough for `24 links`.
 const GAP: (u16, u16) = (16, 4);
-/// The frame of a box and its margin.
+/// The columns and rows that a box's frame and margin take.
 const FRAME: (u16, u16) = (4, 2);
-/// The smallest box has room for the number of its links.
+/// The minimum width and height of a group's box, which leave room for the number of its links.
 const MIN_BOX: (u16, u16) = (12, 3);
-/// A group with no more nodes has its links drawn, if its box has room for a ring.
+/// The maximum size of a group whose internal links are drawn, provided that its box has room for a
+/// ring.
 const SMALL_GROUP: usize = 4;
 const LONGEST_NAME: usize = 12;
-/// What a node weighs when a poster deals out its room, and what the frame and the title of a box
-/// add to its width.
+/// The weight of each node when a stage divides its space among the groups' boxes.
 const NODE_WEIGHT: usize = 4;
+/// The weight that a box's frame and title add when a stage divides its width among the groups.
 const FRAME_WEIGHT: usize = 4 * NODE_WEIGHT;
 
 pub(in crate::panels::topology) struct Boxes {
-    /// The area that they share.
+    /// The screen area that all the groups' boxes share.
     pub(super) area: Rect,
     pub(super) groups: Vec<Group>,
-    /// Those of the nodes, and then those of the external peers.
+    /// The screen position of each node, followed by that of each external peer.
     pub(super) places: Vec<Place>,
-    /// For each of those, a position in `groups`.
+    /// The position in `groups` of the group of each node, and then of each external peer.
     pub(super) group_of: Vec<usize>,
 }
 
 pub(super) struct Group {
     pub name: String,
-    /// Positions among the nodes and the external peers.
+    /// The group's members, as positions among the nodes followed by the external peers.
     pub members: Vec<usize>,
     pub frame: Rect,
-    /// Its nodes stand on a ring, so that there is room for the links between them.
+    /// Whether the group's nodes stand on a ring, which leaves room to draw the links between them.
     pub is_ring: bool,
 }
 
 impl Boxes {
-    /// `None` if the boxes have no room for their nodes. The last row of `inside` stays free for a
-    /// legend.
+    /// Lays out a box for each group, or returns `None` if the boxes have no room for their nodes.
+    /// The last row of `inside` stays free for a legend.
     pub(in crate::panels::topology) fn fit(ctx: &RenderContext<'_>, inside: Rect) -> Option<Self> {
         let snapshot = ctx.snapshot;
         let is_poster = ctx.poster.is_some();
@@ -126,7 +127,8 @@ fn groups(snapshot: &Snapshot) -> Vec<Group> {
     groups
 }
 
-/// The middle of a group in the layout of the run. Those that the run hasn't planned come last.
+/// Returns the center of a group's nodes in the run's layout. A group whose nodes aren't in that
+/// layout is placed last.
 fn center(snapshot: &Snapshot, group: &Group) -> (usize, usize) {
     let nodes = group.members.iter().filter_map(|member| snapshot.nodes.get(*member));
     let places: Vec<_> =
@@ -140,7 +142,7 @@ fn center(snapshot: &Snapshot, group: &Group) -> (usize, usize) {
     (columns / places.len(), rows / places.len())
 }
 
-/// The area that each group may fill.
+/// Returns the area that each group's box may fill, or `None` if the boxes don't fit.
 fn slots(
     snapshot: &Snapshot,
     groups: &[Group],
@@ -181,12 +183,14 @@ fn slots(
     Some(slots)
 }
 
-/// The first node of each group fits into the smallest box, so it weighs next to nothing.
+/// Returns the layout weights of the groups at these positions. The first node of a group fits into
+/// the smallest box, so it weighs next to nothing.
 fn sizes(groups: &[Group], positions: &[usize]) -> Vec<usize> {
     positions.iter().map(|group| NODE_WEIGHT * (groups[*group].members.len() - 1) + 1).collect()
 }
 
-/// Deals out again what equal parts have beyond their least length. The gaps between them stay.
+/// Resizes equal parts, each a start and a length, by distributing their length beyond `least` in
+/// proportion to `weights`. The gaps between them stay.
 fn weigh(parts: &mut [(u16, u16)], weights: &[usize], least: u16) {
     let [(start, length), (next, _), ..] = *parts else { return };
     let gap = next - start - length;
@@ -204,8 +208,8 @@ fn weigh(parts: &mut [(u16, u16)], weights: &[usize], least: u16) {
     }
 }
 
-/// The start and the length of equal parts with gaps between them. The gaps take about a quarter of
-/// the whole.
+/// Divides a length into equal parts with gaps between them, and returns the start and length of
+/// each. The gaps take about a quarter of the whole.
 fn divide(
     start: u16,
     length: u16,
@@ -225,7 +229,8 @@ fn divide(
 }
 
 impl Group {
-    /// Takes the whole slot, and returns the places of its members.
+    /// Makes the group's box fill the whole slot, and returns the places of its members, or `None`
+    /// if they don't fit.
     fn fill(&mut self, slot: Rect, labels: &[Label]) -> Option<Vec<Place>> {
         let room = slot.inner(Margin::new(FRAME.0 / 2, FRAME.1 / 2));
         let ring = filling::ring(room, labels);
@@ -235,8 +240,8 @@ impl Group {
         ring.or_else(|| filling::rows(room, labels))
     }
 
-    /// Sets its frame within a slot, and returns the places of its members. They have names of this
-    /// width, if there is room.
+    /// Fits the group's box into a slot, and returns the places of its members. They get names that
+    /// are `name` columns wide, if there is room.
     fn arrange(&mut self, slot: Rect, name: u16) -> Option<Vec<Place>> {
         let room = slot.inner(Margin::new(FRAME.0 / 2, FRAME.1 / 2));
         let label = if name > 0 { name + 2 } else { 1 };
@@ -250,7 +255,7 @@ impl Group {
             return Some(filling::on_ring(room, self.members.len(), label));
         }
 
-        // Each is a label with the gap after it.
+        // Each option is the width of a label and of the gap after it.
         let mut cells = [(label, 2), (label, 1), (1, 1), (1, 0)].into_iter();
         cells.find_map(|(label, gap)| self.in_rows(slot, label, gap))
     }

@@ -5,18 +5,19 @@ use crate::panels::topology::places::{self, Place};
 use ratatui::layout::{Margin, Rect};
 use std::f64::consts::TAU;
 
-/// The lowest ring.
+/// The minimum height of a ring of nodes, in rows.
 pub(super) const RING_ROWS: u16 = 5;
-/// Nobody can follow the links within a larger ring.
+/// The maximum number of nodes on a group's ring. Nobody can follow the links within a larger one.
 const MAX_RING: usize = 10;
 /// The columns that a ring needs for each of its nodes, between the names at its sides.
 const RING_COLUMNS: u16 = 2;
 
-/// A symbol with a name.
+/// The size requirement of a node's label, which is its symbol and its name.
 #[derive(Clone, Copy)]
 pub(super) struct Label {
     pub columns: u16,
-    /// The note names it, so it keeps its name when the others lose theirs.
+    /// Whether the story's note mentions the node, so that it keeps its name when the others lose
+    /// theirs.
     pub is_named: bool,
 }
 
@@ -24,8 +25,8 @@ fn widest(labels: &[Label]) -> u16 {
     labels.iter().map(|label| label.columns).max().unwrap_or(1)
 }
 
-/// The largest ring, if there is room for one that shows the links. They matter more than names,
-/// unless the note has one of those.
+/// Places nodes on the largest ring that fits, or returns `None` if none does. Names are dropped to
+/// make room, unless the story's note mentions one of them.
 pub(super) fn ring(room: Rect, labels: &[Label]) -> Option<Vec<Place>> {
     let with_names = ring_of(room, labels.len(), widest(labels));
     if with_names.is_some() || labels.iter().any(|label| label.is_named) {
@@ -68,7 +69,8 @@ pub(super) fn on_ring(room: Rect, count: usize, label: u16) -> Vec<Place> {
     places
 }
 
-/// With all names if they fit, or else with those that the note names, or else with none.
+/// Places nodes in rows: with all names if they fit, or else with those that the story's note
+/// mentions, or else with none.
 pub(super) fn rows(room: Rect, labels: &[Label]) -> Option<Vec<Place>> {
     if let Some(places) = grid(room, labels.len(), widest(labels)) {
         return Some(places);
@@ -85,7 +87,7 @@ pub(super) fn rows(room: Rect, labels: &[Label]) -> Option<Vec<Place>> {
     grid(room, labels.len(), 1).or_else(|| lines(room, &bare, 0))
 }
 
-/// The grid that leaves the most room between labels of one width.
+/// Places `count` labels of equal width in the grid that leaves the most room between them.
 fn grid(room: Rect, count: usize, label: u16) -> Option<Vec<Place>> {
     let count = u16::try_from(count).ok()?;
     let mut best: Option<(u16, u16)> = None;
@@ -112,7 +114,7 @@ fn grid(room: Rect, count: usize, label: u16) -> Option<Vec<Place>> {
     )
 }
 
-/// Labels of several widths, one after the other like words.
+/// Places labels of different widths one after the other, wrapping them like words.
 fn lines(room: Rect, widths: &[u16], gap: u16) -> Option<Vec<Place>> {
     let mut places = Vec::new();
     let mut x = room.x;

@@ -22,10 +22,12 @@ use rumormill_node::small_map::SmallMap;
 use rumormill_scenario::state::model::{Direction, Reachability, Relay, Snapshot};
 use rumormill_scenario::values::format;
 
-/// With more lines, each has only its number.
+/// The maximum number of lines between groups that are labeled with words. With more, each has only
+/// its number of links.
 const MAX_WORDY_LINES: usize = 6;
 
-/// In a lower picture, that many slanting lines merge into a blot.
+/// The minimum picture height for drawing many slanted lines on a stage. In a lower one, they merge
+/// into a blot.
 const ROOM_FOR_SLANTS: u16 = 20;
 
 /// The links between two groups, or within one.
@@ -40,13 +42,14 @@ impl Bundle {
         self.links.iter().filter(|(_, own)| *own == kind).count()
     }
 
-    /// That of its most notable link. It counts as cut or slow only if all of them are.
+    /// Returns the kind of the bundle's most notable link. The bundle counts as cut or slow only if
+    /// all its links are.
     fn kind(&self) -> Kind {
         let kinds = self.links.iter().map(|(_, kind)| *kind);
         kinds.filter(|kind| *kind != Kind::Cut).max().unwrap_or(Kind::Cut)
     }
 
-    /// What its label can say, the longest first.
+    /// Returns the possible labels for a bundle of links, the longest first.
     fn labels(&self) -> Vec<String> {
         let all = self.links.len();
         let links = format::plural(all as u64, "link", "links");
@@ -64,7 +67,7 @@ impl Bundle {
     }
 }
 
-/// The line of a bundle, from the group that comes first.
+/// The line that stands for all links between two groups, starting at the group that comes first.
 struct Line {
     groups: (usize, usize),
     route: Route,
@@ -73,7 +76,7 @@ struct Line {
 }
 
 impl Line {
-    /// Whether it stays in one row or one column.
+    /// Returns whether the line is straight and either horizontal or vertical.
     fn is_upright(&self) -> bool {
         let [from, to] = [0.0, 1.0].map(|share| self.route.cell(share));
         self.route.is_straight() && (from.x == to.x || from.y == to.y)
@@ -135,7 +138,7 @@ pub(super) fn draw(
     ctx.mark_undrawn_links(left_out, "");
 }
 
-/// The route of a block takes the place of the links.
+/// Draws the groups with the route and arrival times of a block, in place of the links.
 fn draw_arrivals(ctx: &mut RenderContext<'_>, legend: Rect, boxes: &Boxes, block: &Relay) {
     let arrows = arrivals::draw_route(ctx, boxes, block);
     for group in &boxes.groups {
@@ -148,7 +151,8 @@ fn draw_arrivals(ctx: &mut RenderContext<'_>, legend: Rect, boxes: &Boxes, block
     ctx.mark_undrawn_links(ctx.snapshot.links.len().saturating_sub(arrows), "");
 }
 
-/// By the positions of two groups, the lower one first.
+/// Collects the links into bundles, keyed by the positions of their two groups, the lower one
+/// first.
 fn bundles(ctx: &RenderContext<'_>, boxes: &Boxes) -> SmallMap<(usize, usize), Bundle> {
     let kinds = Kinds::new(ctx);
     let mut bundles: SmallMap<(usize, usize), Bundle> = SmallMap::new();
@@ -164,7 +168,8 @@ fn bundles(ctx: &RenderContext<'_>, boxes: &Boxes) -> SmallMap<(usize, usize), B
     bundles
 }
 
-/// Also returns the number of links for which there is no free way, or no place for a label.
+/// Lays out a labeled line for each bundle between two groups. Also returns the number of links
+/// left out for lack of a free route or of a place for the label.
 fn lines(
     boxes: &Boxes,
     bundles: &SmallMap<(usize, usize), Bundle>,
@@ -199,7 +204,7 @@ fn lines(
     (lines, left_out)
 }
 
-/// The longest text for which a route has room.
+/// Returns the longest of a bundle's labels that fits along its route, and where it goes.
 fn label(
     route: &Route,
     bundle: &Bundle,
@@ -225,19 +230,20 @@ fn middle(area: Rect) -> (u16, u16) {
     (area.x + area.width / 2, area.y + area.height / 2)
 }
 
-/// In columns.
+/// Returns the Manhattan distance between the centers of two areas, in columns. A row counts as
+/// two.
 fn distance(one: Rect, other: Rect) -> u16 {
     let [one, other] = [one, other].map(middle);
     one.0.abs_diff(other.0) + 2 * one.1.abs_diff(other.1)
 }
 
-/// The cell of a frame that is nearest to a point outside of it.
+/// Returns the cell of a frame that is nearest to a point outside of it.
 fn nearest(frame: Rect, (x, y): (u16, u16)) -> (u16, u16) {
     (x.clamp(frame.x, frame.right() - 1), y.clamp(frame.y, frame.bottom() - 1))
 }
 
-/// The flattest way between two boxes that touches no other. It may have to pass through the middle
-/// of the picture.
+/// Finds the least curved route between two groups' boxes that touches no other box. It may have to
+/// pass through the middle of the picture.
 fn route(boxes: &Boxes, (one, other): (usize, usize)) -> Option<Route> {
     let ends = [one, other].map(|group| boxes.groups[group].frame);
     // Where two boxes share rows or columns, this is among those, which makes the line straight.
@@ -267,7 +273,8 @@ fn route(boxes: &Boxes, (one, other): (usize, usize)) -> Option<Route> {
     None
 }
 
-/// The links of the groups that have room for lines of their own.
+/// Returns the routes of the links inside those groups whose nodes stand on a ring, and so have
+/// room for lines.
 fn routes_within(
     boxes: &Boxes,
     bundles: &SmallMap<(usize, usize), Bundle>,
@@ -288,7 +295,8 @@ fn routes_within(
     routes
 }
 
-/// Replaces the dots of an upright line, if its kind isn't told by their pattern.
+/// Redraws a horizontal or vertical line with box-drawing characters instead of dots, unless its
+/// dot pattern conveys its kind.
 fn draw_solid(ctx: &mut RenderContext<'_>, line: &Line) {
     let [level, vertical] = match line.kind {
         Kind::Normal | Kind::Hostile | Kind::Named => {
@@ -304,7 +312,8 @@ fn draw_solid(ctx: &mut RenderContext<'_>, line: &Line) {
     }
 }
 
-/// The group at which all links of a bundle were dialed, if nodes behind routers have dialed them.
+/// Returns the group that all links of a bundle were dialed to, provided that nodes behind NAT
+/// dialed all of them.
 fn dialed_from_behind_routers(
     snapshot: &Snapshot,
     boxes: &Boxes,
@@ -328,7 +337,7 @@ fn dialed_from_behind_routers(
     dialed
 }
 
-/// In the last cell before the box of a group.
+/// Draws an arrowhead on a line, in the last cell before the box of `group`.
 fn draw_arrowhead(ctx: &mut RenderContext<'_>, line: &Line, group: usize) {
     let route = if group == line.groups.1 { line.route } else { line.route.reversed() };
     let [from, to] = [0.0, 1.0].map(|share| route.cell(share));
@@ -354,7 +363,8 @@ fn is_true_of_all(ctx: &RenderContext<'_>, group: &Group, test: fn(Reachability)
         .all(|member| ctx.snapshot.nodes.get(*member).is_some_and(|node| test(node.reachability)))
 }
 
-/// On a poster, it also says whether all of its nodes are behind routers.
+/// Returns the title of a group's box. On a stage, it also says if all the group's nodes are behind
+/// NAT.
 fn title(ctx: &RenderContext<'_>, group: &Group, columns: usize) -> String {
     let is_hidden = is_true_of_all(ctx, group, |known| known.is_behind_router());
     let long = format!(" {}, behind NAT ", group.name);
@@ -380,8 +390,8 @@ fn draw_box(ctx: &mut RenderContext<'_>, group: &Group) {
     ctx.line(borders).put(&title, style.bold());
 }
 
-/// The lower border of a box says how many links its nodes have among themselves. Outside of a
-/// poster, their lines are enough.
+/// Writes into the lower border of a group's box how many links its nodes have among themselves.
+/// Except on a stage, this is omitted if their lines are drawn.
 fn draw_links_within(ctx: &mut RenderContext<'_>, group: &Group, within: Option<&Bundle>) {
     let borders = layout::inset(group.frame);
     let is_strict = is_true_of_all(ctx, group, |known| {
@@ -408,7 +418,8 @@ fn draw_links_within(ctx: &mut RenderContext<'_>, group: &Group, within: Option<
     }
 }
 
-/// A copy that goes to another group travels along their line.
+/// Draws the copies of a block that are in transit. One that goes to another group travels along
+/// the line between the groups.
 fn draw_blocks(ctx: &mut RenderContext<'_>, boxes: &Boxes, lines: &[Line]) {
     let snapshot = ctx.snapshot;
     for (from, to, share) in ctx.ui.spread.in_transit() {

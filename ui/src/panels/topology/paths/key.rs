@@ -1,4 +1,4 @@
-//! The rows below the picture of paths: which nodes are in trouble, and what the rings and colors
+//! The legend below the picture of paths: which nodes are in trouble, and what the rings and colors
 //! mean.
 
 use super::rings::Rings;
@@ -13,15 +13,15 @@ use ratatui::style::Style;
 use rumormill_scenario::state::model::RelayKind;
 use rumormill_scenario::values::format;
 
-/// With fewer rows, the picture can spare only one.
+/// The minimum panel height at which the legend of the paths gets two rows instead of one.
 const ROOM_FOR_TWO: u16 = 8;
 const ROOM_FOR_ONE: u16 = 4;
 
 /// The name of a group, and the style of its nodes.
 type Group<'a> = (&'a str, Style);
 
-/// The groups of the network, if they're few enough to have a color each. A poster has no room to
-/// name them.
+/// Returns the network's groups with their colors, or nothing if there are too many for a color
+/// each. A stage gets none, because it has no room to name them.
 pub(super) fn groups<'a>(ctx: &RenderContext<'a>) -> Vec<Group<'a>> {
     let mut groups: Vec<Group<'a>> = Vec::new();
     for node in ctx.snapshot.nodes.iter().filter(|node| node.adversary.is_none()) {
@@ -83,7 +83,8 @@ fn draw_groups(ctx: &mut RenderContext<'_>, area: Rect, groups: &[Group<'_>]) {
     }
 }
 
-/// Counts the hollow nodes: `◌ 500 not traced, 3 not reached`.
+/// Returns the legend entry that counts the nodes drawn hollow, as in
+/// `◌ 500 not traced, 3 not reached`.
 fn unreached(ctx: &RenderContext<'_>) -> Option<legend::Entry> {
     let spread = &ctx.ui.spread;
     spread.latest()?;
@@ -104,7 +105,7 @@ fn unreached(ctx: &RenderContext<'_>) -> Option<legend::Entry> {
     (hollow > 0).then(|| (ctx.glyphs.starting, ctx.theme.label, parts.join(", ")))
 }
 
-/// `■ miner  a ring is a hop: 1 2 3`, as far as it fits.
+/// Draws the legend for the rings, `■ miner  a ring is a hop: 1 2 3`, as far as it fits.
 fn draw_hops(ctx: &mut RenderContext<'_>, row: Rect, rings: &Rings) {
     const RING: &str = "  a ring is a hop";
     const HOPS: &str = "  hops:";
@@ -140,7 +141,8 @@ fn draw_hops(ctx: &mut RenderContext<'_>, row: Rect, rings: &Rings) {
     }
 }
 
-/// The hops that each color stands for, the fewest first.
+/// Returns the range of hop counts that each color stands for, as a text with its style, the fewest
+/// hops first.
 fn steps(ctx: &RenderContext<'_>, depth: usize) -> Vec<(String, Style)> {
     let colors = depth.min(STEPS);
     let mut steps = Vec::new();

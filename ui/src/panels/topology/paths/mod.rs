@@ -17,27 +17,28 @@ use rings::{Disk, Dot, Rings};
 use rumormill_node::small_map::SmallMap;
 use rumormill_scenario::state::model::{Hop, Node};
 
-/// The cells that each node needs for its path not to hide the others.
+/// The number of screen cells needed per node for all paths to be drawn without hiding each other.
 const CELLS_FOR_PATH: usize = 8;
-/// With fewer, only the paths near the origin are drawn. They share the middle of the picture, so
-/// each needs more.
+/// The number of screen cells needed per path if only those near the origin are drawn. They share
+/// the middle of the picture, so each needs more.
 const CELLS_FOR_INNER_PATH: usize = 20;
-/// The cells that each node needs to be a symbol instead of a dot.
+/// The number of screen cells needed per node for nodes to be drawn as symbols instead of dots.
 const CELLS_FOR_SYMBOL: usize = 4;
 
-/// The ranks of dots. The highest one in a cell gives it its color.
+/// The drawing rank of a path that the block has not covered yet. The highest rank in a cell
+/// determines its color.
 const PATH_AHEAD: u8 = 0;
 const PATH: u8 = 1;
 const FIRST_NODE: usize = 2;
 const TO_PEER: u8 = u8::MAX;
 
-/// A node as the picture shows it.
+/// A node's position and appearance in the picture of propagation paths.
 struct Mark<'a> {
     node: &'a Node,
     dot: Dot,
     symbol: &'static str,
     style: Style,
-    /// It gets its symbol even where other nodes are dots.
+    /// Whether the node gets its symbol even where other nodes are only dots.
     stands_out: bool,
 }
 
@@ -164,8 +165,8 @@ fn draw_paths(
     count
 }
 
-/// Links a node to its peers if the note counts them, or else draws the selected link. Returns the
-/// nodes at the far ends.
+/// Draws a node's links to its peers if the story's note counts them, or else the selected link.
+/// Returns the nodes at the far ends.
 fn draw_chosen_links(
     ctx: &RenderContext<'_>,
     dots: &mut Dots,

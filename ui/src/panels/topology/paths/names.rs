@@ -8,13 +8,13 @@ use crate::state::{Hit, RenderContext};
 use ratatui::layout::Rect;
 use rumormill_scenario::preset::Subject;
 
-/// The cells that each node needs for all to be named.
+/// The number of screen cells needed per node for all nodes to be named.
 const CELLS_FOR_NAME: usize = 24;
 
-/// The order in which nodes get the free places.
+/// The priority with which a node gets one of the free places for names.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Claim {
-    /// The user or a note has picked it, so its name may cover other nodes.
+    /// The user or a story's note has picked the node, so its name may cover other nodes.
     Chosen,
     StandsOut,
     Ordinary,
@@ -68,7 +68,7 @@ fn claim_of(ctx: &RenderContext<'_>, mark: &Mark<'_>) -> Claim {
     }
 }
 
-/// The places that touch a node, the best first.
+/// Returns the possible places for a node's name, which all touch the node, the best first.
 fn places(mark: &Mark<'_>, area: Rect) -> impl Iterator<Item = Rect> + Clone + use<> {
     let cell = mark.cell(area);
     let columns = u16::try_from(width(&mark.node.name)).unwrap_or(u16::MAX);
@@ -89,7 +89,8 @@ fn places(mark: &Mark<'_>, area: Rect) -> impl Iterator<Item = Rect> + Clone + u
         .filter(move |place| place.intersection(area) == *place && !place.intersects(cell))
 }
 
-/// Whether a name would leave a gap to all these areas in its row. It may touch its own node.
+/// Returns whether a name at `place` would be clear of the `taken` areas. It must leave a gap to
+/// other names, but may touch a node's single cell.
 fn is_free(place: Rect, taken: &[Rect]) -> bool {
     let padded =
         Rect { x: place.x.saturating_sub(1), width: place.width.saturating_add(2), ..place };

@@ -6,9 +6,9 @@ use rumormill_node::small_map::SmallMap;
 use rumormill_scenario::state::model::{Hop, Node};
 use std::f64::consts::{GOLDEN_RATIO, TAU};
 
-/// A ring with this many nodes is drawn as a band, so that they stay apart.
+/// The number of nodes from which a ring is drawn as a band, so that they stay apart.
 const CROWDED: usize = 60;
-/// The width of such a band, as a share of the mean distance between two rings.
+/// The width of a crowded ring's band, as a fraction of the mean distance between two rings.
 const BAND: f64 = 0.5;
 
 pub(super) type Dot = (i32, i32);
@@ -25,7 +25,8 @@ impl Disk {
         Self { center: ((width - 1) / 2, (height - 1) / 2) }
     }
 
-    /// The dot at a share of the radius and a share of a turn, clockwise from the top.
+    /// Converts polar coordinates to a dot: a fraction of the radius, and a fraction of a turn
+    /// clockwise from the top.
     fn dot(self, radius: f64, turn: f64) -> Dot {
         let (x, y) = self.center;
         let (sine, cosine) = (turn * TAU).sin_cos();
@@ -35,7 +36,7 @@ impl Disk {
         )
     }
 
-    /// Dots that cover the disk evenly, like the seeds of a sunflower.
+    /// Returns `count` dots that cover the disk evenly, like the seeds of a sunflower.
     pub(super) fn scatter(self, count: usize) -> impl Iterator<Item = Dot> {
         (0..count).map(move |index| {
             self.dot((index as f64 / count as f64).sqrt(), index as f64 * GOLDEN_RATIO)
@@ -46,22 +47,23 @@ impl Disk {
 #[derive(Clone, Copy, Default)]
 struct Place {
     ring: usize,
-    /// A share of a turn.
+    /// The node's angle on its ring, as a fraction of a full turn.
     turn: f64,
 }
 
-/// The places of all nodes. Those that the block hasn't reached stand on a ring of their own,
-/// outside the others.
+/// The positions of all nodes on concentric rings, one for each hop from a block's origin. Nodes
+/// that the block hasn't reached stand on an extra outer ring.
 pub(super) struct Rings {
     places: SmallMap<u32, Place>,
     /// The number of nodes on each ring.
     sizes: Vec<usize>,
-    /// The most hops to any node.
+    /// The largest number of hops from the origin to any node.
     pub depth: usize,
 }
 
 impl Rings {
-    /// `hops` has each sender before its receivers.
+    /// Places the nodes on rings by the hops over which a block reached them. `hops` must list each
+    /// sender before its receivers.
     pub(super) fn new(hops: &[Hop], nodes: &[Node]) -> Self {
         let mut places = tree(hops);
         let depth = places.values().map(|place| place.ring).max().unwrap_or(0);
@@ -82,7 +84,7 @@ impl Rings {
         Self { places, sizes, depth }
     }
 
-    /// The hops to a node, if the block has reached it.
+    /// Returns the number of hops from the origin to a node, if the block has reached it.
     pub(super) fn hops(&self, node: u32) -> Option<usize> {
         self.places.get(&node).map(|place| place.ring).filter(|ring| *ring <= self.depth)
     }
@@ -102,8 +104,8 @@ impl Rings {
         dots
     }
 
-    /// Halfway between equal distances and equal room for each node, so that a few late nodes don't
-    /// squeeze all the others.
+    /// Returns the radius of each ring, from 0 to 1. It is halfway between equal spacing and equal
+    /// area for each node, so that a few late nodes don't squeeze all the others.
     fn radii(&self) -> Vec<f64> {
         let last = (self.sizes.len() - 1).max(1) as f64;
         let others = self.places.len().saturating_sub(1).max(1) as f64;
@@ -116,7 +118,7 @@ impl Rings {
         radii
     }
 
-    /// The number of inner rings that together have no more than this many nodes.
+    /// Returns the number of inner rings that together hold no more than `most` nodes.
     pub(super) fn holding(&self, most: usize) -> usize {
         let mut nodes = 0;
         for (ring, size) in self.sizes.iter().enumerate() {
@@ -129,8 +131,8 @@ impl Rings {
     }
 }
 
-/// Gives each node a sector as wide as the number of paths that end below it, so that no two paths
-/// cross. A node whose sender isn't known hangs from the origin.
+/// Computes a radial tree layout. Each node gets a sector as wide as the number of paths that end
+/// below it, so that no two paths cross. A node whose sender isn't known hangs from the origin.
 fn tree(hops: &[Hop]) -> SmallMap<u32, Place> {
     let mut positions = SmallMap::new();
     let mut senders = Vec::new();
