@@ -118,7 +118,10 @@ impl SampleRun {
 
 fn main() -> Result<(), Box<dyn Error>> {
     let mut options = Options::from_environment();
-    let (mut single_node, mut replay, mut readonly, mut nodes) = (false, false, false, 8);
+    let mut single_node = false;
+    let mut replay = false;
+    let mut readonly = false;
+    let mut nodes = 8;
     let mut arguments = std::env::args().skip(1);
     while let Some(argument) = arguments.next() {
         let mut value = || arguments.next().ok_or_else(|| format!("{argument} needs a value"));

@@ -422,7 +422,8 @@ fn closed_terminal_ends_the_dashboard() {
     let Session { screen, keys, mut child, master, reader, .. } = session;
     reader.join().expect("the reader ends");
     drop((keys, master));
-    let (mut killer, (tell, ended)) = (child.clone_killer(), mpsc::channel());
+    let mut killer = child.clone_killer();
+    let (tell, ended) = mpsc::channel();
     thread::spawn(move || tell.send(child.wait().expect("a child")));
     let Ok(status) = ended.recv_timeout(TIMEOUT) else {
         killer.kill().expect("it can be killed");

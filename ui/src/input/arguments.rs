@@ -201,7 +201,8 @@ impl<'a> Arguments<'a> {
         &mut self,
         change: fn(&mut Self) -> Result<LinkChange, &'static str>,
     ) -> Result<Outcome, String> {
-        let (from, to) = (self.node(), self.take(Kind::Node, find_node));
+        let from = self.node();
+        let to = self.take(Kind::Node, find_node);
         let change = change(self)?;
         Ok(Outcome::Send(HostCommand::inject(
             Fault::link(from, to, change),

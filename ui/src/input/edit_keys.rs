@@ -37,7 +37,8 @@ const MIN_BANDWIDTH: u64 = 1_000;
 /// Handles a key that adds or removes a node or link, changes hash power, or starts a double spend.
 /// It applies to the selected node, and to the marked one or the other end of the selected link.
 pub(crate) fn outcome(action: Action, ui: &UiState) -> Outcome {
-    let (snapshot, node) = (&*ui.snapshot, ui.node);
+    let snapshot = &*ui.snapshot;
+    let node = ui.node;
     let name = |node| snapshot.node_name(node);
     let marked = || {
         ui.here()

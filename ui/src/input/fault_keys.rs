@@ -35,7 +35,8 @@ pub(crate) fn active_pause(ui: &UiState, node: u32) -> bool {
 pub(crate) fn outcome(action: Action, ui: &UiState, link: Result<Option<u32>, String>) -> Outcome {
     let snapshot = &*ui.snapshot;
     let Some(node) = ui.selected_node() else { return Outcome::Nothing };
-    let (index, name) = (node.index, &node.name);
+    let index = node.index;
+    let name = &node.name;
     let prompt = |title: String, command: HostCommand| Outcome::Prompt(PopUp::new(title, command));
     let change_link = |what: &str, change: LinkChange| match link {
         Err(reason) => Outcome::Rejected(reason),

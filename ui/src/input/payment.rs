@@ -265,13 +265,15 @@ fn replacement(
     payment: &Payment,
     verb: &str,
 ) -> Result<(u32, Transfer), String> {
-    let (id, versions) = (payment.id.short(), snapshot.versions(payment));
+    let id = payment.id.short();
+    let versions = snapshot.versions(payment);
     if let Some(mined) = versions.iter().find(|version| snapshot.confirmations(version) > 0) {
         return Err(format!("it is too late: {} is in a block", mined.id.short()));
     }
     let current = open_version(snapshot, payment)
         .ok_or_else(|| format!("it is too late: {id} is no longer pending"))?;
-    let (old, new) = (&payment.transfer, &current.transfer);
+    let old = &payment.transfer;
+    let new = &current.transfer;
     if !(old.pays_the_same(new) || old.is_cancellation() || new.is_cancellation()) {
         return Err(format!(
             "a different payment has taken its place: {}",

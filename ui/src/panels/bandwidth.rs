@@ -44,7 +44,8 @@ impl Series {
         side: Side,
         has_label_row: bool,
     ) {
-        let (theme, area) = (ctx.theme, layout::inset(area));
+        let theme = ctx.theme;
+        let area = layout::inset(area);
         let (label, chart) = match side {
             _ if !has_label_row => {
                 let (beside, chart) =
@@ -54,10 +55,8 @@ impl Series {
             Side::Above => layout::top(area, 1),
             Side::Below => (layout::bottom(area, 1).1, layout::bottom(area, 1).0),
         };
-        let (now, peak) = (
-            self.rates.last().copied().unwrap_or(0),
-            format!("peak {}", format::rate(self.peak())),
-        );
+        let now = self.rates.last().copied().unwrap_or(0);
+        let peak = format!("peak {}", format::rate(self.peak()));
         let mut writer = ctx.line(label);
         writer
             .put(self.symbol, self.style)
@@ -103,7 +102,8 @@ fn main_sender(snapshot: &Snapshot) -> Option<String> {
 
 /// Draws the traffic of a node, or of all nodes together.
 pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, node: Option<&Node>) {
-    let (theme, snapshot) = (ctx.theme, ctx.snapshot);
+    let theme = ctx.theme;
+    let snapshot = ctx.snapshot;
     let title = node.map_or_else(|| "Bandwidth".to_owned(), |node| ctx.title_of("Bandwidth", node));
     let sender = if node.is_none() { main_sender(snapshot) } else { None };
     let inside = ctx.frame(area, &title, sender.as_deref().unwrap_or("last minute"));
@@ -149,7 +149,8 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, node: Option<&Node>)
 /// before the first sample are left out.
 fn along_time_axis(rates: &[u64], columns: usize) -> Vec<u64> {
     let highest = |from_right: usize| {
-        let (first, end) = (from_right * SECONDS / columns, (from_right + 1) * SECONDS / columns);
+        let first = from_right * SECONDS / columns;
+        let end = (from_right + 1) * SECONDS / columns;
         rates.iter().rev().skip(first).take((end - first).max(1)).copied().max()
     };
     (0..columns).rev().filter_map(highest).collect()

@@ -30,7 +30,9 @@ pub(crate) fn draw(
     block: &ChainBlock,
     scroll: &mut Scroll,
 ) {
-    let (theme, snapshot, separator) = (ctx.theme, ctx.snapshot, ctx.glyphs.separator);
+    let theme = ctx.theme;
+    let snapshot = ctx.snapshot;
+    let separator = ctx.glyphs.separator;
     let arrows = ctx.glyphs.set.choose("←→", "Left/Right");
     let title = format!("Block {} {}", block.height, block.id);
     let note = if ctx.active {
@@ -130,7 +132,8 @@ pub(crate) fn put_hash(writer: &mut LineWriter<'_>, theme: &Theme, hash: &str, c
 /// Draws the known fields of a block's header, as far as they leave room for some transactions.
 /// Returns the rest of the area.
 fn draw_header(ctx: &mut RenderContext<'_>, area: Rect, block: &ChainBlock) -> Rect {
-    let (theme, is_known) = (ctx.theme, block.hashes.0 != Default::default());
+    let theme = ctx.theme;
+    let is_known = block.hashes.0 != Default::default();
     let rows = [
         ("hash", is_known.then(|| block.hashes.0.to_string()), true),
         ("target", target(block), true),
@@ -183,7 +186,8 @@ fn draw_transactions(
     block: &ChainBlock,
     scroll: &mut Scroll,
 ) {
-    let (theme, count) = (ctx.theme, block.transactions as usize);
+    let theme = ctx.theme;
+    let count = block.transactions as usize;
     let (title, list) = layout::top(area, 1);
     let transfers = block.transfers.as_deref().unwrap_or_default();
     let text = match count {
@@ -231,8 +235,11 @@ fn draw_transactions(
     );
     for (at, position) in layout::rows(list, visible) {
         let Transfer { from, to, amount, fee, .. } = &transfers[position];
-        let (from, to) = (ctx.snapshot.account_name(from), ctx.snapshot.account_name(to));
-        let (arrow, from, to) = (ctx.glyphs.arrow, ctx.name(&from), ctx.name(&to));
+        let from = ctx.snapshot.account_name(from);
+        let to = ctx.snapshot.account_name(to);
+        let arrow = ctx.glyphs.arrow;
+        let from = ctx.name(&from);
+        let to = ctx.name(&to);
         let mut writer = ctx.line(at);
         writer.skip(1).right(numbers, &(position + 1).to_string(), theme.label).skip(2);
         writer

@@ -42,7 +42,8 @@ impl Blocks {
         if node.blocks.is_empty() {
             return ctx.placeholder(inside, "only the genesis block");
         }
-        let (theme, elapsed) = (ctx.theme, ctx.snapshot.clock.elapsed);
+        let theme = ctx.theme;
+        let elapsed = ctx.snapshot.clock.elapsed;
         let heights = node
             .blocks
             .iter()

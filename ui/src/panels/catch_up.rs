@@ -40,7 +40,8 @@ impl Step {
     /// Creates a sync step whose progress is `height` on the way from the download's start height
     /// to its target.
     fn up_to(node: &Node, name: &'static str, height: u64, has_begun: bool) -> Self {
-        let (start, target) = (node.sync.start, node.sync.target);
+        let start = node.sync.start;
+        let target = node.sync.target;
         if target <= node.height {
             // The chain is only claimed so far, or it has more work in fewer blocks.
             return Self { name, done: 0.0, has_begun, result: String::new() };
@@ -160,7 +161,8 @@ fn describe_peers(node: &Node) -> String {
 }
 
 fn draw_step(ctx: &mut RenderContext<'_>, area: Rect, step: &Step) {
-    let (theme, glyphs) = (ctx.theme, ctx.glyphs);
+    let theme = ctx.theme;
+    let glyphs = ctx.glyphs;
     let (symbol, style, name_style) = match step {
         Step { done: 1.0.., .. } => (glyphs.set.choose("✓", "+"), theme.ok, theme.title),
         Step { has_begun: true, .. } => (glyphs.syncing, theme.busy, theme.title),
@@ -232,7 +234,8 @@ fn draw_sentences(ctx: &mut RenderContext<'_>, area: Rect, text: &str, style: St
 }
 
 fn draw_idle(ctx: &mut RenderContext<'_>, area: Rect, node: &Node, details: &SyncDetails) {
-    let (theme, snapshot) = (ctx.theme, ctx.snapshot);
+    let theme = ctx.theme;
+    let snapshot = ctx.snapshot;
     let inside = layout::inset(ctx.frame(area, "Sync", ""));
 
     let (symbol, _, style) = ctx.node_state(node);

@@ -319,7 +319,8 @@ pub(crate) fn heaviest_branch(snapshot: &Snapshot) -> Option<u8> {
 
 /// Draws the tips of the running nodes by branch, the highest first, with the work in each branch.
 pub(crate) fn draw_tips(ctx: &mut RenderContext<'_>, area: Rect, scroll: &mut Scroll) {
-    let (theme, snapshot) = (ctx.theme, ctx.snapshot);
+    let theme = ctx.theme;
+    let snapshot = ctx.snapshot;
     let note = match (snapshot.fork(), branches(snapshot).len()) {
         (Some(fork), _) => format!("fork since block {}", fork.since),
         (None, 0) => "one chain".to_owned(),

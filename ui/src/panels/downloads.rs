@@ -84,7 +84,8 @@ impl<'a> Map<'a> {
             return BlockState::Validated;
         }
 
-        let (mut requested, mut downloaded) = (0_u64, 0_u64);
+        let mut requested = 0_u64;
+        let mut downloaded = 0_u64;
         let start = self.ranges.partition_point(|range| range.last < first);
         for range in self.ranges[start..].iter().take_while(|range| range.first <= last) {
             let sum = if range.state == DownloadState::Requested {

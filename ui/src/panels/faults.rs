@@ -24,11 +24,14 @@ fn time_left(fault: &FaultLine, now: Duration) -> String {
 
 /// Draws as many faults side by side as fit into a line.
 pub(crate) fn short(ctx: &mut RenderContext<'_>, area: Rect) {
-    let (theme, faults, now) = (ctx.theme, &ctx.snapshot.faults, ctx.snapshot.clock.elapsed);
+    let theme = ctx.theme;
+    let faults = &ctx.snapshot.faults;
+    let now = ctx.snapshot.clock.elapsed;
     let mut writer = ctx.line(area);
     writer.skip(1).put("faults", theme.warn);
     for (position, fault) in faults.iter().enumerate() {
-        let (number, left) = (format!("#{} ", fault.number), time_left(fault, now));
+        let number = format!("#{} ", fault.number);
+        let left = time_left(fault, now);
         let more = format!("and {} more", faults.len() - position);
         let columns = number.len() + width(&fault.text) + 1 + left.len();
         writer.skip(2);
@@ -47,7 +50,8 @@ pub(crate) fn short(ctx: &mut RenderContext<'_>, area: Rect) {
 
 /// Draws the list of active faults, in which one can be selected.
 pub(crate) fn list(ctx: &mut RenderContext<'_>, area: Rect, cursor: &mut Cursor<u32>) {
-    let (theme, faults) = (ctx.theme, &ctx.snapshot.faults);
+    let theme = ctx.theme;
+    let faults = &ctx.snapshot.faults;
     let inside = ctx.frame(area, "Active faults", &faults.len().to_string());
     if faults.is_empty() {
         let hint = match ctx.key_label(Action::Menu) {
@@ -82,7 +86,8 @@ pub(crate) fn list(ctx: &mut RenderContext<'_>, area: Rect, cursor: &mut Cursor<
 }
 
 fn draw_fault(ctx: &mut RenderContext<'_>, area: Rect, fault: &FaultLine) {
-    let (theme, now) = (ctx.theme, ctx.snapshot.clock.elapsed);
+    let theme = ctx.theme;
+    let now = ctx.snapshot.clock.elapsed;
     let left = time_left(fault, now);
     let has_bar = area.width >= ROOM_FOR_BAR;
     let right = width(&left) + 1 + if has_bar { BAR + 2 } else { 0 };
@@ -91,7 +96,8 @@ fn draw_fault(ctx: &mut RenderContext<'_>, area: Rect, fault: &FaultLine) {
     let room = writer.room().saturating_sub(right + 2);
     writer.left(room, &fault.text, theme.text).end_at(right).put(&left, theme.label);
     if let (true, Some(until)) = (has_bar, fault.until) {
-        let (left, total) = (until.saturating_sub(now), until.saturating_sub(fault.since));
+        let left = until.saturating_sub(now);
+        let total = until.saturating_sub(fault.since);
         writer.skip(2).bar(BAR, left.as_secs_f64(), total.as_secs_f64(), theme.warn, theme.border);
     }
 }

@@ -216,7 +216,9 @@ pub(super) fn path_of(ctx: &RenderContext<'_>, relay: &Relay, room: usize) -> Wo
 }
 
 fn sentence(ctx: &RenderContext<'_>, relay: &Relay) -> Sentence {
-    let (theme, snapshot, set) = (ctx.theme, ctx.snapshot, ctx.glyphs.set);
+    let theme = ctx.theme;
+    let snapshot = ctx.snapshot;
+    let set = ctx.glyphs.set;
     let plain = |text: &str| (text.to_owned(), theme.text);
     let [first, last] = [relay.path.first(), relay.path.last()]
         .map(|name| named(ctx, name.map_or("", String::as_str)));
@@ -298,7 +300,9 @@ fn block_sentence(ctx: &RenderContext<'_>, relay: &Relay) -> Sentence {
 
 /// Describes a relayed payment, as in `you pay carol 12.50  waiting`.
 fn payment_sentence(ctx: &RenderContext<'_>, payment: &Payment) -> Sentence {
-    let (theme, snapshot, transfer) = (ctx.theme, ctx.snapshot, &payment.transfer);
+    let theme = ctx.theme;
+    let snapshot = ctx.snapshot;
+    let transfer = &payment.transfer;
     let [from, to] = [&transfer.from, &transfer.to].map(|account| snapshot.account_name(account));
     let is_confirmed = matches!(payment.status, PaymentStatus::Confirmed { .. });
     let verb = match (transfer.is_cancellation(), ctx.is_own(&from)) {

@@ -371,7 +371,9 @@ fn suggestion(ctx: &RenderContext<'_>) -> Option<String> {
 
 /// Draws the startup message that replaces the page until the run has a node.
 pub(crate) fn starting(ctx: &mut RenderContext<'_>, area: Rect) {
-    let (theme, glyphs, title) = (ctx.theme, ctx.glyphs, &ctx.snapshot.title);
+    let theme = ctx.theme;
+    let glyphs = ctx.glyphs;
+    let title = &ctx.snapshot.title;
     let is_searching = ctx.ui.host.kind == HostKind::Watch && ctx.ui.host.abilities.joining;
     let mut writer = ctx.line(area);
     if area.width > 24 {

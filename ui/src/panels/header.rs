@@ -68,7 +68,8 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, frozen: bool, age: O
             )
         }
     };
-    let (right, status) = (clock(ctx, frozen, age), ctx.ui.summary.assessment.status());
+    let right = clock(ctx, frozen, age);
+    let status = ctx.ui.summary.assessment.status();
     title_line(
         ctx,
         area,
@@ -177,8 +178,11 @@ pub(crate) fn clock(
     frozen: bool,
     age: Option<Duration>,
 ) -> Vec<(String, Style)> {
-    let (theme, snapshot, set) = (ctx.theme, ctx.snapshot, ctx.glyphs.set);
-    let (clock, is_replay) = (snapshot.clock, snapshot.recording.is_some());
+    let theme = ctx.theme;
+    let snapshot = ctx.snapshot;
+    let set = ctx.glyphs.set;
+    let clock = snapshot.clock;
+    let is_replay = snapshot.recording.is_some();
     let node = ctx.ui.single_node();
     let mut parts = Vec::new();
     if let Some(balance) = node.map(|node| node.lasting(format::coins(node.balance)))
@@ -234,7 +238,9 @@ pub(crate) fn tabs(ctx: &mut RenderContext<'_>, area: Rect, current: ViewId) {
         views.iter().map(|view| view.title(ctx.snapshot).len() + around).sum::<usize>() + others
             <= area.width.into()
     };
-    let (has_names, padding, gap) = (fits(3), if fits(4) { " " } else { "" }, usize::from(fits(6)));
+    let has_names = fits(3);
+    let padding = if fits(4) { " " } else { "" };
+    let gap = usize::from(fits(6));
     // Not all terminals with few colors show reversed text.
     let [open, close] = if theme.has_palette { [" ", " "] } else { ["[", "]"] };
     let faults = ctx.snapshot.faults.len() as u64;
@@ -248,7 +254,8 @@ pub(crate) fn tabs(ctx: &mut RenderContext<'_>, area: Rect, current: ViewId) {
         (writer.area_of(|writer| writer.put(&text, theme.accent)), Hit::Action(Action::Stage))
     }));
     for view in views.iter().copied() {
-        let (digit, name) = (view.digit(), view.title(snapshot));
+        let digit = view.digit();
+        let name = view.title(snapshot);
         let style = if view.applies_to(ui) { theme.label } else { theme.border };
         let (text, style) = match view == current {
             true => (format!("{open}{digit} {name}{close}"), theme.tab),

@@ -33,7 +33,8 @@ pub(super) fn draw_message(
 }
 
 pub(super) fn draw_progress(ctx: &mut RenderContext<'_>, line: Rect, progress: &Progress) {
-    let (theme, glyphs) = (ctx.theme, ctx.glyphs);
+    let theme = ctx.theme;
+    let glyphs = ctx.glyphs;
     let symbol = match progress.tone {
         Tone::Yours => (glyphs.yours, theme.ok),
         Tone::Hostile => (glyphs.adversary, theme.bad),

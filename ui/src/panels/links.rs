@@ -128,7 +128,8 @@ fn change(link: &Link, baseline: &Baseline) -> Change {
 /// if they are equal.
 fn configured(link: &Link, text: impl Fn(LinkConditions) -> Option<String>) -> Option<String> {
     let (there, back) = link.configured.unwrap_or_default();
-    let (there, back) = (text(there), text(back));
+    let there = text(there);
+    let back = text(back);
     if there == back {
         there
     } else {
@@ -210,7 +211,8 @@ impl Links {
         let (selected, visible) = self.0.visible(usize::from(list.height), &links, key);
         ctx.mark_cut(&visible, links.len());
         for (at, position) in layout::rows(list, visible) {
-            let (theme, cells) = (ctx.theme, cells(ctx, position));
+            let theme = ctx.theme;
+            let cells = cells(ctx, position);
             table::row(ctx.line(at).skip(1), theme, &columns, cells);
             ctx.finish_row(at, ctx.active && position == selected, Hit::Row(position));
         }
@@ -223,7 +225,8 @@ fn cells(
     change: Change,
     names: usize,
 ) -> [Cell<'static>; 11] {
-    let (theme, glyphs) = (ctx.theme, ctx.glyphs);
+    let theme = ctx.theme;
+    let glyphs = ctx.glyphs;
     let (symbol, word, style) = match change {
         Change::Cut => (glyphs.down, "cut", theme.bad),
         Change::Dropping => (glyphs.lagging, "drops", theme.warn),

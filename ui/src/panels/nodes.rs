@@ -439,7 +439,8 @@ impl Nodes {
     }
 
     fn draw_frame(&self, ctx: &mut RenderContext<'_>, area: Rect) -> Rect {
-        let (ui, snapshot) = (ctx.ui, ctx.snapshot);
+        let ui = ctx.ui;
+        let snapshot = ctx.snapshot;
         let notes = [
             ui.here().link_to.map(|to| {
                 format!("link {}-{}", snapshot.node_name(ui.node), snapshot.node_name(to))

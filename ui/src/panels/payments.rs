@@ -311,7 +311,8 @@ pub(crate) fn status_style(ctx: &RenderContext<'_>, status: &PaymentStatus) -> S
 /// Draws each status that the versions of a payment have had. If they do not all fit, the latest
 /// ones are shown.
 pub(crate) fn draw_life(ctx: &mut RenderContext<'_>, area: Rect, payment: Option<&Payment>) {
-    let (theme, snapshot) = (ctx.theme, ctx.snapshot);
+    let theme = ctx.theme;
+    let snapshot = ctx.snapshot;
     let Some(payment) = payment else {
         let inside = ctx.frame(area, "Life of a payment", "");
         return ctx.placeholder(inside, "none is selected");
@@ -319,7 +320,8 @@ pub(crate) fn draw_life(ctx: &mut RenderContext<'_>, area: Rect, payment: Option
     let name = |account: &AccountId| snapshot.account_name(account).into_owned();
     let versions = snapshot.versions(payment);
     let transfer = &original(snapshot, payment).transfer;
-    let (payer, payee) = (name(&transfer.from), name(&transfer.to));
+    let payer = name(&transfer.from);
+    let payee = name(&transfer.to);
     let note = format!(
         "{} from {} to {}",
         format::coins(transfer.amount),
@@ -392,7 +394,8 @@ impl Balances {
     }
 
     pub(crate) fn draw(&mut self, ctx: &mut RenderContext<'_>, area: Rect) {
-        let (theme, snapshot) = (ctx.theme, ctx.snapshot);
+        let theme = ctx.theme;
+        let snapshot = ctx.snapshot;
         let inside = ctx.frame(area, "Balances", "");
         let names = usize::from(inside.width).saturating_sub(BALANCE + 3);
         let selected = snapshot.position(ctx.ui.node).unwrap_or(0);

@@ -205,10 +205,13 @@ fn cells<'a>(
     let addresses = if longest(|peer| &peer.address) <= "127.0.0.1:65535".len() { 18 } else { 24 };
     let heights = peer_details::height_columns(node);
     let peak = node.peers.iter().flat_map(|peer| &peer.rate_history).copied().max().unwrap_or(0);
-    let (names, rates) = (name_columns(node), format::BYTES_WIDTH + 2);
+    let names = name_columns(node);
+    let rates = format::BYTES_WIDTH + 2;
     let detail = move |columns| if is_short { 0 } else { columns };
     move |ctx, peer, shown| {
-        let (theme, glyphs, color) = (ctx.theme, ctx.glyphs, ctx.name_style(&peer.name));
+        let theme = ctx.theme;
+        let glyphs = ctx.glyphs;
+        let color = ctx.name_style(&peer.name);
         let trouble = ctx.snapshot.peer_trouble(node, peer);
         let symbol = match peer.node.and_then(|index| ctx.snapshot.node(index)) {
             _ if !peer.is_ready => (glyphs.syncing, theme.busy),

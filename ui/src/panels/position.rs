@@ -26,7 +26,8 @@ fn progress_column(at: Duration, length: Duration, columns: usize) -> usize {
 
 /// Draws a replay's progress bar with its marks, the position, and the text of the next mark.
 pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, recording: &Recording) {
-    let (theme, glyphs) = (ctx.theme, ctx.glyphs);
+    let theme = ctx.theme;
+    let glyphs = ctx.glyphs;
     let now = ctx.snapshot.clock.position();
     let length = format::minutes(recording.length);
     let times = format!("{:>1$} / {length}", format::minutes(now), length.len());

@@ -68,13 +68,14 @@ fn cells<'a>(nodes: &'a [Node]) -> impl Fn(&RenderContext<'_>, &'a Node) -> [Cel
     let heights = format::exact(highest).len().max(6) + nodes::PARENTHESES;
 
     let has_progress = |node: &Node| is_catching_up(node) || is_behind(node);
-    let (any_progress, any_download) =
-        (nodes.iter().any(has_progress), nodes.iter().any(is_catching_up));
+    let any_progress = nodes.iter().any(has_progress);
+    let any_download = nodes.iter().any(is_catching_up);
     let of_progress = move |columns| if any_progress { columns } else { 0 };
     let of_download = move |columns| if any_download { columns } else { 0 };
 
     move |ctx, node| {
-        let (theme, sync) = (ctx.theme, &node.sync);
+        let theme = ctx.theme;
+        let sync = &node.sync;
         let (_, word, state_style) = ctx.node_state(node);
         let (height, height_style) =
             ctx.known(node.lasting(format::exact(node.height)), theme.text);
@@ -177,7 +178,8 @@ impl Progress {
         let folded = self.0.scroll.fold(selected, list.height.into(), &is_trouble);
         ctx.mark_hidden(folded.hidden);
         for (at, position) in layout::rows(list, folded.shown) {
-            let (theme, node) = (ctx.theme, rows[position]);
+            let theme = ctx.theme;
+            let node = rows[position];
             let cells = cells(ctx, node);
             table::row(ctx.line(at).skip(SIGN), theme, &columns, cells);
             ctx.finish_row(at, position == selected, Hit::Node(node.index));

@@ -18,7 +18,8 @@ pub(crate) struct Ranking {
 }
 
 fn cells<'a>(ctx: &RenderContext<'a>, standing: &Standing) -> [Cell<'a>; 5] {
-    let (theme, name) = (ctx.theme, ctx.snapshot.node_name(standing.node));
+    let theme = ctx.theme;
+    let name = ctx.snapshot.node_name(standing.node);
     let (symbol, word, style) = match ctx.snapshot.node(standing.node) {
         Some(node) => ctx.node_state(node),
         None => ("", "", theme.label),

@@ -64,7 +64,8 @@ impl Reorgs {
     }
 
     pub(crate) fn draw(&mut self, ctx: &mut RenderContext<'_>, area: Rect) {
-        let (theme, snapshot) = (ctx.theme, ctx.snapshot);
+        let theme = ctx.theme;
+        let snapshot = ctx.snapshot;
         let name = ctx.ui.shown_node().map(|node| snapshot.node_name(node).into_owned());
         let reorgs = Self::matching(ctx.ui);
         let hint = if ctx.active { "Enter opens" } else { "w selects" };
@@ -112,11 +113,13 @@ impl Reorgs {
         reorg: &Reorg,
         scroll: &mut Scroll,
     ) {
-        let (theme, snapshot) = (ctx.theme, ctx.snapshot);
+        let theme = ctx.theme;
+        let snapshot = ctx.snapshot;
         let inside = ctx.frame(area, &format!("Reorg above block {}", reorg.fork), "Esc goes back");
         let columns = usize::from(inside.width).saturating_sub(LABEL + 2);
         let [old, new] = reorg.names();
-        let (first, last) = (ctx.ui.moment(reorg.at.0), ctx.ui.moment(reorg.at.1));
+        let first = ctx.ui.moment(reorg.at.0);
+        let last = ctx.ui.moment(reorg.at.1);
         let time = if first == last { first } else { format!("{first} to {last}") };
         let (summary, reversed) = transactions(snapshot, reorg);
         let mut rows = vec![

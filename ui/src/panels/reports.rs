@@ -39,18 +39,19 @@ impl Reports {
     }
 
     pub(crate) fn draw(&mut self, ctx: &mut RenderContext<'_>, area: Rect) {
-        let (theme, reports, inside) = (ctx.theme, all(ctx.ui), ctx.frame(area, "Reports", ""));
+        let theme = ctx.theme;
+        let reports = all(ctx.ui);
+        let inside = ctx.frame(area, "Reports", "");
         if reports.is_empty() {
             return ctx.placeholder(inside, "the protocol has made none");
         }
         let (selected, visible) = self.0.visible(inside.height.into(), &reports, key);
         ctx.mark_cut(&visible, reports.len());
-        let (time, names) = (
-            ctx.time_columns(),
-            ctx.snapshot.nodes.iter().map(|node| width(&node.name)).max().unwrap_or(0),
-        );
+        let time = ctx.time_columns();
+        let names = ctx.snapshot.nodes.iter().map(|node| width(&node.name)).max().unwrap_or(0);
         for (at, position) in layout::rows(inside, visible) {
-            let (when, entry) = (ctx.ui.time(reports[position].at), &reports[position].entry);
+            let when = ctx.ui.time(reports[position].at);
+            let entry = &reports[position].entry;
             let (name, style) = ctx.name(entry.nodes().next().map_or("", String::as_str));
             let mut writer = ctx.line(layout::inset(at));
             writer

@@ -87,13 +87,15 @@ fn remark(ctx: &RenderContext<'_>, node: &Node, peer: &Peer) -> (&'static str, b
 /// Returns a function that builds a peer's cells in the table of download sources. The columns are
 /// wide enough for all peers.
 fn cells<'a>(node: &'a Node) -> impl Fn(&RenderContext<'_>, &'a Peer, &[Column]) -> [Cell<'a>; 11] {
-    let (names, heights) = (name_columns(node), peer_details::height_columns(node));
+    let names = name_columns(node);
+    let heights = peer_details::height_columns(node);
     let most = node.peers.iter().map(|peer| peer.received_blocks).max().unwrap_or(0);
     let is_downloading = is_catching_up(node);
     let when_downloading = move |columns| if is_downloading { columns } else { 0 };
 
     move |ctx, peer, _| {
-        let (theme, color) = (ctx.theme, ctx.name_style(&peer.name));
+        let theme = ctx.theme;
+        let color = ctx.name_style(&peer.name);
         let trouble = ctx.snapshot.peer_trouble(node, peer);
         let symbol = if trouble.is_some() {
             (ctx.glyphs.lagging, theme.warn)

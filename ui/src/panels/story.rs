@@ -24,7 +24,9 @@ pub(crate) fn note(
     current: ViewId,
     is_past: bool,
 ) -> Rect {
-    let (theme, glyphs, snapshot) = (ctx.theme, ctx.glyphs, ctx.snapshot);
+    let theme = ctx.theme;
+    let glyphs = ctx.glyphs;
+    let snapshot = ctx.snapshot;
     // The panels keep still while the notes change.
     let reserved = if snapshot.story.is_empty() {
         0
@@ -72,7 +74,8 @@ pub(crate) fn note(
 
 /// Draws the headline of the preset at the upper edge of an area, and returns the rest.
 pub(crate) fn headline(ctx: &mut RenderContext<'_>, area: Rect) -> Rect {
-    let (text, style) = (&ctx.snapshot.headline, ctx.theme.accent.bold());
+    let text = &ctx.snapshot.headline;
+    let style = ctx.theme.accent.bold();
     let (row, rest) = layout::top(area, (!text.is_empty()).into());
     ctx.line(row).skip(1).put(text, style);
     rest
@@ -81,7 +84,8 @@ pub(crate) fn headline(ctx: &mut RenderContext<'_>, area: Rect) -> Rect {
 /// Draws the description of the run at the lower edge of the page, and its notes so far if the user
 /// asked for them.
 pub(crate) fn description(ctx: &mut RenderContext<'_>, area: Rect, has_notes: bool) {
-    let (theme, snapshot) = (ctx.theme, ctx.snapshot);
+    let theme = ctx.theme;
+    let snapshot = ctx.snapshot;
     let columns = usize::from(area.width).saturating_sub(4);
     let about = Some(&snapshot.about).filter(|about| !about.is_empty());
     let about = about

@@ -52,7 +52,9 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, offset: &mut isize) 
 }
 
 fn draw_now(ctx: &mut RenderContext<'_>, area: Rect) {
-    let (theme, glyphs, now) = (ctx.theme, ctx.glyphs, ctx.snapshot.clock.elapsed);
+    let theme = ctx.theme;
+    let glyphs = ctx.glyphs;
+    let now = ctx.snapshot.clock.elapsed;
     let mut writer = ctx.line(area);
     writer
         .skip(1)
@@ -64,7 +66,9 @@ fn draw_now(ctx: &mut RenderContext<'_>, area: Rect) {
 }
 
 fn draw_entry(ctx: &mut RenderContext<'_>, area: Rect, line: &TimelineLine, next: bool) {
-    let (theme, glyphs, now) = (ctx.theme, ctx.glyphs, ctx.snapshot.clock.elapsed);
+    let theme = ctx.theme;
+    let glyphs = ctx.glyphs;
+    let now = ctx.snapshot.clock.elapsed;
     let (symbol, style, text) = match (line.done, next) {
         (true, _) => (glyphs.set.choose("✓", "+"), theme.ok, theme.label),
         (false, true) => (glyphs.arrow, theme.warn, theme.title),

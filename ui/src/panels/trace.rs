@@ -155,7 +155,8 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, relay: &Relay, scrol
 
 /// Draws when the message was first seen, how many nodes have it, and how long that took.
 pub(crate) fn draw_summary(ctx: &mut RenderContext<'_>, area: Rect, relay: &Relay) {
-    let (theme, time) = (ctx.theme, ctx.ui.moment(relay.at));
+    let theme = ctx.theme;
+    let time = ctx.ui.moment(relay.at);
     let first =
         relay.hops.iter().min_by_key(|hop| hop.after).map(|hop| ctx.snapshot.node_name(hop.node));
     let mut writer = ctx.line(area);
@@ -177,7 +178,8 @@ pub(crate) fn draw_summary(ctx: &mut RenderContext<'_>, area: Rect, relay: &Rela
 
 /// Draws in one row how far a block has spread.
 pub(crate) fn draw_spread(ctx: &mut RenderContext<'_>, area: Rect, relay: &Relay, label: usize) {
-    let (theme, (seen, running)) = (ctx.theme, relay.seen);
+    let theme = ctx.theme;
+    let (seen, running) = relay.seen;
     let style = if seen >= running { theme.ok } else { theme.warn };
     let mut writer = ctx.line(area);
     writer
@@ -185,7 +187,8 @@ pub(crate) fn draw_spread(ctx: &mut RenderContext<'_>, area: Rect, relay: &Relay
         .left(label, "reached", theme.label)
         .put(&format!("{seen} of {running} nodes"), style);
     if relay.is_timed() {
-        let (half, last) = (format::millis(relay.p50), format::millis(relay.took));
+        let half = format::millis(relay.p50);
+        let last = format::millis(relay.took);
         let both = format!(", half after {half}, the last after {last}");
         let times = if both.len() <= writer.room() { both } else { format!(" in {last}") };
         writer.put(&times, theme.text).skip(3);
@@ -210,7 +213,8 @@ fn draw_tree(
     first: usize,
     has_all_hops: bool,
 ) {
-    let (theme, snapshot) = (ctx.theme, ctx.snapshot);
+    let theme = ctx.theme;
+    let snapshot = ctx.snapshot;
     let [branch_line, last_line, continued, blank] =
         ctx.glyphs.set.choose(["├─ ", "└─ ", "│  ", "   "], ["|- ", "`- ", "|  ", "   "]);
     let name = |branch: &Branch| snapshot.node_name(branch.hop.node);
@@ -271,7 +275,8 @@ fn draw_tree(
 /// Draws the nodes in the order in which a message reached them, with the time and the running
 /// count.
 fn draw_arrivals(ctx: &mut RenderContext<'_>, area: Rect, relay: &Relay, first: usize) {
-    let (theme, snapshot) = (ctx.theme, ctx.snapshot);
+    let theme = ctx.theme;
+    let snapshot = ctx.snapshot;
     let mut hops = relay.hops.clone();
     hops.shared_sort_by_key(|hop| (hop.after, hop.node));
     let names =

@@ -66,10 +66,8 @@ pub(super) fn header(ctx: &mut RenderContext<'_>, row: Rect) {
         (Severity::Warning, "trouble"),
         (Severity::Notice, "download"),
     ];
-    let (legend, label) = (
-        words.map(|(severity, word)| (symbol(ctx, Period::Known(Some(severity))), word)),
-        ctx.theme.label,
-    );
+    let legend = words.map(|(severity, word)| (symbol(ctx, Period::Known(Some(severity))), word));
+    let label = ctx.theme.label;
     let mut writer = ctx.line(row);
     writer.put(TITLE, label);
     for ((symbol, style), word) in legend {
@@ -106,10 +104,9 @@ mod tests {
         let troubles =
             vec![trouble(16, 21, Severity::Warning), trouble(22, 22, Severity::Critical)];
         let record = TrackRecord { since: minutes(12), troubles, ..TrackRecord::default() };
-        let (unknown, [well, warning, critical]) = (
-            Period::Unknown,
-            [None, Some(Severity::Warning), Some(Severity::Critical)].map(Period::Known),
-        );
+        let unknown = Period::Unknown;
+        let [well, warning, critical] =
+            [None, Some(Severity::Warning), Some(Severity::Critical)].map(Period::Known);
         assert_eq!(
             periods(&record, minutes(29), 6).collect::<Vec<_>>(),
             [unknown, unknown, well, warning, critical, well]

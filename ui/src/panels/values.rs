@@ -114,7 +114,8 @@ impl<'a> Colors<'a> {
 
     /// Draws the legend of the color scale, as in `leader ● n3 (5) ● n7 (3)`.
     pub(crate) fn draw_legend(&self, ctx: &mut RenderContext<'_>, area: Rect) {
-        let (theme, symbol) = (ctx.theme, ctx.glyphs.ok);
+        let theme = ctx.theme;
+        let symbol = ctx.glyphs.ok;
         let text = |(lowest, highest, _): &(_, _, usize)| {
             if lowest == highest { format!(" {lowest}") } else { format!(" {lowest}..{highest}") }
         };

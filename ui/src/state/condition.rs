@@ -32,7 +32,8 @@ impl RenderContext<'_> {
 
     /// Returns the symbol and the style for a node's condition.
     pub(crate) fn look(&self, condition: Condition) -> (&'static str, Style) {
-        let (glyphs, theme) = (self.glyphs, self.theme);
+        let glyphs = self.glyphs;
+        let theme = self.theme;
         match condition {
             Condition::Down => (glyphs.down, theme.bad),
             Condition::Paused | Condition::SyncPaused => (glyphs.paused, theme.warn),

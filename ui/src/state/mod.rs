@@ -597,7 +597,8 @@ impl RenderContext<'_> {
     /// Marks the row of a list if it is selected, and makes it react to clicks.
     pub(crate) fn finish_row(&mut self, row: Rect, selected: bool, hit: Hit) {
         if selected {
-            let (pointer, style) = (self.glyphs.pointer, self.theme.accent);
+            let pointer = self.glyphs.pointer;
+            let style = self.theme.accent;
             self.line(row).put(pointer, style);
             self.highlight_row(row);
             self.selection.get_or_insert(layout::left(row, 1).1);

@@ -328,7 +328,8 @@ mod tests {
 
     #[test]
     fn each_dot_and_color_comes_from_an_arrival() {
-        let (snapshot, mut spread) = (snapshot("a"), Spread::default());
+        let snapshot = snapshot("a");
+        let mut spread = Spread::default();
         assert!(spread.advance(&snapshot, LENGTH));
         assert_eq!(
             picture(&spread),

@@ -90,7 +90,8 @@ mod tests {
     #[test]
     fn old_moment_has_its_local_date() {
         // 2023-11-14 22:13:20 UTC
-        let (zone, at) = (TimeZone(|_| 2 * 3_600), Time::from_millis(1_700_000_000_000));
+        let zone = TimeZone(|_| 2 * 3_600);
+        let at = Time::from_millis(1_700_000_000_000);
         assert_eq!(zone.date_and_time(at, at + Duration::from_secs(3_600)), "00:13:20");
         assert_eq!(zone.date_and_time(at, at + Duration::from_secs(86_400)), "11-15 00:13");
         assert_eq!(TimeZone(|_| -3_600).date_and_time(Time::MAX, Time::MAX).len(), 8);

@@ -206,7 +206,8 @@ mod tests {
             ["n0", "n1", "n5", "n99"].map(|name| tints.get(name))
         };
         assert_eq!(tints(snapshots::cluster(100, snapshots::TICK)), [Tint::Plain; 4]);
-        let (europe, america) = (Tint::Numbered(1), Tint::Numbered(2));
+        let europe = Tint::Numbered(1);
+        let america = Tint::Numbered(2);
         assert_eq!(
             tints(snapshots::regions(snapshots::TICK)),
             [europe, europe, Tint::Adversary, america]

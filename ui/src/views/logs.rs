@@ -398,7 +398,8 @@ fn copied_text(row: &Row<'_>, ui: &UiState) -> String {
 /// node.
 fn draw_line(ctx: &mut RenderContext<'_>, area: Rect, row: &Row<'_>, texts: &[&str], names: usize) {
     let line = row.first;
-    let (theme, snapshot) = (ctx.theme, ctx.snapshot);
+    let theme = ctx.theme;
+    let snapshot = ctx.snapshot;
     let (level, text) = match line.level {
         LogLevel::Error => (theme.bad, theme.title),
         LogLevel::Warn => (theme.warn, theme.title),
@@ -406,7 +407,8 @@ fn draw_line(ctx: &mut RenderContext<'_>, area: Rect, row: &Row<'_>, texts: &[&s
         LogLevel::Debug | LogLevel::Trace => (theme.label, theme.label),
     };
     let node = line.node.map_or("-".into(), |index| snapshot.node_name(index));
-    let (color, time) = (ctx.name_style(&node), ctx.ui.log_time(line));
+    let color = ctx.name_style(&node);
+    let time = ctx.ui.log_time(line);
     let times = ctx.glyphs.set.choose("×", "x");
     let mut writer = ctx.line(area);
     writer.skip(1).right(8, &time, theme.label).skip(1).left(

@@ -204,7 +204,9 @@ fn furthest_behind(snapshot: &Snapshot) -> Option<u32> {
 /// Draws a line that summarizes the sync state of all nodes: how many are in each condition, or
 /// whether they have forked.
 fn draw_summary(ctx: &mut RenderContext<'_>, area: Rect) {
-    let (theme, glyphs, nodes) = (ctx.theme, ctx.glyphs, &ctx.snapshot.nodes);
+    let theme = ctx.theme;
+    let glyphs = ctx.glyphs;
+    let nodes = &ctx.snapshot.nodes;
     let counts = ctx.ui.summary.assessment.counts();
     if counts.iter().all(|(condition, _)| condition.severity().is_none()) {
         let branches: SmallSet<u8> = nodes.iter().filter_map(|node| node.branch).collect();

@@ -24,13 +24,14 @@ pub(crate) fn draw(
     side: Side,
     style: Style,
 ) {
-    let (rows, set) = (usize::from(area.height), ctx.glyphs.set);
+    let rows = usize::from(area.height);
+    let set = ctx.glyphs.set;
     let eighths = |value: u64| {
         (u128::from(value.min(max)) * 8 * rows as u128).div_ceil(max.max(1).into()) as usize
     };
     if side == Side::Above {
-        let (baseline, style) =
-            (set.choose(EIGHTHS[0], "_").repeat(area.width.into()), ctx.theme.border);
+        let baseline = set.choose(EIGHTHS[0], "_").repeat(area.width.into());
+        let style = ctx.theme.border;
         ctx.line(layout::bottom(area, 1).1).put(&baseline, style);
     }
     for row in 0..rows {

@@ -57,7 +57,8 @@ impl Dots {
         rank: u8,
         keep: impl Fn(i32, i32) -> bool,
     ) {
-        let (width, height) = (to.0 - from.0, to.1 - from.1);
+        let width = to.0 - from.0;
+        let height = to.1 - from.1;
         let steps = width.abs().max(height.abs());
         let slope = if width.abs() > height.abs() * 2 {
             b'-'
@@ -77,7 +78,8 @@ impl Dots {
                     start + (length * step * 2 + steps * length.signum()) / (steps * 2)
                 }
             };
-            let (x, y) = (at(from.0, width), at(from.1, height));
+            let x = at(from.0, width);
+            let y = at(from.1, height);
             if keep(x, y) {
                 self.set(x, y, rank, slope);
             }

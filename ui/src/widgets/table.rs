@@ -249,8 +249,8 @@ pub(crate) fn row<const N: usize>(
                 )
             }
             Content::Sparkline(values, max, style) => {
-                let (indent, columns) =
-                    (column.title.len() - column.title.trim_start().len(), SPARKLINE.min(room));
+                let indent = column.title.len() - column.title.trim_start().len();
+                let columns = SPARKLINE.min(room);
                 writer
                     .skip(indent)
                     .sparkline(columns, &values, max, style)
@@ -392,7 +392,8 @@ mod tests {
         fn cells_stay_in_their_columns(text in any::<String>(), width in 2..20_usize, is_number in any::<bool>()) {
             let column = if is_number { Column::number } else { Column::text };
             let columns = [Column::text(0, "before", 5), column(0, "", width), Column::text(0, "after", 5)];
-            let (theme, glyphs) = (Theme::new(ThemeName::Default, Default::default()), Glyphs::new(GlyphSet::Unicode));
+            let theme = Theme::new(ThemeName::Default, Default::default());
+            let glyphs = Glyphs::new(GlyphSet::Unicode);
             let mut buf = Buffer::empty(Rect::new(0, 0, 40, 1));
             let area = buf.area;
             let cells = [columns[0].cell("", Style::new()), columns[1].cell(text, Style::new()), columns[2].cell("", Style::new())];

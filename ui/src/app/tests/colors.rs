@@ -100,6 +100,7 @@ fn node_has_one_color_in_all_views() {
         }
         all
     };
-    let (one, other) = (colors("n1"), colors("n4"));
+    let one = colors("n1");
+    let other = colors("n4");
     assert_ne!(one, other);
 }

@@ -257,7 +257,9 @@ fn two_blocks_at_once_are_a_fork_only_in_a_split_network() {
 }
 
 fn problem(text: &str, keys: &str) -> Problem {
-    let (kind, severity, subject) = (ProblemKind::Partition, Severity::Warning, Subject::Cluster);
+    let kind = ProblemKind::Partition;
+    let severity = Severity::Warning;
+    let subject = Subject::Cluster;
     Problem { kind, severity, text: text.to_owned(), keys: keys.to_owned(), subject }
 }
 

@@ -25,7 +25,8 @@ fn panels(app: &mut App) -> Vec<(ViewId, (u16, u16), Vec<Rect>)> {
 
 /// Shows one snapshot after the other, and checks that the panels stay where they were at first.
 fn assert_still(snapshots: impl IntoIterator<Item = (&'static str, RunSnapshot)>) {
-    let (mut app, mut first) = (App::new(Options::default()), None);
+    let mut app = App::new(Options::default());
+    let mut first = None;
     for (what, snapshot) in snapshots {
         show(&mut app, snapshot);
         let panels = panels(&mut app);

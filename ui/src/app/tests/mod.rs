@@ -173,8 +173,8 @@ fn views_match_snapshots() {
 
 #[test]
 fn details_match_snapshots() {
-    let (running, downloading) =
-        (snapshots::snapshot(snapshots::TICK), snapshots::downloading(snapshots::TICK));
+    let running = snapshots::snapshot(snapshots::TICK);
+    let downloading = snapshots::downloading(snapshots::TICK);
     assert_pages("trace", &running, "4jjj\n");
     assert_pages("sync_node", &downloading, "5ag\n");
     assert_pages("sync_headers", &downloading, "5agj\n");

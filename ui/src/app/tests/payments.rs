@@ -26,8 +26,9 @@ fn open_form_for(app: &mut App, receiver: &str) {
 }
 
 pub(super) fn payment(number: u8, fee: u64, status: PaymentStatus) -> Payment {
-    let (from, to, at) =
-        (AccountId([0xab; 32]), AccountId([0xcd; 32]), Duration::from_secs(number.into()));
+    let from = AccountId([0xab; 32]);
+    let to = AccountId([0xcd; 32]);
+    let at = Duration::from_secs(number.into());
     Payment {
         id: TxId([number; 32]),
         transfer: Transfer {

@@ -38,7 +38,8 @@ fn hints_do_what_their_keys_do() {
 
 #[test]
 fn pop_up_is_filled_in_with_clicks() {
-    let (mut clicked, mut typed) = (app(), app());
+    let mut clicked = app();
+    let mut typed = app();
     let hint = position(&mut clicked, "l latency");
     // A double click does not reach the pop-up.
     clicked.command_for(&hint);

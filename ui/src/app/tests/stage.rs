@@ -101,8 +101,8 @@ fn description_opens_with_the_first_key_press() {
 #[test]
 fn story_returns_to_the_stage_unless_the_user_has_left_it() {
     for (keys, view, returns) in [("", Some("chain"), true), ("1P", None, false)] {
-        let (mut snapshot, mut app) =
-            (usual(), app_with(ThemeName::Default, GlyphSet::Unicode, usual()));
+        let mut snapshot = usual();
+        let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, usual());
         press(&mut app, keys);
         tell(&mut snapshot, Scene { view: view.map(str::to_owned), ..Scene::default() });
         show(&mut app, snapshot.clone());

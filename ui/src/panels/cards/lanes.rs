@@ -65,7 +65,8 @@ fn runs(blocks: &[ChainBlock]) -> Vec<(Rank, Vec<usize>)> {
     let mut is_used = vec![false; blocks.len()];
     let mut runs = Vec::new();
     for top in (0..blocks.len()).rev() {
-        let (mut run, mut next) = (Vec::new(), Some(top));
+        let mut run = Vec::new();
+        let mut next = Some(top);
         while let Some(position) = next.filter(|position| {
             !is_used[*position] && rank(&blocks[*position]) == rank(&blocks[top])
         }) {

@@ -36,10 +36,8 @@ impl<'a> Window<'a> {
     fn new(blocks: &'a [ChainBlock], width: u16) -> Self {
         // The last column is for the next block.
         let columns = u64::from(width.saturating_sub(2) / (CARD + GAP)).saturating_sub(1).max(1);
-        let (lowest, top) = (
-            blocks.first().map_or(1, |block| block.height),
-            blocks.last().map_or(0, |block| block.height),
-        );
+        let lowest = blocks.first().map_or(1, |block| block.height);
+        let top = blocks.last().map_or(0, |block| block.height);
         Self {
             blocks,
             lanes: lanes::lanes(blocks),
@@ -292,7 +290,8 @@ fn final_mark(ctx: &RenderContext<'_>) -> &'static str {
 /// Returns a card's text for its payments: a symbol for each, or their number if the symbols don't
 /// fit.
 fn payments(ctx: &RenderContext<'_>, count: u64) -> String {
-    let (symbol, times) = (ctx.glyphs.in_block, ctx.glyphs.set.choose("×", "x"));
+    let symbol = ctx.glyphs.in_block;
+    let times = ctx.glyphs.set.choose("×", "x");
     match usize::try_from(count) {
         Ok(0) => "empty".to_owned(),
         Ok(count) if count <= usize::from(CARD) - 4 => symbol.repeat(count),
@@ -302,7 +301,8 @@ fn payments(ctx: &RenderContext<'_>, count: u64) -> String {
 
 /// Returns the legend for the frame of the chain cards, with as many parts as fit into `columns`.
 fn note(ctx: &RenderContext<'_>, rows: u16, columns: u16) -> String {
-    let (snapshot, mark) = (ctx.snapshot, if rows > 1 { "dashed" } else { "in parentheses" });
+    let snapshot = ctx.snapshot;
+    let mark = if rows > 1 { "dashed" } else { "in parentheses" };
     let secret = snapshot
         .chain
         .iter()
@@ -344,7 +344,8 @@ fn note(ctx: &RenderContext<'_>, rows: u16, columns: u16) -> String {
 /// Returns the color of a block's card, which is usually that of its miner. If nodes share colors,
 /// the branch's color is used during a fork, because it says more.
 fn block_style(ctx: &RenderContext<'_>, block: &ChainBlock) -> Style {
-    let (theme, tint) = (ctx.theme, ctx.ui.tints.get(&block.miner));
+    let theme = ctx.theme;
+    let tint = ctx.ui.tints.get(&block.miner);
     let has_own_color =
         tint == Tint::Adversary || theme.has_palette && ctx.ui.planned <= NODE_COLORS;
     match block.place {
@@ -453,8 +454,8 @@ impl Joints {
                 (0, _) => "|",
                 _ => "+",
             };
-            let (symbol, style) =
-                (ctx.glyphs.set.choose(Self::SYMBOLS[sides], ascii), ctx.theme.border);
+            let symbol = ctx.glyphs.set.choose(Self::SYMBOLS[sides], ascii);
+            let style = ctx.theme.border;
             ctx.line(Rect::new(x, y, 1, 1).intersection(area)).put(symbol, style);
         }
     }

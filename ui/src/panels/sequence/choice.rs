@@ -169,7 +169,8 @@ impl Choice {
     /// # Errors
     /// Returns a message for the user if a named node is not among `all`.
     pub(super) fn apply(&mut self, popup: &PopUp, all: &[&String]) -> Result<(), String> {
-        let (text, mut names) = (popup.text(NODES), Vec::new());
+        let text = popup.text(NODES);
+        let mut names = Vec::new();
         for part in text.split(',').filter(|part| !part.is_empty() && text != ALL) {
             let (first, last) =
                 parse_node_range(part, |name| all.iter().position(|known| *known == name))

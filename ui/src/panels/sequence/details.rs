@@ -23,7 +23,8 @@ pub(crate) fn draw(
         ctx.frame(area, "Message", "");
         return;
     };
-    let (theme, when) = (ctx.theme, format!("at {}", ctx.ui.exact_time(row.at)));
+    let theme = ctx.theme;
+    let when = format!("at {}", ctx.ui.exact_time(row.at));
     let mut paragraphs = vec![(row.entry.label().0, theme.text)];
     let (title, note) = match &row.entry {
         SequenceEntry::Message(message) | SequenceEntry::Arrival(message) => {
@@ -104,8 +105,8 @@ pub(crate) fn draw_values(
         ctx.frame(area, "Values", "");
         return;
     };
-    let (theme, title) =
-        (ctx.theme, format!("Values at {}", ctx.ui.exact_time(sequence.rows[position].at)));
+    let theme = ctx.theme;
+    let title = format!("Values at {}", ctx.ui.exact_time(sequence.rows[position].at));
     let inside = ctx.frame(area, &title, "");
     if sequence.value_names.is_empty() {
         return ctx.placeholder(inside, "the protocol has set none");

@@ -331,7 +331,8 @@ impl Diagram {
             }
         }
         for (at, index) in visible {
-            let (position, row) = (shown.positions[index], &sequence.rows[shown.positions[index]]);
+            let position = shown.positions[index];
+            let row = &sequence.rows[shown.positions[index]];
             let when = ctx.ui.exact_time(row.at);
             ctx.line(at).skip(1).right(usize::from(time) - 2, &when, theme.label);
             lanes.draw_entry(ctx, at, &row.entry);

@@ -26,7 +26,8 @@ pub(super) type Entry = (&'static str, Style, String);
 /// Returns the legend entries for the symbols of nodes that are not in sync, with the number of
 /// nodes for each.
 pub(super) fn states(ctx: &RenderContext<'_>) -> Vec<Entry> {
-    let (theme, snapshot) = (ctx.theme, ctx.snapshot);
+    let theme = ctx.theme;
+    let snapshot = ctx.snapshot;
     let mut states = ctx.ui.summary.assessment.counts();
     states.retain(|(condition, _)| *condition != Condition::InSync);
     // Branches first, then the worst, so that the mildest are cut off.

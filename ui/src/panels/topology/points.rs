@@ -41,7 +41,8 @@ fn draw_node(
     place: &Place,
     colors: Option<&Colors<'_>>,
 ) {
-    let (theme, condition) = (ctx.theme, ctx.condition(node));
+    let theme = ctx.theme;
+    let condition = ctx.condition(node);
     let (symbol, style) = ctx.node_symbol(node);
     let color = colors.filter(|_| node.is_running()).map(|colors| colors.style(theme, node));
     let symbol = match condition {
