@@ -15,7 +15,9 @@ const ROUNDS: u32 = 100;
 
 fn mean_time(mut round: impl FnMut(u32)) -> Duration {
     let start = Instant::now();
-    (0..ROUNDS).for_each(&mut round);
+    for number in 0..ROUNDS {
+        round(number);
+    }
     start.elapsed() / ROUNDS
 }
 
@@ -30,12 +32,14 @@ fn snapshot(nodes: u32, has_branches: bool) -> Duration {
     }
     for height in 1..=10 {
         run.mined(height * 1_000, 0, height, height);
-        (1..nodes).for_each(|node| {
-            run.received(height * 1_000 + 100, node, height, height, (node - 1, u64::from(node)))
-        });
+        for node in 1..nodes {
+            run.received(height * 1_000 + 100, node, height, height, (node - 1, u64::from(node)));
+        }
     }
     if has_branches {
-        (0..nodes).for_each(|node| run.mined(11_000, node, 100 + u64::from(node), 11));
+        for node in 0..nodes {
+            run.mined(11_000, node, 100 + u64::from(node), 11);
+        }
     }
     mean_time(|round| drop(black_box(run.snapshot(12_000 + u64::from(round)))))
 }

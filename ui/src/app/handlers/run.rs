@@ -35,8 +35,8 @@ pub(crate) fn perform(action: Action, view: &dyn View, ui: &UiState) -> Outcome 
 /// Replaces a name that the user typed in a connect or forget command with the address that it
 /// stands for, if the dashboard knows it.
 pub(crate) fn with_known_address(mut command: HostCommand, ui: &UiState) -> HostCommand {
-    if let HostCommand::Node(_, NodeRequest::Connect { address } | NodeRequest::Forget { address }) =
-        &mut command
+    if let HostCommand::Node(_, request) = &mut command
+        && let NodeRequest::Connect { address } | NodeRequest::Forget { address } = request
         && let Some(known) = find_address(address, ui)
     {
         *address = known;

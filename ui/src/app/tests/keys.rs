@@ -523,9 +523,10 @@ fn check_run_key(app: &mut App, action: Action) {
         }
         Action::Disconnect => {
             act(app, Action::Show(ViewId::Peers));
-            assert!(
-                matches!(act(app, action), Some(HostCommand::Node(0, NodeRequest::Disconnect { id, .. })) if id.len() == 64)
-            );
+            assert!(matches!(
+                act(app, action),
+                Some(HostCommand::Node(0, NodeRequest::Disconnect { id, .. })) if id.len() == 64
+            ));
         }
         Action::Ban => {
             act(app, Action::Show(ViewId::Peers));
@@ -563,9 +564,10 @@ fn check_run_key(app: &mut App, action: Action) {
             assert_eq!(act(app, action), None);
             assert!(page(app).contains("select a ban first"));
             act(app, Action::Last);
-            assert!(
-                matches!(act(app, action), Some(HostCommand::Node(3, NodeRequest::Unban { id, .. })) if id.len() == 64)
-            );
+            assert!(matches!(
+                act(app, action),
+                Some(HostCommand::Node(3, NodeRequest::Unban { id, .. })) if id.len() == 64
+            ));
             press(app, "kk");
             assert_eq!(act(app, action), None, "a peer is selected again");
         }

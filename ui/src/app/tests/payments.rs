@@ -139,9 +139,10 @@ fn peer_whose_id_begins_like_a_port_does_not_get_its_payments() {
     let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);
     open_form_for(&mut app, "8080");
     assert_eq!(press(&mut app, "5\n"), None);
-    assert!(
-        matches!(press(&mut app, "\n"), Some(HostCommand::Node(_, NodeRequest::Pay { to, .. })) if to == "12".repeat(32))
-    );
+    assert!(matches!(
+        press(&mut app, "\n"),
+        Some(HostCommand::Node(_, NodeRequest::Pay { to, .. })) if to == "12".repeat(32)
+    ));
 }
 
 /// A node with coins and some peers, the last of which has left.
@@ -238,9 +239,10 @@ fn node_whose_id_begins_like_a_port_does_not_get_its_payments() {
     snapshot.nodes[0].peers[0].name = ":8080".to_owned();
     let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);
     assert_eq!(press(&mut app, ":pay 8080 5\n"), None);
-    assert!(
-        matches!(press(&mut app, "\n"), Some(HostCommand::Node(_, NodeRequest::Pay { to, .. })) if to == "ab".repeat(32))
-    );
+    assert!(matches!(
+        press(&mut app, "\n"),
+        Some(HostCommand::Node(_, NodeRequest::Pay { to, .. })) if to == "ab".repeat(32)
+    ));
 }
 
 #[test]

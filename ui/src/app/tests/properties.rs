@@ -53,7 +53,11 @@ fn borders(buf: &Buffer) -> Vec<usize> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 48, failure_persistence: None, ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig {
+        cases: 48,
+        failure_persistence: None,
+        ..ProptestConfig::default()
+    })]
 
     #[test]
     fn any_size_and_text_can_be_drawn(
@@ -74,7 +78,10 @@ proptest! {
 
     /// A text that is wider than its column would overwrite the border.
     #[test]
-    fn texts_stay_in_their_panels(texts in prop::collection::vec("[^│├└]{0,60}", 1..8), number in any::<u64>()) {
+    fn texts_stay_in_their_panels(
+        texts in prop::collection::vec("[^│├└]{0,60}", 1..8),
+        number in any::<u64>(),
+    ) {
         let mut snapshot = snapshots::snapshot(snapshots::TICK);
         let mut usual = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot.clone());
         set_peer_data(&mut snapshot, &texts, number);

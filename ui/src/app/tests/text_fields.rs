@@ -109,7 +109,8 @@ proptest! {
         for mut app in fields() {
             let mode = app.input_mode();
             for event in &events {
-                prop_assert_eq!(deliver(&mut app, vec![event.clone()]), [], "{:?} in {:?}", event, mode);
+                let commands = deliver(&mut app, vec![event.clone()]);
+                prop_assert_eq!(commands, [], "{:?} in {:?}", event, mode);
                 prop_assert_eq!(app.input_mode(), mode, "{:?}", event);
             }
         }

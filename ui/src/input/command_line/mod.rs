@@ -443,16 +443,18 @@ mod tests {
             sent("forget n2 8081"),
             HostCommand::Node(2, NodeRequest::Forget { address: "8081".into() })
         );
-        assert!(
-            matches!(sent("pay n1 n2 12.50"), HostCommand::Node(1, NodeRequest::Pay { amount: 1_250, to, .. }) if to.len() == 64)
-        );
+        assert!(matches!(
+            sent("pay n1 n2 12.50"),
+            HostCommand::Node(1, NodeRequest::Pay { amount: 1_250, to, .. }) if to.len() == 64
+        ));
         assert!(matches!(
             sent(&format!("pay {} 3", "ab".repeat(32))),
             HostCommand::Node(0, NodeRequest::Pay { amount: 300, .. })
         ));
-        assert!(
-            matches!(sent("ban n1 10m"), HostCommand::Node(0, NodeRequest::Ban { duration: Some(_), id, .. }) if id.len() == 64)
-        );
+        assert!(matches!(
+            sent("ban n1 10m"),
+            HostCommand::Node(0, NodeRequest::Ban { duration: Some(_), id, .. }) if id.len() == 64
+        ));
     }
 
     #[test]

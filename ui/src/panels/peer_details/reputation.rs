@@ -138,8 +138,12 @@ mod tests {
     proptest! {
         #[test]
         fn rounded_terms_add_up(hundredths in prop::collection::vec(-10_000..10_000_i64, 0..8)) {
-            let term = |points: &i64| ReputationTerm { cause: ReputationCause::Decay, points: *points as f64 / 100.0 };
-            let peer = Peer { reputation_terms: hundredths.iter().map(term).collect(), ..Peer::default() };
+            let term = |points: &i64| ReputationTerm {
+                cause: ReputationCause::Decay,
+                points: *points as f64 / 100.0,
+            };
+            let reputation_terms = hundredths.iter().map(term).collect();
+            let peer = Peer { reputation_terms, ..Peer::default() };
 
             let shown: i64 = rounded_terms(&peer).iter().map(|(tenths, _)| tenths).sum();
             prop_assert!((shown * 10 - hundredths.iter().sum::<i64>()).abs() <= 5);
