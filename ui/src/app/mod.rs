@@ -166,7 +166,7 @@ impl App {
         }
         self.ui.show(snapshot);
         // The progress says more than the answer to the command.
-        if self.ui.play.deeds.has_just_advanced() && self.ui.stage().is_none() {
+        if self.ui.changes.tracker.has_just_advanced() && self.ui.stage().is_none() {
             self.notices.withdraw_notice();
         }
 

@@ -50,7 +50,7 @@ impl Notices {
         } else {
             // The line isn't free on a stage, whose notes already describe the story's faults, nor
             // while it shows the progress of the user's own action.
-            let is_free = ui.stage().is_none() && ui.play.deeds.progress.is_none();
+            let is_free = ui.stage().is_none() && ui.changes.tracker.progress.is_none();
             let is_wanted = std::mem::take(&mut self.awaits_notice) || is_free;
             self.notice_left = if is_wanted { NOTICE_SNAPSHOTS } else { 0 };
         }

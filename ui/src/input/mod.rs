@@ -4,12 +4,12 @@
 //! for the details. The command line takes the same commands as text.
 
 pub(crate) mod arguments;
+pub(crate) mod behavior_keys;
 pub(crate) mod command_line;
 pub(crate) mod edit_keys;
 pub(crate) mod fault_keys;
 pub(crate) mod offers;
 pub(crate) mod outcome;
 pub(crate) mod payment;
-pub(crate) mod play_keys;
 pub(crate) mod popup;
 pub(crate) mod rumor;

@@ -1,7 +1,7 @@
 //! Which of the host's actions work on the selected node as it is now. The menu lists only those,
 //! while a key gets a refusal that says why not.
 
-use super::{fault_keys, play_keys};
+use super::{behavior_keys, fault_keys};
 use crate::keys::Action;
 use crate::state::UiState;
 use rumormill_scenario::limits::DEFAULT_FEE;
@@ -56,7 +56,7 @@ fn would_end(action: Action, ui: &UiState) -> bool {
     if action == Action::PauseNode {
         fault_keys::active_pause(ui, ui.node)
     } else {
-        play_keys::is_in_effect(action, ui)
+        behavior_keys::is_in_effect(action, ui)
     }
 }
 

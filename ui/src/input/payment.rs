@@ -2,7 +2,7 @@
 
 use super::arguments::{Arguments, Kind, find_among, find_node, is_numeric, port_name, starts_id};
 use super::outcome::Outcome;
-use super::popup::{Mistake, PopUp};
+use super::popup::{PopUp, ValidationError};
 use crate::state::UiState;
 use crate::state::peer_rows::PeerRow;
 use rumormill_scenario::limits::DEFAULT_FEE;
@@ -289,8 +289,8 @@ fn replacement(
 }
 
 /// Carries out what was typed into the [`form`] for a payment or for a [`bump`].
-pub(crate) fn submit(form: &PopUp, ui: &UiState) -> Result<Outcome, Mistake> {
-    let mistake = |field, text| Mistake { field: Some(field), text };
+pub(crate) fn submit(form: &PopUp, ui: &UiState) -> Result<Outcome, ValidationError> {
+    let mistake = |field, text| ValidationError { field: Some(field), text };
     let coins = |name| {
         parse_coins(form.text(name))
             .ok_or_else(|| mistake(name, format!("the {name} is a number of coins, such as 12.50")))

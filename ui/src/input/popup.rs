@@ -69,7 +69,7 @@ pub(crate) struct Field {
 
 /// A validation error in a pop-up.
 #[derive(Debug, PartialEq, Eq)]
-pub(crate) struct Mistake {
+pub(crate) struct ValidationError {
     /// The name of the field with the error, or `None` for the selected field.
     pub field: Option<&'static str>,
     pub text: String,
@@ -442,7 +442,7 @@ impl PopUp {
     }
 
     /// Shows a validation error at its field, and selects that field.
-    pub(crate) fn reject(&mut self, mistake: Mistake) {
+    pub(crate) fn reject(&mut self, mistake: ValidationError) {
         for field in &mut self.fields {
             field.error = None;
         }

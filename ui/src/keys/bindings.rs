@@ -135,8 +135,8 @@ impl KeyBinding {
 /// Some terminals send the code of Ctrl-H for Backspace.
 const BACKSPACE: &[Key] = &[key(KeyCode::Backspace), ctrl('h')];
 
-const REFORM: &str = "Its peers pardon it. Watch it reconnect and catch up.";
-const OWN_REFORM: &str = "Your reputation recovers slowly, and any ban has to run out.";
+const RECOVERY_ADVICE: &str = "Its peers pardon it. Watch it reconnect and catch up.";
+const OWN_RECOVERY_ADVICE: &str = "Your reputation recovers slowly, and any ban has to run out.";
 
 /// Views with a selected node whose links can be changed.
 const FAULT_VIEWS: &[ViewId] = &[ViewId::Cluster, ViewId::Node, ViewId::Peers];
@@ -496,7 +496,7 @@ static TABLE: &[KeyBinding] = &[
             "Spam its peers",
             "It floods them with pings. Watch its reputation fall, until they ban it.",
         )
-        .or("Stop spamming", REFORM),
+        .or("Stop spamming", RECOVERY_ADVICE),
     misconduct(Action::InvalidBlocks, "invalid blocks")
         .help("Makes the selected node send invalid blocks, or stop")
         .menu(
@@ -505,7 +505,7 @@ static TABLE: &[KeyBinding] = &[
             "It pays itself twice the reward. Peers check each block, so watch them ban it at \
              once.",
         )
-        .or("Stop invalid blocks", REFORM),
+        .or("Stop invalid blocks", RECOVERY_ADVICE),
     misconduct(Action::ForgedPayments, "forged payments")
         .help("Makes the selected node forge payments, or stop")
         .menu(
@@ -513,7 +513,7 @@ static TABLE: &[KeyBinding] = &[
             "Forge payments",
             "Peers check each signature. Watch its reputation fall, until they ban it.",
         )
-        .or("Stop forging", REFORM),
+        .or("Stop forging", RECOVERY_ADVICE),
     edit(Action::DoubleSpend, "double spend", &[ch('!')])
         .help(
             "Makes the selected node double-spend against the marked node or a peer, with \
@@ -552,7 +552,7 @@ static TABLE: &[KeyBinding] = &[
             "Spam your peers",
             "You flood them with pings. They see your reputation fall, and drop or ban you.",
         )
-        .or("Stop spamming", OWN_REFORM),
+        .or("Stop spamming", OWN_RECOVERY_ADVICE),
     own_fault(Action::InvalidBlocks, "invalid blocks", &[])
         .help("Makes a single node send invalid blocks, or stop")
         .menu(
@@ -560,7 +560,7 @@ static TABLE: &[KeyBinding] = &[
             "Send invalid blocks",
             "You pay yourself twice the reward. Peers check each block, so they ban you at once.",
         )
-        .or("Stop invalid blocks", OWN_REFORM),
+        .or("Stop invalid blocks", OWN_RECOVERY_ADVICE),
     own_fault(Action::ForgedPayments, "forged payments", &[])
         .help("Makes a single node forge payments, or stop")
         .menu(
@@ -568,7 +568,7 @@ static TABLE: &[KeyBinding] = &[
             "Forge payments",
             "Peers check each signature. They see your reputation fall, and drop or ban you.",
         )
-        .or("Stop forging", OWN_REFORM),
+        .or("Stop forging", OWN_RECOVERY_ADVICE),
     hint(Action::UndoSelected, "undo this", &[ch('U')])
         .faults(&[ViewId::Faults])
         .help("Undoes the selected fault"),

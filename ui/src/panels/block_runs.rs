@@ -19,7 +19,7 @@ enum Reason {
 impl Reason {
     fn of(ui: &UiState, relay: &Relay) -> Option<Self> {
         // Somebody who has asked for a block wants to see where it went.
-        if relay.kind != RelayKind::Block || ui.play.deeds.is_yours(relay) {
+        if relay.kind != RelayKind::Block || ui.changes.tracker.is_yours(relay) {
             return None;
         }
 

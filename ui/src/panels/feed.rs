@@ -97,7 +97,7 @@ pub(super) fn draw_start(
     let theme = ctx.theme;
     let time = if is_short { ctx.ui.time(relay.at) } else { ctx.ui.moment(relay.at) };
     let (symbol, style) = match ctx.ui.rumor_sender(relay) {
-        _ if ctx.ui.play.deeds.is_yours(relay) => (ctx.glyphs.yours, theme.ok),
+        _ if ctx.ui.changes.tracker.is_yours(relay) => (ctx.glyphs.yours, theme.ok),
         Some(sender) => (ctx.glyphs.yours, ctx.name_style(sender)),
         None => (symbol, theme.label),
     };
@@ -232,7 +232,7 @@ fn sentence(ctx: &RenderContext<'_>, relay: &Relay) -> Sentence {
         RelayKind::Message if let Some(sender) = ctx.ui.rumor_sender(relay) => {
             vec![plain("a rumor that claims to be from "), named(ctx, sender)]
         }
-        RelayKind::Message if ctx.ui.play.deeds.is_yours(relay) => {
+        RelayKind::Message if ctx.ui.changes.tracker.is_yours(relay) => {
             vec![("your rumor".to_owned(), theme.ok.bold())]
         }
         RelayKind::Message => vec![plain(note)],

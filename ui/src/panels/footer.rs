@@ -320,11 +320,11 @@ pub(crate) fn messages(
     // In a cluster, the user has caused the problems. Elsewhere they are news.
     let needs_attention = worst.is_some_and(|(group, _)| group.problem.severity > Severity::Notice);
     let is_urgent = snapshot.kind != RunKind::Experiment && needs_attention;
-    let deeds = &ctx.ui.play.deeds;
-    let follows_action = view.is_some() && (!is_urgent || deeds.has_news());
+    let tracker = &ctx.ui.changes.tracker;
+    let follows_action = view.is_some() && (!is_urgent || tracker.has_news());
 
     match (worst, message, explanation) {
-        (_, None, _) if follows_action && let Some(progress) = &deeds.progress => {
+        (_, None, _) if follows_action && let Some(progress) = &tracker.progress => {
             latest_action::draw_progress(ctx, area, progress);
         }
         (Some((problem, view)), None, _) if needs_attention => {
@@ -349,7 +349,7 @@ pub(crate) fn messages(
 fn suggestion(ctx: &RenderContext<'_>) -> Option<String> {
     let is_busy = ctx.is_covered || ctx.rumor_line.is_some();
     if !ctx.snapshot.is_own_node()
-        || ctx.ui.play.has_acted
+        || ctx.ui.changes.has_acted
         || is_busy
         || ctx.ui.selected_node()?.peers.is_empty()
     {

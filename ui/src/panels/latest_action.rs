@@ -4,7 +4,7 @@ use super::problems;
 use crate::canvas::layout;
 use crate::canvas::line_writer::{width, wrap};
 use crate::keys::Action;
-use crate::state::deeds::{Progress, Tone};
+use crate::state::action_tracker::{Progress, Tone};
 use crate::state::{Hit, RenderContext};
 use ratatui::layout::Rect;
 use ratatui::style::Style;

@@ -4,7 +4,7 @@
 use super::footer::has_use;
 use crate::canvas::layout::{self, Size};
 use crate::canvas::line_writer::wrap;
-use crate::input::{fault_keys, offers, play_keys};
+use crate::input::{behavior_keys, fault_keys, offers};
 use crate::keys::menu::Group;
 use crate::keys::{Action, Key, KeyMap};
 use crate::state::peer_rows::PeerRow;
@@ -111,7 +111,7 @@ fn is_in_effect(action: Action, ui: &UiState) -> bool {
         Action::ToggleLink => link_to
             .or(other_marked(ui))
             .is_some_and(|to| ui.snapshot.linked_nodes(ui.node).contains(&to)),
-        _ => play_keys::is_in_effect(action, ui),
+        _ => behavior_keys::is_in_effect(action, ui),
     }
 }
 

@@ -2,7 +2,7 @@
 
 use super::absent_peers;
 use super::bandwidth;
-use super::directions;
+use super::join_hints;
 use super::peer_details;
 use super::relays::contains;
 use crate::canvas::layout::{self, Size};
@@ -389,9 +389,9 @@ impl Peers {
             return ctx.placeholder(list, "no match; Esc clears the filter");
         }
         if node.peers.is_empty() {
-            list = directions::draw(ctx, list, node, rows.len());
+            list = join_hints::draw(ctx, list, node, rows.len());
         } else if ctx.ui.view() == ViewId::Node {
-            directions::draw_invitation(ctx, list, rows.len());
+            join_hints::draw_invitation(ctx, list, rows.len());
         }
 
         let mut columns = None;

@@ -4,7 +4,7 @@ use super::block_runs::{self, Row};
 use super::chat::Chat;
 use super::{feed, rumors};
 use crate::canvas::layout;
-use crate::state::deeds::is_same;
+use crate::state::action_tracker::is_same;
 use crate::state::{Hit, RelayKey, RenderContext, UiState};
 use crate::widgets::frame::filter_note;
 use crate::widgets::list::Cursor;
@@ -65,7 +65,7 @@ fn is_notable(ui: &UiState, payment: &Payment) -> bool {
 /// first.
 fn with_yours(ui: &UiState) -> Vec<&Relay> {
     let mut relays: Vec<&Relay> = ui.snapshot.relays.iter().map(|relay| &**relay).collect();
-    for own in ui.play.deeds.yours(ui.snapshot.clock.elapsed) {
+    for own in ui.changes.tracker.yours(ui.snapshot.clock.elapsed) {
         if !relays.iter().any(|relay| is_same(relay, own)) {
             relays.insert(relays.partition_point(|relay| relay.at > own.at), own);
         }
@@ -172,7 +172,7 @@ impl Relays {
             RelayKind::Message if self.has_chat(ui) => {
                 !ui.snapshot.relays.iter().any(|listed| listed.key == relay.key)
             }
-            _ if ui.play.deeds.is_yours(relay) => false,
+            _ if ui.changes.tracker.is_yours(relay) => false,
             RelayKind::Peers => true,
             RelayKind::Transaction if self.is_short => {
                 !feed::payment_of(ui, relay).is_some_and(|payment| is_notable(ui, payment))
@@ -195,7 +195,7 @@ impl Relays {
         }
 
         // The user's latest message, unless it is a rumor.
-        if let Some(latest) = ui.play.deeds.yours(now).next_back()
+        if let Some(latest) = ui.changes.tracker.yours(now).next_back()
             && now < latest.at + PINNED
             && ui.rumor_sender(latest).is_none()
         {

@@ -2,7 +2,7 @@
 
 use super::catch_up::is_catching_up;
 use super::peer_table::{Peers, SortValue, name_columns};
-use super::{bandwidth, directions, peer_details};
+use super::{bandwidth, join_hints, peer_details};
 use crate::canvas::layout;
 use crate::state::RenderContext;
 use crate::state::peer_rows::PeerRow;
@@ -48,7 +48,7 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, node: &Node, table: 
     let note = ctx.join([Some("since connected".to_owned())].into_iter().chain(table.choices(ctx)));
     let inside = ctx.frame(area, "Sources", &note);
     if node.peers.is_empty() {
-        directions::draw(ctx, inside, node, 0);
+        join_hints::draw(ctx, inside, node, 0);
         return;
     }
 

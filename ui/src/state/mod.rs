@@ -1,8 +1,8 @@
 //! State shared by all views (the snapshot, the location and the selection), and what panels need
 //! to draw.
 
+pub(crate) mod action_tracker;
 mod condition;
-pub(crate) mod deeds;
 mod density;
 pub(crate) mod impairments;
 pub(crate) mod input_line;
@@ -13,8 +13,8 @@ pub(crate) mod pacing;
 pub(crate) mod peer_rows;
 pub(crate) mod poster;
 mod render_context;
+mod reserved_rows;
 mod retarget;
-mod room;
 pub(crate) mod spotlight;
 pub(crate) mod spread;
 pub(crate) mod time_zone;
@@ -26,15 +26,15 @@ pub(crate) use rumormill_scenario::state::diagnosis::Condition;
 
 use crate::keys::{Action, InputMode, KeyContext};
 use crate::view_id::{Panel, ViewId};
-use deeds::{Deeds, latest_view};
+use action_tracker::{ActionTracker, latest_view};
 use density::Density;
 use impairments::Impairments;
 use listening::Listening;
 use location::{Location, Screen, Visit};
 use networks::Networks;
 use peer_rows::PeerRow;
+use reserved_rows::ReservedRows;
 use retarget::Retarget;
-use room::Room;
 use rumormill_node::chain::BlockId;
 use rumormill_node::small_map::SmallMap;
 use rumormill_scenario::preset::Stage;
@@ -74,16 +74,16 @@ pub(crate) struct UiState {
     /// The [key](PeerRow::key) of the selected node's selected peer.
     pub peer: Option<String>,
     pub spread: Spread,
-    pub play: Play,
+    pub changes: UserChanges,
     pub tints: Tints,
     /// The number of nodes that the run began with. The network and the colors depend on it, so
     /// that a node that is added moves nothing.
     pub planned: usize,
     pub density: Density,
-    pub node_room: Room,
+    pub node_room: ReservedRows,
     /// The rows reserved for the peer table. They suit the node with the most peers, so that going
     /// from node to node moves no panel.
-    pub peer_room: Room,
+    pub peer_room: ReservedRows,
     pub networks: Networks,
     pub time_zone: TimeZone,
     pub switching: Switching,
@@ -111,8 +111,8 @@ pub enum Switching {
 
 /// The state that tracks what the user has done to the run, and its effects.
 #[derive(Default)]
-pub(crate) struct Play {
-    pub deeds: Deeds,
+pub(crate) struct UserChanges {
+    pub tracker: ActionTracker,
     pub retarget: Retarget,
     pub impairments: Impairments,
     /// Whether the user has sent a change that the host hasn't answered yet, so that the screen is
@@ -227,11 +227,11 @@ impl UiState {
             self.planned = snapshot.nodes.len();
         }
         self.density.update(&snapshot, self.host.kind);
-        self.play.deeds.follow(&snapshot, self.host, &self.summary.assessment);
-        self.play.retarget.update(&snapshot);
-        self.play.impairments.update(&snapshot);
+        self.changes.tracker.follow(&snapshot, self.host, &self.summary.assessment);
+        self.changes.retarget.update(&snapshot);
+        self.changes.impairments.update(&snapshot);
         self.spread.catch_up_with_note(&snapshot);
-        self.spread.prefer(self.play.deeds.yours(snapshot.clock.elapsed).next_back());
+        self.spread.prefer(self.changes.tracker.yours(snapshot.clock.elapsed).next_back());
         let most_peers = snapshot.nodes.iter().map(listed_peers).max().unwrap_or(0);
         self.node_room.update(snapshot.nodes.len(), snapshot.clock.elapsed);
         self.peer_room.update(most_peers, snapshot.clock.elapsed);
@@ -270,21 +270,21 @@ impl UiState {
         if command.changes_network() {
             // Only a cluster knows all miners.
             if self.host.kind == HostKind::Cluster {
-                self.play.retarget.prepare(&self.snapshot);
+                self.changes.retarget.prepare(&self.snapshot);
             }
-            self.play.awaits_answer = true;
+            self.changes.awaits_answer = true;
             let gets_peer = matches!(
                 command,
                 HostCommand::Node(_, NodeRequest::Connect { .. })
                     | HostCommand::Fault(FaultRequest::Add { .. })
             );
-            self.play.has_acted |= !gets_peer;
+            self.changes.has_acted |= !gets_peer;
         }
     }
 
     pub(crate) fn on_answer(&mut self, answer: &Answer) {
-        self.play.awaits_answer = false;
-        self.play.deeds.on_answer(answer);
+        self.changes.awaits_answer = false;
+        self.changes.tracker.on_answer(answer);
     }
 
     /// Returns the fault or change that the screen offers to undo next.
@@ -298,7 +298,7 @@ impl UiState {
     /// Returns the command that undoes what the screen offers to undo. If a newer action is still
     /// unanswered, the user means that one instead.
     pub(crate) fn undo_command(&self) -> HostCommand {
-        if self.play.awaits_answer {
+        if self.changes.awaits_answer {
             return HostCommand::undo(UndoTarget::Latest(None));
         }
         HostCommand::undo(UndoTarget::Latest(self.next_undo().and_then(|offered| offered.id)))
@@ -307,7 +307,7 @@ impl UiState {
     /// Forgets what belongs to an earlier run, or to a later moment of a replay.
     pub(crate) fn start_over(&mut self) {
         self.spread = Spread::default();
-        self.play = Play::default();
+        self.changes = UserChanges::default();
     }
 
     /// Shows the next of the watched networks. Returns false if there is only one.
@@ -318,8 +318,8 @@ impl UiState {
         self.counted_before = None;
         self.location.forget_network();
         self.density = Density::default();
-        self.node_room = Room::default();
-        self.peer_room = Room::default();
+        self.node_room = ReservedRows::default();
+        self.peer_room = ReservedRows::default();
         self.show(Arc::clone(&self.latest));
         true
     }

@@ -1,7 +1,7 @@
 //! The spread of an item over the network, in slow motion: a block, a published message, a rumor,
 //! or what the user has sent. Everything in it follows from the arrivals that the nodes reported.
 
-use super::deeds::is_same;
+use super::action_tracker::is_same;
 use rumormill_scenario::state::limits::BLOCK_HOPS;
 use rumormill_scenario::state::model::{Clock, Hop, Node, Relay, RelayKind, Snapshot};
 use std::collections::BTreeMap;

@@ -12,7 +12,7 @@ use crate::keys::Action;
 use crate::panels::events::Events;
 use crate::panels::peer_table::Peers;
 use crate::panels::relays::Relays;
-use crate::panels::{bandwidth, cards, directions, downloads, header, mining, values};
+use crate::panels::{bandwidth, cards, downloads, header, join_hints, mining, values};
 use crate::state::listening::Listening;
 use crate::state::peer_rows::PeerRow;
 use crate::state::{RenderContext, UiState};
@@ -216,7 +216,7 @@ impl View for NodePage {
         let mut table = rows(ctx.ui.peer_room.rows(), size.border_rows() + 1);
         if let Some(node) = ctx.ui.single_node().filter(|node| node.peers.is_empty()) {
             let inside = if size == Size::Full { layout::inset(area) } else { area };
-            table = table.max(rows(directions::height(ctx, inside, node), size.border_rows()));
+            table = table.max(rows(join_hints::height(ctx, inside, node), size.border_rows()));
         }
         if size != Size::Full {
             let mut stack = Stack::new(ctx, area, table);

@@ -1,7 +1,7 @@
 //! Changes the fields of the open pop-up, and applies or cancels it.
 
 use crate::input::outcome::Outcome;
-use crate::input::popup::{Mistake, PopUp};
+use crate::input::popup::{PopUp, ValidationError};
 use crate::input::{payment, rumor};
 use crate::keys::Action;
 use crate::state::UiState;
@@ -32,17 +32,17 @@ pub(crate) fn perform(
 
 /// Applies a confirmed pop-up: submits a payment form, sends the pop-up's command, or passes its
 /// choices to the view.
-fn submit(popup: &PopUp, view: &mut dyn View, ui: &UiState) -> Result<Outcome, Mistake> {
+fn submit(popup: &PopUp, view: &mut dyn View, ui: &UiState) -> Result<Outcome, ValidationError> {
     if popup.is_form {
         return payment::submit(popup, ui);
     }
     if let Some(command) = popup.command() {
         if let HostCommand::Node(_, NodeRequest::Rumor { text }) = &command {
-            rumor::check_length(text).map_err(|text| Mistake { field: None, text })?;
+            rumor::check_length(text).map_err(|text| ValidationError { field: None, text })?;
         }
         return Ok(Outcome::Send(command));
     }
 
-    view.choose(popup, ui).map_err(|text| Mistake { field: None, text })?;
+    view.choose(popup, ui).map_err(|text| ValidationError { field: None, text })?;
     Ok(Outcome::Nothing)
 }

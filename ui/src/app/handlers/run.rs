@@ -2,7 +2,7 @@
 
 use crate::input::arguments::find_address;
 use crate::input::outcome::Outcome;
-use crate::input::{payment, play_keys, rumor};
+use crate::input::{behavior_keys, payment, rumor};
 use crate::keys::Action;
 use crate::state::UiState;
 use crate::state::peer_rows::PeerRow;
@@ -27,7 +27,7 @@ pub(crate) fn perform(action: Action, view: &dyn View, ui: &UiState) -> Outcome 
         | Action::InvalidBlocks
         | Action::ForgedPayments
         | Action::Mining
-        | Action::AllMining => play_keys::outcome(action, ui),
+        | Action::AllMining => behavior_keys::outcome(action, ui),
         _ => Outcome::Nothing,
     }
 }

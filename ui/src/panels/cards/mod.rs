@@ -312,7 +312,7 @@ fn note(ctx: &RenderContext<'_>, rows: u16, columns: u16) -> String {
     let at_least = if has_earlier { "at least " } else { "" };
     let heaviest = heaviest_branch(snapshot)
         .map(|branch| format!("{} has more work", ctx.theme.branch(branch).0));
-    let adjustment = ctx.ui.play.retarget.describe();
+    let adjustment = ctx.ui.changes.retarget.describe();
     let is_steady = adjustment.is_none();
     let notes = [
         adjustment,

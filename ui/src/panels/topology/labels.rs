@@ -82,7 +82,7 @@ fn tags(ctx: &RenderContext<'_>) -> Vec<(usize, String, Style)> {
     }
 
     if let Some((node, text)) =
-        ctx.ui.play.deeds.progress.as_ref().and_then(|progress| progress.tag.as_ref())
+        ctx.ui.changes.tracker.progress.as_ref().and_then(|progress| progress.tag.as_ref())
     {
         tags.extend(
             snapshot.position(*node).map(|position| (position, text.clone(), ctx.theme.busy)),

@@ -140,7 +140,7 @@ impl<'a> Kinds<'a> {
         let highest_rate = snapshot.links.iter().map(|link| link.rate).max().unwrap_or(0);
         Self {
             snapshot,
-            impairments: ctx.poster.is_none().then_some(&ctx.ui.play.impairments),
+            impairments: ctx.poster.is_none().then_some(&ctx.ui.changes.impairments),
             selected: ctx.ui.here().link_to.map(|to| between(ctx.ui.node, to)),
             troubled: troubled_pairs(snapshot),
             busy_rate: BUSY_RATE.max(highest_rate / 100 * BUSY_SHARE),
@@ -301,7 +301,7 @@ fn label(ctx: &RenderContext<'_>, link: &Link, metric: Metric) -> Option<String>
         Metric::Rtt if !link.cut => link.rtt.map(format::millis),
         _ if ctx.poster.is_some() => None,
         _ if link.cut => Some("cut".to_owned()),
-        _ => ctx.ui.play.impairments.describe(link),
+        _ => ctx.ui.changes.impairments.describe(link),
     }
 }
 

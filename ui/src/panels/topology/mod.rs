@@ -4,6 +4,7 @@
 //! As a [`Poster`](crate::state::poster::Poster), it gives up details for larger shapes.
 
 pub(crate) mod counts;
+mod eclipse;
 mod graph;
 mod groups;
 mod labels;
@@ -15,7 +16,6 @@ mod picture;
 mod places;
 mod points;
 mod routes;
-mod siege;
 
 use super::values::{self, Colors};
 use crate::canvas::layout::Size;
@@ -68,7 +68,7 @@ impl Topology {
         let metric = Metric::VARIANTS[choice];
         let setting = if metric == Metric::Off { Setting::Alone } else { Setting::WithLabels };
         match Picture::choose(ctx, inside(ctx, area), setting) {
-            Picture::Siege(victim) => siege::draw(ctx, area, victim),
+            Picture::Eclipse(victim) => eclipse::draw(ctx, area, victim),
             Picture::Groups(boxes) => groups::draw(ctx, area, &boxes, colors.as_ref()),
             Picture::Graph(lines) => graph::draw(ctx, area, lines, metric, colors.as_ref()),
             Picture::Matrix | Picture::Paths => {

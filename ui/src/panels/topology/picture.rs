@@ -11,7 +11,7 @@
 
 use super::groups::Boxes;
 use super::links::Lines;
-use super::{matrix, siege};
+use super::{eclipse, matrix};
 use crate::state::RenderContext;
 use ratatui::layout::Rect;
 use rumormill_scenario::state::model::{HostKind, Layout, RunKind, Snapshot};
@@ -34,7 +34,7 @@ const MIN_DRAWING: (u16, u16) = (12, 4);
 
 pub(super) enum Picture {
     /// A picture of an eclipse attack, centered on the node with this index.
-    Siege(u32),
+    Eclipse(u32),
     Groups(Boxes),
     Matrix,
     Paths,
@@ -53,8 +53,8 @@ pub(super) enum Setting {
 impl Picture {
     /// Chooses the picture that suits the network. `inside` is the area within the panel's frame.
     pub(super) fn choose(ctx: &RenderContext<'_>, inside: Rect, setting: Setting) -> Self {
-        if let Some(victim) = siege::victim(ctx, inside) {
-            return Self::Siege(victim);
+        if let Some(victim) = eclipse::victim(ctx, inside) {
+            return Self::Eclipse(victim);
         }
 
         let is_dense = ctx.ui.density.is_dense();

@@ -19,17 +19,17 @@ const TEXT: usize = 80;
 
 /// An estimator of the memory that each snapshot in a sequence adds to the previous one.
 #[derive(Default)]
-pub(super) struct Scale {
+pub(super) struct SizeEstimator {
     /// The addresses of the shared rows in the previous snapshot.
     earlier: HashSet<usize>,
     current: HashSet<usize>,
     bytes: usize,
 }
 
-impl Scale {
+impl SizeEstimator {
     /// Returns the estimated bytes that a snapshot adds to the previously measured one, which must
     /// still exist.
-    pub(super) fn weigh(&mut self, snapshot: &RunSnapshot) -> usize {
+    pub(super) fn added_bytes(&mut self, snapshot: &RunSnapshot) -> usize {
         for network in snapshot.networks() {
             self.network(network);
         }
@@ -243,9 +243,9 @@ mod tests {
             Snapshot { logs: vec![Arc::clone(&first.logs[1]), line()], ..Snapshot::default() };
 
         let [first, second] = [first, second].map(|snapshot| RunSnapshot::from(Arc::new(snapshot)));
-        let mut scale = Scale::default();
+        let mut estimator = SizeEstimator::default();
         assert_eq!(
-            [&first, &second, &second].map(|snapshot| scale.weigh(snapshot) / 100_000),
+            [&first, &second, &second].map(|snapshot| estimator.added_bytes(snapshot) / 100_000),
             [2, 1, 0]
         );
     }

@@ -7,14 +7,14 @@
 //! |---|---|
 //! | Gone back to an earlier note | The run at that note, from `slides` |
 //! | Frozen the screen | What was shown then |
-//! | Rewound a live run | The run a fixed time ago, from `moments` |
+//! | Rewound a live run | The run a fixed time ago, from `rewind` |
 //!
 //! A replay keeps no past, because it can be asked for any moment. Those commands come from
 //! `requests`, as do the ones for the speed.
 
 mod footprint;
-mod moments;
 mod requests;
+mod rewind;
 mod slides;
 
 use crate::input::outcome::Outcome;
@@ -22,8 +22,8 @@ use crate::keys::Action;
 use crate::state::UiState;
 use crate::state::pacing::{Approach, Pacing};
 use crate::state::spread::Spread;
-use moments::Moments;
 use requests::Requests;
+use rewind::RewindBuffer;
 use rumormill_scenario::state::model::{
     ClockMode, HostCommand, PlaybackRequest, RunSnapshot, Snapshot,
 };
@@ -37,7 +37,7 @@ const REACTION_TIME: Duration = Duration::from_millis(400);
 #[derive(Default)]
 pub(crate) struct Playback {
     slides: Slides,
-    moments: Moments,
+    rewind: RewindBuffer,
     is_frozen: bool,
     /// The snapshot to show when the screen is unfrozen.
     pending: Option<RunSnapshot>,
@@ -65,7 +65,7 @@ impl Playback {
             self.slide_age = Duration::ZERO;
         }
         self.slides.add(&latest);
-        let due = self.moments.add(latest);
+        let due = self.rewind.add(latest);
         if self.slides.is_in_past() {
             return None;
         }
@@ -95,7 +95,7 @@ impl Playback {
     pub(crate) fn return_to_present(&mut self) -> Option<RunSnapshot> {
         self.is_frozen = false;
         let pending = self.pending.take();
-        let latest = self.moments.end();
+        let latest = self.rewind.end();
         self.slides.end().or(latest).or(pending)
     }
 
@@ -159,7 +159,7 @@ impl Playback {
         if let Some(command) = self.requests.seek(shown, forward) {
             return Outcome::Send(command);
         }
-        match self.moments.step(!forward) {
+        match self.rewind.step(!forward) {
             Some(snapshot) => Outcome::Show(snapshot),
             None if forward => Outcome::rejected("this is the present"),
             None => Outcome::rejected("this is the oldest moment that is kept"),
@@ -209,7 +209,7 @@ impl Playback {
     fn show_slide(&mut self, slide: RunSnapshot, ui: &mut UiState) -> Outcome {
         self.is_frozen = false;
         self.pending = None;
-        self.moments.end();
+        self.rewind.end();
         ui.spread = Spread::default();
         Outcome::Show(slide)
     }
@@ -252,7 +252,7 @@ impl Playback {
     }
 
     fn is_rewound(&self) -> bool {
-        self.moments.age().is_some()
+        self.rewind.age().is_some()
     }
 
     /// Returns whether the presentation is paused at a note, waiting for the user to continue.
@@ -277,7 +277,7 @@ impl Playback {
             approach: self.approach(shown),
             is_autoplaying: self.is_autoplaying(),
             is_frozen: self.is_frozen,
-            age: self.moments.age(),
+            age: self.rewind.age(),
         }
     }
 }

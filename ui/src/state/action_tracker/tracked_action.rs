@@ -18,7 +18,7 @@ use std::time::Duration;
 const SETTLING: Duration = Duration::from_secs(30);
 
 /// A user's action whose outcome is being tracked, with the state that is needed to follow it.
-pub(super) enum Deed {
+pub(super) enum TrackedAction {
     Sent(Sent),
     Misconduct {
         fault: u32,
@@ -39,7 +39,7 @@ pub(super) enum Deed {
     },
 }
 
-impl Deed {
+impl TrackedAction {
     /// Starts tracking the action that a command began, or returns `None` if its receipt already
     /// says everything.
     pub(super) fn of(began: &Began) -> Option<Self> {

@@ -9,13 +9,13 @@ const STEPS: [usize; 7] = [4, 8, 14, 20, 30, 44, 64];
 const SHRINK_AFTER: Duration = Duration::from_secs(60);
 
 #[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct Room {
+pub(crate) struct ReservedRows {
     rows: usize,
     /// The last time at which the table needed the rows that are reserved for it.
     needed_at: Duration,
 }
 
-impl Room {
+impl ReservedRows {
     pub(crate) fn update(&mut self, rows: usize, now: Duration) {
         let step = STEPS.into_iter().find(|step| *step >= rows).unwrap_or(STEPS[STEPS.len() - 1]);
         // A replay can also jump backwards.
@@ -35,7 +35,7 @@ mod tests {
 
     #[test]
     fn room_grows_at_once_in_steps_and_shrinks_after_a_minute() {
-        let mut room = Room::default();
+        let mut room = ReservedRows::default();
         let changes = [
             (0, 0, 4),
             (4, 1, 4),

@@ -1,6 +1,6 @@
 //! The rewind buffer: the recent snapshots of a live run, to which the user can go back.
 
-use super::footprint::Scale;
+use super::footprint::SizeEstimator;
 use rumormill_scenario::state::model::{ClockMode, RunSnapshot};
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -26,10 +26,10 @@ struct Kept {
 /// A buffer of the last minute of a run's snapshots, within [`BUDGET`]. The larger the snapshots,
 /// the fewer are kept, down to one for each rewind step. Beyond that, the history gets shorter.
 #[derive(Default)]
-pub(super) struct Moments {
+pub(super) struct RewindBuffer {
     /// The snapshots that the user can rewind to, oldest first.
     kept: VecDeque<Kept>,
-    scale: Scale,
+    estimator: SizeEstimator,
     latest: Option<RunSnapshot>,
     /// The number of snapshots received so far, which is also the sequence number of the latest
     /// one.
@@ -38,7 +38,7 @@ pub(super) struct Moments {
     behind: usize,
 }
 
-impl Moments {
+impl RewindBuffer {
     /// Adds the latest snapshot to the rewind buffer. Returns the snapshot to show, which is an
     /// older one while the user has rewound.
     pub(super) fn add(&mut self, snapshot: RunSnapshot) -> RunSnapshot {
@@ -57,7 +57,7 @@ impl Moments {
         self.count += 1;
 
         if self.is_next_due() {
-            let bytes = self.scale.weigh(&snapshot);
+            let bytes = self.estimator.added_bytes(&snapshot);
             self.kept.push_back(Kept { number: self.count, bytes, snapshot: snapshot.clone() });
         }
         while self.reach() >= SPAN || (self.bytes() > BUDGET && self.kept.len() > MIN_SNAPSHOTS) {
@@ -136,34 +136,34 @@ mod tests {
 
     #[test]
     fn last_moments_are_shown_again_while_the_run_goes_on() {
-        let mut moments = Moments::default();
+        let mut rewind = RewindBuffer::default();
         for now in 0..=100 {
-            assert_eq!(moments.add(snapshot_at(now)).generation, now);
+            assert_eq!(rewind.add(snapshot_at(now)).generation, now);
         }
-        assert_eq!(moments.age(), None);
-        assert_eq!(moments.step(true).unwrap().generation, 80);
-        assert_eq!(moments.add(snapshot_at(101)).generation, 81);
-        assert_eq!(moments.age(), Some(Duration::from_secs(20)));
-        assert_eq!(moments.step(false).unwrap().generation, 101);
-        assert!(moments.step(false).is_none());
-        assert_eq!(moments.age(), None);
+        assert_eq!(rewind.age(), None);
+        assert_eq!(rewind.step(true).unwrap().generation, 80);
+        assert_eq!(rewind.add(snapshot_at(101)).generation, 81);
+        assert_eq!(rewind.age(), Some(Duration::from_secs(20)));
+        assert_eq!(rewind.step(false).unwrap().generation, 101);
+        assert!(rewind.step(false).is_none());
+        assert_eq!(rewind.age(), None);
     }
 
     /// Adds snapshots that each have a new text of this size. Returns the bytes that stay in
     /// memory, and how far back they reach.
     fn keep_large_snapshots(bytes: usize) -> (usize, u64) {
-        let mut moments = Moments::default();
+        let mut rewind = RewindBuffer::default();
         let mut lines = Vec::new();
         for now in 0..1_000 {
             let line =
                 Arc::new(LogLine { text: String::with_capacity(bytes), ..LogLine::default() });
             lines.push(Arc::downgrade(&line));
             let snapshot = Snapshot { logs: vec![line], ..Snapshot::clone(&snapshot_at(now)) };
-            assert_eq!(moments.add(Arc::new(snapshot).into()).generation, now);
+            assert_eq!(rewind.add(Arc::new(snapshot).into()).generation, now);
         }
 
         let earlier = lines[..999].iter().filter(|line| line.strong_count() > 0).count();
-        let oldest = std::iter::from_fn(|| moments.step(true)).last().unwrap();
+        let oldest = std::iter::from_fn(|| rewind.step(true)).last().unwrap();
         (earlier * bytes, 999 - oldest.generation)
     }
 
@@ -190,25 +190,25 @@ mod tests {
 
     #[test]
     fn pause_forgets_nothing() {
-        let mut moments = Moments::default();
+        let mut rewind = RewindBuffer::default();
         for now in 0..=100 {
-            moments.add(snapshot_at(now));
+            rewind.add(snapshot_at(now));
         }
         let mut paused = Snapshot::clone(&snapshot_at(100));
         paused.clock.mode = ClockMode::Paused;
         for _ in 0..=SPAN {
-            moments.add(Arc::new(paused.clone()).into());
+            rewind.add(Arc::new(paused.clone()).into());
         }
-        assert_eq!(moments.step(true).unwrap().generation, 80);
+        assert_eq!(rewind.step(true).unwrap().generation, 80);
     }
 
     #[test]
     fn old_moments_are_forgotten() {
-        let mut moments = Moments::default();
-        (0..1_000).for_each(|now| drop(moments.add(snapshot_at(now))));
-        let oldest = std::iter::from_fn(|| moments.step(true)).last().unwrap();
+        let mut rewind = RewindBuffer::default();
+        (0..1_000).for_each(|now| drop(rewind.add(snapshot_at(now))));
+        let oldest = std::iter::from_fn(|| rewind.step(true)).last().unwrap();
         assert_eq!(oldest.generation, 760);
         // It is kept as long as it is shown.
-        assert_eq!(moments.add(snapshot_at(1_000)).generation, 761);
+        assert_eq!(rewind.add(snapshot_at(1_000)).generation, 761);
     }
 }

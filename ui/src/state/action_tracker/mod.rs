@@ -2,21 +2,21 @@
 //!
 //! The host's receipt says what has begun. Everything after that is read from the snapshots.
 
-mod deed;
 mod double_spend;
 mod misconduct;
 mod own_fault;
 mod progress;
+mod tracked_action;
 
 pub(super) use misconduct::latest_view;
 pub(crate) use progress::{Progress, Tone};
 
-use deed::Deed;
 use rumormill_node::util::id_prefix;
 use rumormill_scenario::state::diagnosis::Assessment;
 use rumormill_scenario::state::model::{Answer, Began, Host, Relay, RelayKind, Sent, Snapshot};
 use std::sync::Arc;
 use std::time::Duration;
+use tracked_action::TrackedAction;
 
 /// How long the outcome of the user's action stays on the screen, in snapshots: twelve seconds.
 const OUTCOME_SNAPSHOTS: u8 = 48;
@@ -26,8 +26,8 @@ const NEWS_SNAPSHOTS: u8 = 24;
 /// The maximum number of the user's own messages, payments and blocks that are kept for the lists.
 pub(crate) const MAX_YOURS: usize = 16;
 
-struct Followed {
-    deed: Deed,
+struct Tracking {
+    action: TrackedAction,
     /// The number of snapshots for which the action's outcome remains on the screen, or `None`
     /// until it has one.
     snapshots_left: Option<u8>,
@@ -37,8 +37,8 @@ struct Followed {
 }
 
 #[derive(Default)]
-pub(crate) struct Deeds {
-    current: Option<Followed>,
+pub(crate) struct ActionTracker {
+    current: Option<Tracking>,
     /// The status to show in the message line for the user's latest action.
     pub progress: Option<Progress>,
     /// The messages that the user has sent and that no snapshot has listed yet.
@@ -54,7 +54,7 @@ pub(crate) struct Deeds {
     age_of_news: Option<u8>,
 }
 
-impl Deeds {
+impl ActionTracker {
     pub(crate) fn on_answer(&mut self, answer: &Answer) {
         self.age_of_news = None;
         match answer.as_ref().map(|receipt| &receipt.began) {
@@ -70,8 +70,8 @@ impl Deeds {
                     push_latest(&mut self.unlisted, *sent);
                 }
                 self.progress = None;
-                self.current = Deed::of(began).map(|deed| Followed {
-                    deed,
+                self.current = TrackedAction::of(began).map(|action| Tracking {
+                    action,
                     snapshots_left: None,
                     is_superseded: false,
                 });
@@ -99,7 +99,7 @@ impl Deeds {
         self.update_yours(snapshot);
 
         let Some(current) = &mut self.current else { return };
-        self.progress = current.deed.progress(snapshot, host, assessment, &self.yours);
+        self.progress = current.action.progress(snapshot, host, assessment, &self.yours);
         if self.progress.as_ref().is_some_and(|progress| progress.is_outcome) {
             current.snapshots_left.get_or_insert(OUTCOME_SNAPSHOTS);
         }

@@ -1,7 +1,7 @@
 //! The three acts of a double spend: the attacker prepares, races, and wins or gives up.
 
-use super::deed::listed;
 use super::progress::{Progress, Tone};
+use super::tracked_action::listed;
 use rumormill_scenario::preset::DoubleSpend;
 use rumormill_scenario::state::model::{
     BlockPlace, Node, Payment, PaymentStatus, Snapshot, total_blocks,
