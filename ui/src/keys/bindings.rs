@@ -132,13 +132,14 @@ impl KeyBinding {
     }
 }
 
-/// Some terminals send the code of Ctrl-H for Backspace.
+/// The keys that act as Backspace, including Ctrl-H, whose code some terminals send for it.
 const BACKSPACE: &[Key] = &[key(KeyCode::Backspace), ctrl('h')];
 
 const RECOVERY_ADVICE: &str = "Its peers pardon it. Watch it reconnect and catch up.";
 const OWN_RECOVERY_ADVICE: &str = "Your reputation recovers slowly, and any ban has to run out.";
 
-/// Views with a selected node whose links can be changed.
+/// The views in which fault keys work, because they have a selected node whose links can be
+/// changed.
 const FAULT_VIEWS: &[ViewId] = &[ViewId::Cluster, ViewId::Node, ViewId::Peers];
 /// The views in which the left and right arrow keys go to another panel.
 const PANEL_VIEWS: &[ViewId] = &[ViewId::Cluster, ViewId::Faults];

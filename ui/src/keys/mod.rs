@@ -147,7 +147,8 @@ pub(crate) enum Action {
     /// Removes a watched node that is down from the dashboard.
     Dismiss,
     NextNetwork,
-    /// Selects the next claim or fault in the sequence diagram.
+    /// Selects the next row in the sequence diagram that may explain a failure: a conflicting claim
+    /// or a fault.
     NextCause,
     NextStep,
     PreviousStep,

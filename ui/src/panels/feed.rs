@@ -26,6 +26,12 @@ const MAX_SENTENCE: usize = 46;
 const BLOCK_SENTENCE: usize = 32;
 /// The minimum row width for showing how many nodes have a message, or how many copies arrived.
 const ROOM_FOR_SPREAD: usize = 72;
+/// The width of the column that says how many nodes a message reached, and how fast.
+const WIDE_SPREAD: usize = 22;
+/// The width of the column for a message's propagation time alone.
+const NARROW_SPREAD: usize = format::MILLIS_WIDTH + 1;
+/// The width of the column for the duplicates of a message that a single node received.
+const DUPLICATES: usize = 14;
 /// The minimum width of the description at which a cluster's block names its miner.
 const ROOM_FOR_MINER: u16 = 20;
 
@@ -131,53 +137,77 @@ fn draw_columns(
     is_short: bool,
 ) {
     let Sentence { mut words, remark, .. } = sentence;
-    let theme = ctx.theme;
-    let is_single = ctx.ui.is_single();
     if !is_traced(relay.kind) {
         return put(ctx, rest, &words);
     }
+
     // The widths do not depend on the messages, so that the columns keep still.
+    let is_single = ctx.ui.is_single();
     let room = usize::from(rest.width);
-    let spread = match (is_single, room >= ROOM_FOR_SPREAD) {
-        (true, true) if !is_short => 14,
+    let spread_width = match (is_single, room >= ROOM_FOR_SPREAD) {
+        (true, true) if !is_short => DUPLICATES,
         (true, _) => 0,
-        (false, true) => 22,
-        (false, false) => format::MILLIS_WIDTH + 1,
+        (false, true) => WIDE_SPREAD,
+        (false, false) => NARROW_SPREAD,
     };
-    let (text, path) = sentence_and_path(room.saturating_sub(spread), is_single);
-    let (text, rest) = layout::left(rest, text as u16);
-    let (path, rest) = layout::left(rest, path as u16);
+    let (text_width, path_width) = sentence_and_path(room.saturating_sub(spread_width), is_single);
+    let (text, rest) = layout::left(rest, text_width as u16);
+    let (path, rest) = layout::left(rest, path_width as u16);
+
     // In a cluster, the path begins with the miner.
     if relay.kind == RelayKind::Block && !is_single && text.width < ROOM_FOR_MINER {
         words.truncate(1);
     }
-    words.extend(remark.filter(|(remark, _)| {
-        words.len() > 1 && columns(&words) + width(remark) < text.width.into()
-    }));
+    if let Some((remark, style)) = remark
+        && words.len() > 1
+        && columns(&words) + width(&remark) < text.width.into()
+    {
+        words.push((remark, style));
+    }
+
     // A payment's sentence matters more than its path.
     if relay.kind == RelayKind::Transaction && columns(&words) >= text.width.into() {
         put(ctx, text.union(path), &words);
     } else {
         put(ctx, Rect { width: text.width.saturating_sub(1), ..text }, &words);
-        let words = path_of(ctx, relay, path.width.into());
-        put(ctx, path, &words);
+        let stops = path_of(ctx, relay, path.width.into());
+        put(ctx, path, &stops);
     }
+
+    if let Some((text, style)) = spread_text(ctx, relay, spread_width <= NARROW_SPREAD) {
+        ctx.line(rest).right(spread_width, &text, style);
+    }
+}
+
+/// Returns the text for the last column of a message's row: how far and how fast the message has
+/// spread, or for a single node, how many duplicates arrived. A narrow column has only the time.
+fn spread_text(ctx: &RenderContext<'_>, relay: &Relay, is_narrow: bool) -> Option<(String, Style)> {
+    let theme = ctx.theme;
+    if ctx.ui.is_single() {
+        let count = relay.duplicates();
+        return (count > 0)
+            .then(|| (format::plural(count, "duplicate", "duplicates"), theme.label));
+    }
+
     let (seen, running) = relay.seen;
-    let ends_at_shown_node = ctx.ui.shown_node().is_some();
-    let (text, style) = match relay.duplicates() {
-        0 if is_single => return,
-        count if is_single => (format::plural(count, "duplicate", "duplicates"), theme.label),
-        _ if seen <= 1 => return,
-        _ if !relay.is_timed() && spread <= format::MILLIS_WIDTH + 1 => return,
-        _ if !relay.is_timed() && seen >= running => ("to all".to_owned(), theme.label),
-        _ if !relay.is_timed() => (format!("to {seen} of {running}"), theme.text),
-        _ if ends_at_shown_node || spread <= format::MILLIS_WIDTH + 1 => {
-            (format::millis(relay.took), theme.label)
-        }
-        _ if seen >= running => (format!("to all in {}", format::millis(relay.took)), theme.label),
-        _ => (format!("to {seen} of {running} in {}", format::millis(relay.took)), theme.text),
+    if seen <= 1 {
+        return None;
+    }
+    let (reach, style) = if seen >= running {
+        ("to all".to_owned(), theme.label)
+    } else {
+        (format!("to {seen} of {running}"), theme.text)
     };
-    ctx.line(rest).right(spread, &text, style);
+    if !relay.is_timed() {
+        return (!is_narrow).then_some((reach, style));
+    }
+
+    let took = format::millis(relay.took);
+    // In a view of one node, the time is that until the message got there.
+    if is_narrow || ctx.ui.shown_node().is_some() {
+        return Some((took, theme.label));
+    }
+    Some((format!("{reach} in {took}"), style))
 }
 
 /// Returns a message's path as node names with arrows between them. A path that is too long loses

@@ -137,7 +137,7 @@ struct Grid<'a> {
     /// The positions of the nodes whose columns are visible.
     columns: Range<usize>,
     states: &'a LinkStates,
-    /// The node of the selected column.
+    /// The index of the node whose column of the link matrix is selected.
     other: Option<u32>,
 }
 

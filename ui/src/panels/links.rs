@@ -33,8 +33,8 @@ fn name(snapshot: &Snapshot, link: &Link) -> String {
     format!("{}-{to}", snapshot.node_name(link.from))
 }
 
-/// What is wrong with a link, or how its conditions differ from those of most links. The worst
-/// comes first.
+/// What is wrong with a link, or how its conditions differ from those of most links. The variants
+/// are ordered from worst to best.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Change {
     Cut,

@@ -138,59 +138,63 @@ fn remark<'a>(
 /// have each kind of trouble.
 fn counts(ctx: &RenderContext<'_>, node: &Node) -> Vec<(String, Style)> {
     let theme = ctx.theme;
-    let standings: Vec<Standing> =
-        PeerRow::all(node).into_iter().map(|row| row.standing(ctx.snapshot, node)).collect();
-    let count = |is_it: fn(&Standing) -> bool| {
-        standings.iter().filter(|standing| is_it(standing)).count() as u64
-    };
-
     let connected = node.peers.iter().filter(|peer| peer.is_ready).count();
-    let limit =
-        if connected > 0 && connected >= node.max_peers as usize { ", the limit" } else { "" };
+    let is_at_limit = connected > 0 && connected >= node.max_peers as usize;
+    let limit = if is_at_limit { ", the limit" } else { "" };
     let mut parts = vec![(format!("{connected} connected{limit}"), theme.label)];
 
+    let tally = PeerTally::of(ctx, node);
     let adversaries = ctx.snapshot.adversary_peers(node) as u64;
-    // The node has forgotten any that left before.
-    let is_cut = node.absent_peers.iter().filter(|peer| peer.id.is_some()).count() >= FORMER_PEERS;
+    // The node remembers a limited number of former peers, so more may have left.
+    let former = node.absent_peers.iter().filter(|peer| peer.id.is_some()).count();
+    let gone = if former >= FORMER_PEERS { "+ gone" } else { " gone" };
     let kinds = [
-        (
-            count(|standing| matches!(standing, Standing::Troubled(PeerTrouble::Silent(_)))),
-            " silent",
-            theme.warn,
-        ),
-        (
-            count(|standing| matches!(standing, Standing::Troubled(PeerTrouble::Behind(_)))),
-            " behind",
-            theme.warn,
-        ),
-        (
-            count(|standing| *standing == Standing::Troubled(PeerTrouble::Penalized)),
-            " penalized",
-            theme.warn,
-        ),
-        (
-            count(|standing| matches!(standing, Standing::Troubled(PeerTrouble::Flooding(_)))),
-            " flooding",
-            theme.warn,
-        ),
-        (
-            count(|standing| *standing == Standing::Troubled(PeerTrouble::Incompatible)),
-            " incompatible",
-            theme.warn,
-        ),
+        (tally.silent, " silent", theme.warn),
+        (tally.behind, " behind", theme.warn),
+        (tally.penalized, " penalized", theme.warn),
+        (tally.flooding, " flooding", theme.warn),
+        (tally.incompatible, " incompatible", theme.warn),
         (adversaries, if adversaries == 1 { " attacker" } else { " attackers" }, theme.bad),
         (node.ban_count(), " banned", theme.bad),
-        (
-            count(|standing| matches!(standing, Standing::Lost | Standing::Left)),
-            if is_cut { "+ gone" } else { " gone" },
-            if standings.contains(&Standing::Lost) { theme.warn } else { theme.label },
-        ),
+        (tally.lost + tally.left, gone, if tally.lost > 0 { theme.warn } else { theme.label }),
     ];
-    let present = kinds.into_iter().filter(|(count, ..)| *count > 0);
-    parts.extend(
-        present.map(|(count, word, style)| (format!("{}{word}", format::exact(count)), style)),
-    );
+    for (count, suffix, style) in kinds {
+        if count > 0 {
+            parts.push((format!("{}{suffix}", format::exact(count)), style));
+        }
+    }
     parts
+}
+
+/// The number of a node's peers that have each kind of trouble, or are gone.
+#[derive(Default)]
+struct PeerTally {
+    silent: u64,
+    behind: u64,
+    penalized: u64,
+    flooding: u64,
+    incompatible: u64,
+    lost: u64,
+    left: u64,
+}
+
+impl PeerTally {
+    fn of(ctx: &RenderContext<'_>, node: &Node) -> Self {
+        let mut tally = Self::default();
+        for row in PeerRow::all(node) {
+            match row.standing(ctx.snapshot, node) {
+                Standing::Troubled(PeerTrouble::Silent(_)) => tally.silent += 1,
+                Standing::Troubled(PeerTrouble::Behind(_)) => tally.behind += 1,
+                Standing::Troubled(PeerTrouble::Penalized) => tally.penalized += 1,
+                Standing::Troubled(PeerTrouble::Flooding(_)) => tally.flooding += 1,
+                Standing::Troubled(PeerTrouble::Incompatible) => tally.incompatible += 1,
+                Standing::Lost => tally.lost += 1,
+                Standing::Left => tally.left += 1,
+                Standing::Fine | Standing::Banned | Standing::Unreached => {}
+            }
+        }
+        tally
+    }
 }
 
 /// Returns a function that builds the table cells of a peer, given the columns that are shown. The

@@ -36,7 +36,7 @@ pub(crate) enum Screen {
     },
     /// The path of a message, which may no longer be in the snapshot.
     Trace(Box<Relay>),
-    /// The messages on a link.
+    /// The diagram of the messages captured on one link.
     Conversation(Listening),
     /// The details of the block with this short id.
     Block(String),
@@ -89,7 +89,7 @@ pub(crate) struct Visit {
     /// visit that it was opened from.
     pub number: u64,
     pub screen: Screen,
-    /// The panel that the keys apply to.
+    /// The panel that has the keyboard focus.
     pub focus: Panel,
     /// Whether only the focused panel is shown.
     pub enlarged: bool,

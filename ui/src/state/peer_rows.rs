@@ -15,7 +15,7 @@ const RECENTLY_LOST: Duration = Duration::from_secs(10 * 60);
 pub(crate) enum PeerRow<'a> {
     Connected(&'a Peer),
     Absent(&'a AbsentPeer),
-    /// A ban of an IP address, or of a peer that isn't listed otherwise.
+    /// A row for a banned IP address, or for a banned peer that isn't listed otherwise.
     Banned(&'a Ban),
 }
 

@@ -4,8 +4,8 @@
 use std::time::Duration;
 
 const STEPS: [usize; 7] = [4, 8, 14, 20, 30, 44, 64];
-/// How long a table must have had too much room before it gives that up. A peer that restarts is
-/// back sooner.
+/// How long a table must have had more rows than it needs before it shrinks. A peer that restarts
+/// is back sooner.
 const SHRINK_AFTER: Duration = Duration::from_secs(60);
 
 #[derive(Clone, Copy, Debug, Default)]

@@ -227,7 +227,7 @@ impl RenderContext<'_> {
         below
     }
 
-    /// Explains why a panel is empty.
+    /// Draws a dim text that explains why a panel is empty.
     pub(crate) fn placeholder(&mut self, area: Rect, text: &str) {
         let style = self.theme.label;
         self.line(area).skip(1).put(text, style);

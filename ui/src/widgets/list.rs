@@ -125,7 +125,8 @@ impl Scroll {
 pub(crate) struct Cursor<K> {
     /// The key of the selected item, or `None` to always select the newest one.
     pub selected: Option<K>,
-    /// Last position of the selected item. When it is gone, the one at this position is selected.
+    /// The last position of the selected item in the list. If that item disappears, the one at this
+    /// position is selected.
     position: usize,
     scroll: Scroll,
 }

@@ -23,7 +23,7 @@ type Parse = fn(&mut Arguments<'_>) -> Result<Outcome, String>;
 
 pub(super) struct Command {
     pub name: &'static str,
-    /// The arguments as the help shows them, with optional ones in brackets.
+    /// The command's usage as the help shows it, with optional arguments in brackets.
     pub arguments: &'static str,
     pub help: &'static str,
     pub requires: Requires,

@@ -173,7 +173,7 @@ impl<'a> Lanes<'a> {
     }
 
     /// Draws a message as an arrow from its sender to each recipient, with a label. The line is
-    /// dashed if `is_late`, which is for a delayed arrival in a row of its own.
+    /// dashed if `is_late`, which is for the arrival of a message from an earlier row.
     fn draw_arrow(
         &self,
         ctx: &mut RenderContext<'_>,

@@ -18,7 +18,7 @@ pub(super) struct Race {
     since: Duration,
     /// Whether a snapshot has shown the double spend yet. The receipt can arrive a moment earlier.
     is_reported: bool,
-    /// The payment to the victim, as it was last listed.
+    /// The double spender's payment to the victim, as a snapshot last listed it.
     payment: Option<Arc<Payment>>,
 }
 

@@ -20,7 +20,7 @@ const TEXT: usize = 80;
 /// An estimator of the memory that each snapshot in a sequence adds to the previous one.
 #[derive(Default)]
 pub(super) struct SizeEstimator {
-    /// The addresses of the shared rows in the previous snapshot.
+    /// The memory addresses of the `Arc`-shared rows in the previously measured snapshot.
     earlier: HashSet<usize>,
     current: HashSet<usize>,
     bytes: usize,

@@ -15,7 +15,8 @@ const MARK_GRACE: Duration = Duration::from_secs(1);
 /// adopted it.
 const REQUEST_SNAPSHOTS: u8 = 3;
 
-/// Remembers requested values until snapshots show them, so that several quick key presses add up.
+/// The playback speed and position that the user has requested, remembered until snapshots show
+/// them so that several quick key presses add up.
 #[derive(Debug, Default)]
 pub(super) struct Requests {
     speed: Request<u32>,

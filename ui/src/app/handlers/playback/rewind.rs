@@ -13,7 +13,8 @@ const SPAN: usize = 240;
 /// The number of snapshots in one rewind step: five seconds at four snapshots a second, whatever
 /// the speed of the run is.
 const STEP: usize = 20;
-/// The fewest snapshots that are kept, however large they are: enough for one whole step.
+/// The minimum number of snapshots in the rewind buffer, however large they are: enough for one
+/// whole step.
 const MIN_SNAPSHOTS: usize = 2;
 
 struct Kept {

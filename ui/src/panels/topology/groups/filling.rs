@@ -9,7 +9,8 @@ use std::f64::consts::TAU;
 pub(super) const RING_ROWS: u16 = 5;
 /// The maximum number of nodes on a group's ring. Nobody can follow the links within a larger one.
 const MAX_RING: usize = 10;
-/// The columns that a ring needs for each of its nodes, between the names at its sides.
+/// The width in columns that a ring of nodes needs for each node, not counting the names at its
+/// sides.
 const RING_COLUMNS: u16 = 2;
 
 /// The size requirement of a node's label, which is its symbol and its name.

@@ -30,7 +30,7 @@ const MAX_WORDY_LINES: usize = 6;
 /// into a blot.
 const ROOM_FOR_SLANTS: u16 = 20;
 
-/// The links between two groups, or within one.
+/// All links between two groups of nodes, or within one group.
 #[derive(Default)]
 struct Bundle {
     /// The positions of the ends of each link, and its kind.

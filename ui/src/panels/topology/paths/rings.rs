@@ -55,7 +55,7 @@ struct Place {
 /// that the block hasn't reached stand on an extra outer ring.
 pub(super) struct Rings {
     places: SmallMap<u32, Place>,
-    /// The number of nodes on each ring.
+    /// The number of nodes on each concentric ring, from the origin outwards.
     sizes: Vec<usize>,
     /// The largest number of hops from the origin to any node.
     pub depth: usize,
