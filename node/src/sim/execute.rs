@@ -4,11 +4,12 @@ use super::disk::DiskRequest;
 use super::host::{Context, Host};
 use super::link::Payload;
 use super::queue::SimEvent;
+use crate::chain::ValidationJob;
 use crate::proto::{
     CloseReason, ConnectionId, DisconnectReason, Event, Input, MessageStep, NodeEvent, OutboxFull,
-    Output, shortened,
+    Output, Priority, shortened,
 };
-use crate::wire::{append, compress, encoded_len};
+use crate::wire::{Message, append, compress, encoded_len};
 use std::hash::Hasher;
 use std::sync::Arc;
 
@@ -39,107 +40,123 @@ impl Host {
         self.update_deadline(cx.now);
     }
 
+    /// Executes one output. An answer that is ready at once joins the worker's queue of answers.
     fn execute(&mut self, output: Output, cx: &mut Context<'_>) {
-        let answer = match output {
-            Output::Dial(address) => return self.dial(address, None, cx),
-            Output::DialFromPort { address, direction } => {
-                return self.dial(address, Some(direction), cx);
-            }
-            Output::Resolve(name) => {
-                let addresses =
-                    cx.world.names.get(&name).cloned().ok_or_else(|| "no such name".to_owned());
-                Input::Resolved { name, addresses }
-            }
+        match output {
+            Output::Dial(address) => self.dial(address, None, cx),
+            Output::DialFromPort { address, direction } => self.dial(address, Some(direction), cx),
+            Output::Resolve(name) => resolve(name, cx),
             // Admission only saves the cost of handshakes, and there is none here.
-            Output::Admit(_) => return,
-            Output::Send { to, message, priority } => {
-                cx.worker.encoded.clear();
-                let bytes = append(&message, &mut cx.worker.encoded);
-                self.trace(cx.now, "send", to.len() as u64);
-                self.trace.write(&cx.worker.encoded);
-                // As over TCP, messages are compressed if the bandwidth is limited.
-                let compressed =
-                    if self.uplink.is_some() { compress(&cx.worker.encoded) } else { None };
-                let bytes =
-                    compressed.map_or(bytes, |frame| frame.len()) + cx.world.padding(&message);
-                let brief =
-                    shortened(&message).map(|message| (encoded_len(&message), Arc::new(message)));
-                for connection in to {
-                    let brief = brief.as_ref().filter(|_| self.is_backed_up(connection));
-                    if brief.is_some() {
-                        cx.worker.answers.push_back(Input::Shortened {
-                            connection,
-                            message: Arc::clone(&message),
-                        });
-                    }
-                    let (bytes, message) =
-                        brief.map_or((bytes, &message), |(bytes, message)| (*bytes, message));
-                    let payload = Payload::message(message, bytes, priority);
-                    if let Err(OutboxFull) = self.send(connection, payload, priority, cx) {
-                        self.disconnect(connection, DisconnectReason::OutboxFull, false, cx);
-                    }
-                }
-                return;
-            }
+            Output::Admit(_) => {}
+            Output::Send { to, message, priority } => self.send_to_all(to, &message, priority, cx),
             Output::SendDatagram { to, message, traced } => {
-                cx.worker.encoded.clear();
-                let bytes = append(&message, &mut cx.worker.encoded);
-                self.trace(cx.now, "datagram", to.0);
-                self.trace.write(&cx.worker.encoded);
-                let (copies, is_cut) = self.send_datagram(
-                    to,
-                    &Payload::message(&message, bytes, message.kind().priority()),
-                    cx,
-                );
-                return MessageStep::of_datagram(traced, copies, is_cut)
-                    .into_iter()
-                    .for_each(|event| self.report(event, cx));
+                self.send_as_datagram(to, &message, traced, cx)
             }
-            Output::Close { connection, reason: CloseReason::Graceful(reason) } => {
-                return self.disconnect(connection, reason, true, cx);
+            Output::Close { connection, reason } => self.disconnect(connection, reason, cx),
+            Output::Validate(job) => self.validate(&job, cx),
+            Output::CheckTransactions { request, transactions } => {
+                let results = cx.worker.check(cx.world.genesis.spec.chain, transactions);
+                cx.worker.answers.push_back(Input::TransactionsChecked { request, results });
             }
-            Output::Close { connection, reason: CloseReason::Abrupt(reason) } => {
-                return self.disconnect(connection, reason, false, cx);
-            }
-            Output::Validate(job) => {
-                let (verdict, time) = (cx.worker.validate(&job), cx.world.validation_time);
-                if !time.is_zero() {
-                    return self.schedule(cx.now + time, SimEvent::Validated(verdict));
-                }
-                Input::Validated(verdict)
-            }
-            Output::CheckTransactions { request, transactions } => Input::TransactionsChecked {
-                request,
-                results: cx.worker.check(cx.world.genesis.spec.chain, transactions),
-            },
-            Output::Mine(job) => return cx.worker.answers.extend(self.mine(job, cx.now)),
-            Output::Store(batch) => return self.use_disk(DiskRequest::Store(batch), cx),
-            Output::Confirm(number) => return self.use_disk(DiskRequest::Confirm(number), cx),
+            Output::Mine(job) => cx.worker.answers.extend(self.mine(job, cx.now)),
+            Output::Store(batch) => self.use_disk(DiskRequest::Store(batch), cx),
+            Output::Confirm(number) => self.use_disk(DiskRequest::Confirm(number), cx),
+            Output::Load { request, ids } => self.use_disk(DiskRequest::Load(request, ids), cx),
             Output::SaveAddresses(addresses) => {
-                let result = self.check_disk().map(|()| self.addresses = Some(addresses));
-                Input::AddressesSaved(result.map_err(|error| error.to_string()))
-            }
-            Output::Load { request, ids } => {
-                return self.use_disk(DiskRequest::Load(request, ids), cx);
-            }
-            Output::Event(event) => {
-                if let Some(submission) = event.submission() {
-                    cx.worker.submission = Some(submission);
+                let result = self.check_disk().map_err(|error| error.to_string());
+                if result.is_ok() {
+                    self.addresses = Some(addresses);
                 }
-                if let Some(capture) = &mut self.capture {
-                    capture.on_event(cx.now, &event);
-                }
-                return self.report(event, cx);
+                cx.worker.answers.push_back(Input::AddressesSaved(result));
             }
-        };
-        cx.worker.answers.push_back(answer);
+            Output::Event(event) => self.publish(event, cx),
+        }
+    }
+
+    /// Encodes a message once and queues it on each of the connections.
+    fn send_to_all(
+        &mut self,
+        to: Vec<ConnectionId>,
+        message: &Arc<Message>,
+        priority: Priority,
+        cx: &mut Context<'_>,
+    ) {
+        cx.worker.encoded.clear();
+        let plain_bytes = append(message, &mut cx.worker.encoded);
+        self.trace(cx.now, "send", to.len() as u64);
+        self.trace.write(&cx.worker.encoded);
+
+        // As over TCP, messages are compressed if the bandwidth is limited.
+        let compressed = if self.uplink.is_some() { compress(&cx.worker.encoded) } else { None };
+        let bytes = compressed.map_or(plain_bytes, |frame| frame.len()) + cx.world.padding(message);
+        let short_form = shortened(message).map(|short| (encoded_len(&short), Arc::new(short)));
+
+        for connection in to {
+            // A congested connection gets the short form of the message, if there is one.
+            let payload = if let Some((short_bytes, short)) = &short_form
+                && self.is_backed_up(connection)
+            {
+                let message = Arc::clone(message);
+                cx.worker.answers.push_back(Input::Shortened { connection, message });
+                Payload::message(short, *short_bytes, priority)
+            } else {
+                Payload::message(message, bytes, priority)
+            };
+
+            if let Err(OutboxFull) = self.send(connection, payload, priority, cx) {
+                self.disconnect(connection, CloseReason::Abrupt(DisconnectReason::OutboxFull), cx);
+            }
+        }
+    }
+
+    /// Sends a message as a datagram. If the message is traced, reports its loss or duplication.
+    fn send_as_datagram(
+        &mut self,
+        to: ConnectionId,
+        message: &Arc<Message>,
+        traced: Option<u64>,
+        cx: &mut Context<'_>,
+    ) {
+        cx.worker.encoded.clear();
+        let bytes = append(message, &mut cx.worker.encoded);
+        self.trace(cx.now, "datagram", to.0);
+        self.trace.write(&cx.worker.encoded);
+
+        let payload = Payload::message(message, bytes, message.kind().priority());
+        let (copies, is_cut) = self.send_datagram(to, &payload, cx);
+        if let Some(event) = MessageStep::of_datagram(traced, copies, is_cut) {
+            self.report(event, cx);
+        }
+    }
+
+    /// Validates a block, and delivers the verdict after the simulated validation time.
+    fn validate(&mut self, job: &ValidationJob, cx: &mut Context<'_>) {
+        let verdict = cx.worker.validate(job);
+        let time = cx.world.validation_time;
+        if time.is_zero() {
+            cx.worker.answers.push_back(Input::Validated(verdict));
+        } else {
+            self.schedule(cx.now + time, SimEvent::Validated(verdict));
+        }
+    }
+
+    /// Passes an event of the node to a waiting submission, the capture and the simulation's log.
+    fn publish(&mut self, event: Event, cx: &mut Context<'_>) {
+        if let Some(submission) = event.submission() {
+            cx.worker.submission = Some(submission);
+        }
+        if let Some(capture) = &mut self.capture {
+            capture.on_event(cx.now, &event);
+        }
+        self.report(event, cx);
     }
 
     fn report(&mut self, event: Event, cx: &mut Context<'_>) {
         if cx.world.events.is_none() {
             return;
         }
-        let (at, node) = (cx.now, u32::try_from(self.index).unwrap_or(u32::MAX));
+        let at = cx.now;
+        let node = u32::try_from(self.index).unwrap_or(u32::MAX);
         // The driver's own events about links follow each report of the node.
         let links = match &event {
             Event::TrafficStats { peers, .. } => {
@@ -160,15 +177,19 @@ impl Host {
     }
 
     /// Closes a connection on both sides.
-    fn disconnect(
-        &mut self,
-        connection: ConnectionId,
-        reason: DisconnectReason,
-        flush: bool,
-        cx: &mut Context<'_>,
-    ) {
+    fn disconnect(&mut self, connection: ConnectionId, reason: CloseReason, cx: &mut Context<'_>) {
+        let (reason, flush) = match reason {
+            CloseReason::Graceful(reason) => (reason, true),
+            CloseReason::Abrupt(reason) => (reason, false),
+        };
         if self.close(connection, DisconnectReason::ClosedByPeer, flush, cx) {
             cx.worker.answers.push_back(Input::Disconnected { connection, reason });
         }
     }
+}
+
+/// Answers a DNS lookup from the simulation's table of names.
+fn resolve(name: String, cx: &mut Context<'_>) {
+    let addresses = cx.world.names.get(&name).cloned().ok_or_else(|| "no such name".to_owned());
+    cx.worker.answers.push_back(Input::Resolved { name, addresses });
 }
