@@ -6,7 +6,7 @@
 #[deprecated(since = "0.1.1", note = "use `DUPLICATE_KEY_PONGS`, which counts timeouts of pongs")]
 pub const DUPLICATE_KEY_PINGS: u32 = 5;
 
-/// In earlier releases, a transaction was requested from another peer after this time.
+/// In earlier releases, the timeout after which a transaction was requested from another peer.
 #[deprecated(
     since = "0.1.7",
     note = "the timeout follows the round trip and the time that answers usually take"

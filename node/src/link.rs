@@ -25,20 +25,20 @@ pub struct LinkConditions {
     pub latency: Duration,
     /// Upper bound of an additional random delay.
     pub jitter: Duration,
-    /// Lost packets in a million.
+    /// The packet loss rate, in packets per million.
     pub loss: u32,
-    /// Bytes per second; `None` for no limit.
+    /// The link's bandwidth in bytes per second, or `None` for no limit.
     pub bandwidth: Option<u64>,
-    /// Reordered packets in a million.
+    /// The rate of reordered packets, per million.
     #[serde(default)]
     pub reorder: u32,
-    /// Duplicated packets in a million.
+    /// The rate of duplicated packets, per million.
     #[serde(default)]
     pub duplicate: u32,
     /// Packets in a million that are corrupted without detection by a checksum.
     #[serde(default)]
     pub corrupt: u32,
-    /// Nothing is delivered.
+    /// Whether the link is cut, so that nothing is delivered.
     pub cut: bool,
 }
 
@@ -53,9 +53,10 @@ impl LinkConditions {
 const PACKET: u64 = 1_448;
 /// Lowest retransmission timeout, as in Linux.
 const MIN_TIMEOUT: Duration = Duration::from_millis(200);
-/// Retransmissions of a packet. The sixth timeout of TCP is 12.8 s.
+/// The maximum number of simulated retransmissions of a packet. The sixth timeout of TCP is 12.8 s.
 const MAX_RETRANSMISSIONS: u32 = 6;
-/// Packets of a message whose loss is simulated: as many as the largest message has.
+/// The maximum number of packets per message for which loss is simulated: as many as the largest
+/// message has.
 const MAX_SIMULATED_PACKETS: u64 = 12_000;
 
 /// How long a datagram may wait for a link with limited bandwidth. Later ones are dropped, as by a
@@ -65,37 +66,40 @@ pub(crate) const DATAGRAM_QUEUE: Duration = Duration::from_secs(1);
 /// ones have to overtake it, also if they are sent at the usual intervals of a protocol.
 const DATAGRAM_REORDERING: Duration = Duration::from_millis(200);
 
-/// The outcome of a transmission.
+/// The outcome of sending a message over a simulated link: when it arrives, and whether it is
+/// corrupted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Transmission {
     /// When the data arrives.
     pub arrives: Time,
-    /// Whether the receiver cannot decrypt it.
+    /// Whether the data was corrupted on the way, so that the receiver cannot decrypt it.
     pub corrupted: bool,
 }
 
-/// Packets transmitted while the link had losses.
+/// The counts of packets sent and lost on a link, for the time in which it simulated loss.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Packets {
-    /// All packets, including retransmissions.
+    /// The number of packets sent, including retransmissions.
     pub sent: u64,
-    /// Lost packets.
+    /// The number of packets lost.
     pub lost: u64,
 }
 
-/// Simulates one direction of a connection.
+/// A traffic shaper that applies latency, loss and a bandwidth limit to one direction of a
+/// connection.
 #[derive(Debug)]
 pub struct Shaper {
-    /// The conditions of later transmissions.
+    /// The link conditions that apply to the following transmissions.
     pub conditions: LinkConditions,
-    /// A simulation has thousands of links, and this generator takes 16 bytes. Nobody gains
-    /// anything by predicting it.
+    /// The link's random number generator. This kind takes only 16 bytes, which matters with
+    /// thousands of links, and nobody gains anything by predicting it.
     rng: Xoshiro128PlusPlus,
     /// When the next transmission can start.
     free: Time,
     /// When the last transmission arrives. Later ones do not overtake it.
     last_arrival: Time,
-    /// When the first one arrives, which ends the handshake. Datagrams do not overtake it.
+    /// When the link's first transmission arrives, which ends the handshake. Datagrams do not
+    /// overtake it.
     first_arrival: Time,
     packets: Packets,
 }
@@ -188,7 +192,7 @@ impl Shaper {
         })
     }
 
-    /// A random duration. Uses no random number if there is no choice.
+    /// Draws a random duration of up to `most`. Uses no random number if `most` is zero.
     fn up_to(&mut self, most: Duration) -> Duration {
         if most.is_zero() {
             most
@@ -197,8 +201,8 @@ impl Shaper {
         }
     }
 
-    /// Loses packets, and returns the delay that they cause. TCP retransmits after a timeout that
-    /// doubles each time.
+    /// Simulates the loss of packets, and returns the delay that it causes. TCP retransmits after a
+    /// timeout that doubles each time.
     fn losses(&mut self, packets: u64) -> Duration {
         if self.conditions.loss == 0 {
             return Duration::ZERO;

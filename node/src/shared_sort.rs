@@ -6,7 +6,8 @@
 
 use std::cmp::Ordering;
 
-/// Like the methods of slices without the prefix.
+/// Stable sorts for slices, like `sort`, `sort_by` and `sort_by_key`, that share one copy of the
+/// algorithm to keep the binary small.
 pub trait SharedSort<T> {
     fn shared_sort(&mut self)
     where
@@ -14,7 +15,7 @@ pub trait SharedSort<T> {
 
     fn shared_sort_by(&mut self, compare: impl FnMut(&T, &T) -> Ordering);
 
-    /// Computes the key of each item once.
+    /// Sorts the slice stably by a key, which is computed once for each item.
     fn shared_sort_by_key<K: Ord>(&mut self, key: impl FnMut(&T) -> K);
 }
 

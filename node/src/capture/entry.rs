@@ -11,49 +11,50 @@ use std::net::SocketAddr;
 /// One thing that happened on a connection.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Entry {
-    /// Grows with each entry of a node, even across restarts.
+    /// The entry's sequence number, which grows with each entry of a node, even across restarts.
     pub number: u64,
-    /// When it happened.
+    /// The time at which the entry was captured.
     pub at: Time,
-    /// The connection.
+    /// The connection on which the entry was captured.
     pub connection: ConnectionId,
-    /// The node at its other end.
+    /// The node at the other end of the connection.
     pub peer: NodeId,
-    /// What happened.
+    /// The frame or note that was captured.
     #[serde(flatten)]
     pub content: Content,
 }
 
-/// A frame or a note.
+/// The content of a captured entry: a frame, or a note that explains the frames around it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Content {
     /// A frame was sent or received.
     Frame(Frame),
-    /// Something else happened. It is boxed, because most entries are frames.
+    /// A note about something other than a frame, such as a ban. It is boxed, because most entries
+    /// are frames.
     Note(Box<Note>),
 }
 
-/// The start of a frame, before compression and encryption.
+/// A captured frame: its size and its first bytes, before compression and encryption.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Frame {
-    /// How many frames the connection had carried before it, in both directions. A jump shows that
-    /// some were not kept.
+    /// The number of frames that the connection carried before this one, in both directions. A gap
+    /// shows that some were not kept.
     pub index: u64,
-    /// Whether the node sent it, rather than received it.
+    /// Whether the capturing node sent the frame, rather than received it.
     pub is_sent: bool,
-    /// Its whole size in bytes.
+    /// The size of the whole frame in bytes, before compression.
     pub size: u32,
-    /// The size with which it was sent, if it was compressed.
+    /// The frame's size on the wire in bytes, if it was compressed.
     pub compressed: Option<u32>,
-    /// Whether it was sent in several chunks.
+    /// Whether the frame was sent in several chunks.
     pub is_chunked: bool,
-    /// At most [`FRAME_START`] bytes, beginning with its length.
+    /// The first bytes of the frame, beginning with its length prefix: at most [`FRAME_START`].
     #[serde(with = "hex_bytes")]
     pub start: Box<[u8]>,
 }
 
-/// Which way a frame went.
+/// Whether a captured frame was sent or received.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Way {
     Sent,
@@ -61,7 +62,7 @@ pub(crate) enum Way {
 }
 
 impl Frame {
-    /// From the first bytes of a frame, which need not be valid.
+    /// Builds a captured frame from its first bytes, given in `parts`, which need not be valid.
     pub(crate) fn from_start(way: Way, parts: &[&[u8]]) -> Self {
         let mut start =
             Vec::with_capacity(parts.iter().map(|part| part.len()).sum::<usize>().min(FRAME_START));
@@ -82,7 +83,8 @@ impl Frame {
         }
     }
 
-    /// From a whole frame as a connection carries it.
+    /// Builds a captured frame from the type code and payload on the wire, decompressing it if
+    /// needed.
     #[cfg_attr(not(feature = "tcp"), allow(dead_code))]
     pub(crate) fn from_wire(way: Way, code: u8, payload: &[u8]) -> Self {
         match expand(code, payload) {
@@ -97,13 +99,13 @@ impl Frame {
         }
     }
 
-    /// A frame of this size whose payload was skipped.
+    /// Builds the record of a received frame of `size` bytes whose payload was skipped.
     #[cfg_attr(not(feature = "tcp"), allow(dead_code))]
     pub(crate) fn skipped(code: u8, size: usize) -> Self {
         Self::from_start(Way::Received, &[&header(code, size)])
     }
 
-    /// The frame of a message that was sent with `wire_size` bytes.
+    /// Builds the captured frame of a message that took `wire_size` bytes on the wire.
     pub(crate) fn of_message(way: Way, message: &Message, wire_size: usize) -> Self {
         let frame = encode(message);
         let compressed = (wire_size < frame.len()).then(|| saturated(wire_size));
@@ -120,12 +122,14 @@ fn saturated(size: usize) -> u32 {
     u32::try_from(size).unwrap_or(u32::MAX)
 }
 
-/// Something that explains the frames around it. Its texts may quote the peer.
+/// An annotation in a capture that explains the frames around it, such as a ban or a validated
+/// block. Its texts may quote the peer.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "what", rename_all = "kebab-case")]
 #[non_exhaustive]
 pub enum Note {
-    /// The first entry of every connection.
+    /// The connection was opened. This is the first entry of a connection that is captured from its
+    /// start.
     Opened {
         /// Which side dialed.
         direction: Direction,
@@ -134,11 +138,12 @@ pub enum Note {
         /// The name of the transport; `None` in a simulation.
         transport: Option<String>,
     },
-    /// The first entry instead, if the connection is older than its capture.
+    /// Capturing began on a connection that was already open. This is then its first entry, in
+    /// place of `Opened`.
     Joined,
-    /// The last frame is not a message.
+    /// The last frame received could not be decoded as a message.
     Malformed {
-        /// What is wrong with it.
+        /// Why the frame could not be decoded.
         reason: String,
     },
     /// The node has validated a block that came over this connection.
@@ -146,28 +151,28 @@ pub enum Note {
         /// The block's height.
         height: u64,
     },
-    /// Such a block breaks a rule.
+    /// A block that came over this connection breaks a consensus rule.
     Invalid {
         /// The block's height.
         height: u64,
-        /// The rule.
+        /// The consensus rule that the block breaks.
         reason: String,
     },
-    /// The node doesn't relay something that it got, although it is new.
+    /// The node received something new, but doesn't relay it.
     Dropped {
-        /// Why not.
+        /// Why the node doesn't relay the item.
         reason: String,
     },
     /// The peer has lost reputation.
     Penalized {
-        /// How much, in hundredths.
+        /// The reputation that the peer lost, in hundredths of a point.
         points: u32,
-        /// What for.
+        /// What the peer was penalized for.
         reason: String,
     },
     /// The node has banned the peer.
     Banned {
-        /// Why.
+        /// Why the peer was banned.
         reason: String,
     },
     /// The node has mined a block.
@@ -175,14 +180,14 @@ pub enum Note {
         /// The block's height.
         height: u64,
     },
-    /// The node has finished a download.
+    /// The node has finished downloading the chain.
     Synced {
-        /// The height of its tip.
+        /// The height of the node's tip after the download.
         height: u64,
     },
     /// The connection has ended.
     Closed {
-        /// Why.
+        /// Why the connection was closed.
         reason: String,
     },
 }

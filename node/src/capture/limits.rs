@@ -1,25 +1,27 @@
 //! Limits of a capture, each with its unit and reason.
 
-/// Bytes that are kept of a frame: a whole handshake, or a block's header and the start of its
-/// first payment.
+/// How many bytes a capture keeps of each frame: enough for a whole handshake, or a block's header
+/// and the start of its first payment.
 pub const FRAME_START: usize = 256;
-/// Entries that are kept from the start of a connection: the handshake, the exchange of addresses,
-/// and a short download.
+/// How many entries a capture keeps from the start of a connection: enough for the handshake, the
+/// exchange of addresses, and a short download.
 pub const FIRST_ENTRIES: usize = 100;
-/// Entries that are kept from its end.
+/// How many of a connection's most recent entries a capture keeps.
 pub const LATEST_ENTRIES: usize = 200;
-/// Memory of one connection in bytes, at most. It follows from the three limits above.
+/// The most memory that the capture of one connection takes, in bytes. It follows from
+/// [`FRAME_START`], [`FIRST_ENTRIES`] and [`LATEST_ENTRIES`].
 pub const CONNECTION_BYTES: usize = 100_000;
-/// Memory of all connections of a node in bytes. Beyond 50 connections, each one keeps fewer
-/// entries.
+/// The memory budget for all captured connections of a node, in bytes. Beyond 50 connections, each
+/// one keeps fewer entries.
 pub const NODE_BYTES: usize = 5_000_000;
-/// Connections that are kept after they have ended.
+/// How many closed connections a capture keeps.
 pub const CLOSED_CONNECTIONS: usize = 8;
-/// Peers that are captured on request at the same time, so that a few readers don't take each
-/// other's place.
+/// How many peers can be captured on request at the same time, so that a few readers don't evict
+/// each other's peers.
 pub const REQUESTED_PEERS: usize = 4;
-/// Bytes of the text in a note, which makes it no larger than a frame.
+/// The maximum length of a note's text in bytes, which keeps a note no larger than a captured
+/// frame.
 pub(super) const NOTE_TEXT: usize = 180;
-/// Blocks whose validation is awaited. A download has no more in flight, and any older one only
-/// goes without its note.
+/// How many received blocks a capture tracks while they await validation. A download has no more in
+/// flight, and an older block merely gets no note.
 pub(super) const AWAITED_BLOCKS: usize = 512;

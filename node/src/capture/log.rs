@@ -9,7 +9,8 @@ use crate::proto::{ConnectionId, Time};
 use std::collections::VecDeque;
 use std::net::SocketAddr;
 
-/// An entry without what all those of a connection have in common.
+/// A captured entry as a connection's log stores it: without the connection and the peer, which all
+/// entries of the log share.
 pub(super) struct Kept {
     pub(super) number: u64,
     pub(super) at: Time,
@@ -31,7 +32,8 @@ pub(super) struct Room {
 }
 
 impl Room {
-    /// It changes by halves, so that a new connection seldom makes all others drop entries.
+    /// Returns each connection's entry limits when `count` connections are captured. The limits
+    /// change by halves, so that a new connection seldom makes all others drop entries.
     pub(super) fn for_connections(count: usize) -> Self {
         let divisor = count.div_ceil(NODE_BYTES / CONNECTION_BYTES).next_power_of_two();
         Self { first: (FIRST_ENTRIES / divisor).max(1), latest: (LATEST_ENTRIES / divisor).max(1) }
@@ -42,7 +44,7 @@ pub(super) struct ConnectionLog {
     pub(super) connection: ConnectionId,
     pub(super) peer: NodeId,
     pub(super) address: SocketAddr,
-    /// Whether it has the reason for a penalty or a ban.
+    /// Whether the log contains the reason for a penalty or a ban.
     pub(super) has_evidence: bool,
     frames: u64,
     first: Vec<Kept>,
@@ -62,7 +64,8 @@ impl ConnectionLog {
         }
     }
 
-    /// A log that is captured begins with a note.
+    /// Returns whether the connection is being captured. If it is, its log always begins with a
+    /// note.
     pub(super) const fn is_captured(&self) -> bool {
         !self.first.is_empty()
     }
@@ -116,7 +119,7 @@ impl ConnectionLog {
         })
     }
 
-    /// The memory that it has allocated, in bytes.
+    /// Returns the memory that the log has allocated, in bytes.
     #[cfg(test)]
     pub(super) fn memory(&self) -> usize {
         let content = |kept: &Kept| match &kept.content {

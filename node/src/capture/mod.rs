@@ -29,17 +29,18 @@ use std::net::SocketAddr;
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Scope {
-    /// All of them.
+    /// Captures every connection of the node.
     All,
-    /// Those with these peers, and from then on those with a peer that a [`Query`] names by its id.
+    /// Captures the connections to the listed peers, and to any further peer once a [`Query`] names
+    /// its id.
     Peers(Vec<NodeId>),
 }
 
-/// The other end of some connections.
+/// A filter that selects captured connections by their remote end: a node id or an address.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(untagged)]
 pub enum Remote {
-    /// A node, wherever it connects from.
+    /// The peer with this node id, whichever address it connects from.
     Node(NodeId),
     /// Whoever was dialed at an address, or has connected from it.
     Address(SocketAddr),
@@ -52,12 +53,13 @@ impl Remote {
     }
 }
 
-/// What to read from a capture.
+/// A request for captured entries, filtered by peer and by entry number.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Query {
-    /// `None` for all connections.
+    /// The peer or address whose connections to read, or `None` for all connections.
     pub remote: Option<Remote>,
-    /// Only entries with a higher [number](Entry::number).
+    /// The last [entry number](Entry::number) that the reader has seen. Only later entries are
+    /// returned.
     pub after: u64,
 }
 
@@ -68,10 +70,10 @@ pub struct Capture {
     requested: VecDeque<NodeId>,
     transport: Option<&'static str>,
     open: SmallMap<ConnectionId, ConnectionLog>,
-    /// The connection that ended last. It is kept only if the node reports it, unlike one for a
-    /// single query.
+    /// The log of the connection that ended last. It moves to `closed` only if the node reports the
+    /// disconnect, which it doesn't for a connection that served a single query.
     ended: Option<ConnectionLog>,
-    /// The oldest first.
+    /// The logs of recently closed connections, oldest first.
     closed: Vec<ConnectionLog>,
     /// The number of connections that have entries.
     captured: usize,
@@ -98,8 +100,8 @@ impl Capture {
         }
     }
 
-    /// Returns entries in the order of their numbers. If the query names a node that is not
-    /// captured, that begins now.
+    /// Returns the captured entries that match the query, in the order of their numbers. If the
+    /// query names a peer that isn't captured yet, capturing it starts with this call.
     pub fn read(&mut self, now: Time, query: Query) -> Vec<Entry> {
         if let Some(Remote::Node(peer)) = query.remote {
             self.request(now, peer);
@@ -186,7 +188,7 @@ impl Capture {
         address: SocketAddr,
         direction: Direction,
     ) {
-        // It has opened while the node was paused.
+        // The connection is already known if it opened while the node was paused.
         if self.open.contains_key(&connection) {
             return;
         }
@@ -219,7 +221,8 @@ impl Capture {
         self.count();
     }
 
-    /// Called whenever the number of captured connections may have changed.
+    /// Recounts the captured connections, and trims their logs if each one's share of memory has
+    /// changed. Call it whenever their number may have changed.
     fn count(&mut self) {
         let open = match self.scope {
             Scope::All => self.open.len(),

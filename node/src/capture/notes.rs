@@ -7,7 +7,8 @@ use crate::proto::{ConnectionId, DropReason, Event, Input, SyncPhase, Time};
 use std::collections::VecDeque;
 use std::fmt::Display;
 
-/// What a note depends on besides its own event.
+/// The state that a capture carries between events to write its notes: blocks that await
+/// validation, and whether a download is running.
 #[derive(Default)]
 pub(super) struct Pending {
     /// The blocks that captured connections have delivered, until they are validated.
@@ -21,6 +22,7 @@ fn text(reason: &impl Display) -> String {
 }
 
 impl Capture {
+    /// Updates the capture for an input of the node, such as a new connection or a block's verdict.
     /// Call it before the node handles the input.
     pub(crate) fn on_input(&mut self, now: Time, input: &Input) {
         match input {

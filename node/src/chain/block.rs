@@ -21,21 +21,21 @@ pub struct Header {
     pub time: u64,
     /// Number of the stream that the block belongs to.
     pub stream: u8,
-    /// Expected number of hashes, plot entries or lottery weights that find the seal within the
-    /// block time: the work that this block adds to the chain.
+    /// The work that this block adds to the chain: the expected number of hashes, plot entries or
+    /// lottery weights needed to find the seal within the block time.
     pub difficulty: u64,
-    /// Receives the reward and the fees.
+    /// The account that receives the block's reward and fees.
     pub miner: AccountId,
     /// The proof that makes the header costly to forge.
     pub seal: Seal,
 }
 
-/// A header and its transactions.
+/// A block: a header and its transactions.
 #[derive(Clone, PartialEq, Eq, bincode::Encode)]
 pub struct Block {
-    /// The header.
+    /// The block's header.
     pub header: Header,
-    /// In the order of their execution.
+    /// The block's transactions, in the order of their execution.
     pub transactions: Vec<Transaction>,
 }
 
@@ -50,25 +50,26 @@ impl Header {
         })
     }
 
-    /// The highest id that has the work of a difficulty.
+    /// Returns the proof-of-work target for a difficulty: the highest block id that meets it.
     pub fn target(difficulty: u64) -> BlockId {
         let mut id = [u8::MAX; 32];
         id[..16].copy_from_slice(&seal::target(difficulty).to_be_bytes());
         BlockId(id)
     }
 
-    /// Whether a header with this id has the work of its own difficulty. Whether that difficulty is
-    /// right, and whether a seal that needs no work is valid, depends on the ancestors.
+    /// Returns whether the header, whose hash is `id`, meets the proof-of-work target of the
+    /// difficulty that it claims. Whether that difficulty is right, and whether a seal that needs
+    /// no work is valid, depends on the ancestors.
     pub fn has_work(&self, id: &BlockId) -> bool {
         !matches!(self.seal, Seal::Work { .. }) || seal::meets(id, self.difficulty)
     }
 }
 
 impl Block {
-    /// Size of a block without transactions: the header and their number, a u32.
+    /// Size in bytes of a block without transactions: the header and the transaction count, a u32.
     pub(super) const EMPTY_SIZE: usize = Header::SIZE + 4;
 
-    /// The header's id.
+    /// Returns the block's id, which is the hash of its header.
     pub fn id(&self) -> BlockId {
         self.header.id()
     }

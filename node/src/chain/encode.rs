@@ -4,12 +4,23 @@
 //! little-endian and have a fixed width. Each type starts with a domain tag, so that a hash or
 //! signature of one type is never valid for another.
 //!
-//! | Type | Encoding |
-//! |---|---|
-//! | header, hashed with double SHA-256 | `rumormill/header/1`, version u16, height u64, parent, transaction root, state root, time u64, stream u8, difficulty u64, miner, seal code u8 (0: work, 1: space, 2: clock), nonce, index or 0 as u64 |
-//! | transfer, signed by the payer | `rumormill/transfer/1`, chain u32, from, to, amount u64, fee u64, nonce u64 |
-//! | transaction, hashed with double SHA-256 | `rumormill/transaction/1`, the transfer's fields, signature 64 bytes |
-//! | chain parameters, hashed with SHA-256 | `rumormill/spec/1`, chain u32, block time u64, initial difficulty u64, reward u64, transactions in a block u64, `constant difficulty` if it does not change, and unless the chain has one stream with proof of work: `streams`, seal code u8 of the first one, for each other one seal code u8, block time u64, initial difficulty u64, reward u64 and transactions u64, then for each account with a weight its id and the weight u64 |
+//! - A **header**, hashed with double SHA-256: `rumormill/header/1`, version u16, height u64,
+//!   parent, transaction root, state root, time u64, stream u8, difficulty u64, miner, seal code u8
+//!   (0: work, 1: space, 2: clock), and the nonce, index or 0 as u64.
+//! - A **transfer**, signed by the payer: `rumormill/transfer/1`, chain u32, from, to, amount u64,
+//!   fee u64, nonce u64.
+//! - A **transaction**, hashed with double SHA-256: `rumormill/transaction/1`, the transfer's
+//!   fields, and the signature's 64 bytes.
+//! - The **chain parameters**, hashed with SHA-256: `rumormill/spec/1`, chain u32, block time u64,
+//!   initial difficulty u64, reward u64, transactions in a block u64, and `constant difficulty` if
+//!   it does not change.
+//!
+//! Unless the chain has a single stream with proof of work, its parameters continue with:
+//!
+//! 1. `streams`, and the first stream's seal code u8.
+//! 2. For each other stream: seal code u8, block time u64, initial difficulty u64, reward u64 and
+//!    transactions u64.
+//! 3. For each account with a weight: its id, and the weight u64.
 
 use super::{ChainSpec, Hash256, Header, SealKind, Transaction, Transfer};
 use sha2::{Digest, Sha256};
@@ -45,7 +56,7 @@ pub(super) fn header_hash(midstate: Sha256, nonce: u64) -> [u8; 32] {
     Sha256::digest(midstate.chain_update(nonce.to_le_bytes()).finalize()).into()
 }
 
-/// A transfer's fields after a domain tag.
+/// Encodes a transfer's fields, preceded by the domain tag.
 fn transfer_bytes(tag: &[u8], transfer: &Transfer) -> Vec<u8> {
     let fields = [
         tag,

@@ -9,13 +9,13 @@ use std::time::Duration;
 )]
 #[serde(rename_all = "kebab-case")]
 pub enum TransactionError {
-    /// It is for the chain with this number.
+    /// The transaction was signed for another chain, which has this number.
     #[error("the transaction is for chain {0}")]
     WrongChain(u32),
     /// The sum of amount and fee overflows.
     #[error("the sum of amount and fee overflows")]
     Overflow,
-    /// The payer did not sign it.
+    /// The transaction's signature is not the payer's.
     #[error("invalid signature")]
     BadSignature,
 }
@@ -26,7 +26,8 @@ pub enum TransactionError {
 )]
 #[serde(rename_all = "kebab-case")]
 pub enum ExecutionError {
-    /// Another transfer comes first, or the transfer was already executed.
+    /// The transfer's nonce isn't the account's next one: another transfer comes first, or this one
+    /// was already executed.
     #[error("nonce {found} instead of {expected}")]
     WrongNonce {
         /// Nonce of the transfer.
@@ -48,16 +49,16 @@ pub enum ExecutionError {
     MinerOverflow,
 }
 
-/// A header is not added to the ledger.
+/// The reason why the ledger doesn't accept a block header.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum HeaderError {
-    /// The headers between the ledger's and this one are missing.
+    /// The header's parent is unknown, so the headers that lead to it are missing.
     #[error("unknown parent {0:?}")]
     UnknownParent(BlockId),
     /// The parent or one of its ancestors is invalid.
     #[error("the parent is invalid")]
     InvalidParent,
-    /// The time is too far ahead of the local clock. The header may be accepted later.
+    /// The header's time is too far ahead of the local clock. The header may be accepted later.
     #[error(
         "the block's time is {} ahead of this node's clock; at most {} are allowed. Check the clocks of this machine and its peers",
         whole_seconds(time.saturating_sub(*now)),
@@ -68,13 +69,14 @@ pub enum HeaderError {
         time: u64,
         /// Local time, Unix milliseconds.
         now: u64,
-        /// How far it may be ahead, in milliseconds.
+        /// How far a header's time may be ahead of the local clock, in milliseconds.
         allowed: u64,
     },
-    /// It violates a consensus rule.
+    /// The header violates a consensus rule.
     #[error("invalid header: {0}")]
     Invalid(HeaderRule),
-    /// Its branch does not contain this node's final block. It may be valid all the same.
+    /// The header's branch conflicts with this node's final block. The header may be valid all the
+    /// same.
     #[error("it contradicts a final block")]
     Rival,
 }
@@ -82,22 +84,22 @@ pub enum HeaderError {
 /// A consensus rule for headers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum HeaderRule {
-    /// The version is supported.
+    /// The rule that a header's consensus version must be supported.
     #[error("unsupported version")]
     Version,
-    /// The chain has the stream.
+    /// The rule that a header must belong to one of the chain's streams of blocks.
     #[error("unknown stream")]
     Stream,
-    /// The height is that of the parent plus 1.
+    /// The rule that a header's height must be its parent's plus 1.
     #[error("wrong height")]
     Height,
-    /// The difficulty follows from the ancestors.
+    /// The rule that a header's difficulty must be the one computed from its ancestors.
     #[error("wrong difficulty")]
     Difficulty,
-    /// The seal is of the right kind and meets the difficulty.
+    /// The rule that a header's seal must be of the right kind and meet the difficulty.
     #[error("the seal does not meet the difficulty")]
     Seal,
-    /// The time is after the median of the last 11 blocks.
+    /// The rule that a header's time must be after the median of the last 11 blocks.
     #[error("the time is not after the median of the last 11 blocks")]
     MedianTime,
 }
@@ -113,26 +115,27 @@ pub enum BlockError {
     /// The block has too many transactions.
     #[error("{0} transactions are too many")]
     TooManyTransactions(usize),
-    /// A transaction is invalid on every state.
+    /// One of the block's transactions is invalid whatever the state, for example because of its
+    /// signature.
     #[error("transaction {index}: {error}")]
     Transaction {
-        /// Position in the block.
+        /// The invalid transaction's position in the block.
         index: usize,
         /// The violated rule.
         error: TransactionError,
     },
-    /// A transaction cannot be executed after those before it.
+    /// One of the block's transactions cannot be executed on the state that the earlier ones leave.
     #[error("transaction {index}: {error}")]
     Execution {
-        /// Position in the block.
+        /// The failing transaction's position in the block.
         index: usize,
-        /// The reason.
+        /// Why the transaction cannot be executed.
         error: ExecutionError,
     },
     /// Reward and fees overflow the miner's balance.
     #[error("the miner's balance overflows")]
     MinerOverflow,
-    /// The header has another state root than the state after the block.
+    /// The header's state root doesn't match the state after the block.
     #[error("wrong state root")]
     WrongStateRoot,
     /// The validation failed because of a bug. The block may be valid or invalid.
@@ -157,7 +160,8 @@ pub enum PoolError {
         /// Nonce of the account.
         account: u64,
     },
-    /// The pool holds at most 10,000 consecutive nonces of an account.
+    /// The transaction's nonce is too far ahead: the pool holds at most 10,000 consecutive nonces
+    /// of an account.
     #[error("nonce {nonce} is too far ahead of {account}")]
     TooFarAhead {
         /// Nonce of the transaction.
@@ -168,7 +172,8 @@ pub enum PoolError {
     /// The balance does not cover all pending transactions of the account.
     #[error("the balance does not cover all pending transactions")]
     Unaffordable,
-    /// A replacement must have this fee at least.
+    /// The fee is too low to replace the pending transaction with the same nonce. Holds the minimum
+    /// fee.
     #[error("replacing a pending transaction requires a fee of at least {} coins", Coins(*.0))]
     FeeTooLowToReplace(u64),
     /// The pool is full of transactions with higher fees.
@@ -179,7 +184,7 @@ pub enum PoolError {
 /// Stored blocks do not form a chain.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum RestoreError {
-    /// The stored chain has another first block.
+    /// The stored chain starts with a different genesis block.
     #[error("the stored chain has genesis {found:?} instead of {expected:?}")]
     WrongGenesis {
         /// Id of the stored genesis block.
@@ -187,7 +192,7 @@ pub enum RestoreError {
         /// Id of the chain's genesis block.
         expected: BlockId,
     },
-    /// A header is missing or inconsistent.
+    /// A stored header is missing or inconsistent.
     #[error("the stored chain is damaged: {0}")]
     Damaged(String),
 }

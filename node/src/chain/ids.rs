@@ -74,7 +74,8 @@ fn significant_digits(bytes: &[u8; 32]) -> String {
     format!("{:08x}", significant_number(bytes))
 }
 
-/// The first eight hexadecimal digits after the leading zeros, or else the last eight.
+/// Returns the first eight hexadecimal digits after the leading zeros as a number, or the last
+/// eight if fewer remain.
 pub(super) fn significant_number(bytes: &[u8; 32]) -> u32 {
     let last_start = bytes.len() - size_of::<u64>();
     let start = bytes.iter().take(last_start).take_while(|byte| **byte == 0).count();
@@ -97,7 +98,7 @@ pub fn decode_hex(text: &str, bytes: &mut [u8]) -> Option<()> {
     hex::decode_to_slice(text, bytes).ok()
 }
 
-/// A text is not an id.
+/// The error for a text that isn't an id of 64 hexadecimal digits.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("invalid id: expected 64 hexadecimal digits")]
 pub struct ParseIdError;
@@ -108,22 +109,22 @@ id!(
     significant_digits
 );
 id!(
-    /// A block: double SHA-256 of its header's canonical encoding.
+    /// The id of a block: double SHA-256 of its header's canonical encoding.
     BlockId,
     significant_digits
 );
 id!(
-    /// A transaction: double SHA-256 of its canonical encoding, signature included.
+    /// The id of a transaction: double SHA-256 of its canonical encoding, signature included.
     TxId,
     first_digits
 );
 id!(
-    /// An account: the Ed25519 public key that signs its transfers.
+    /// The id of an account: the Ed25519 public key that signs its transfers.
     AccountId,
     first_digits
 );
 id!(
-    /// A node: the Ed25519 public key that authenticates its connections.
+    /// The id of a node: the Ed25519 public key that authenticates its connections.
     NodeId,
     first_digits
 );

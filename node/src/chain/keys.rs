@@ -28,7 +28,7 @@ impl KeyPair {
         Self { secret: Arc::new(Zeroizing::new(ed25519_zebra::SigningKey::from(*seed))) }
     }
 
-    /// The seed, for the key file.
+    /// Returns the secret seed of the key pair, as the key file stores it.
     pub fn seed(&self) -> Zeroizing<[u8; 32]> {
         Zeroizing::new((**self.secret).into())
     }
@@ -38,7 +38,7 @@ impl KeyPair {
         AccountId(ed25519_zebra::VerificationKeyBytes::from(&**self.secret).into())
     }
 
-    /// The node that uses this key.
+    /// Returns the id of the node that uses this key.
     pub fn node_id(&self) -> NodeId {
         NodeId(self.account_id().0)
     }

@@ -1,17 +1,18 @@
 //! Constants and limits of the ledger, each with its unit and reason.
 
-/// Smallest units in a coin.
+/// The number of base units in one coin.
 pub const COIN: u64 = 100;
 
 /// Supported version of the consensus rules.
 pub const HEADER_VERSION: u16 = 1;
 
-/// Size of a block in bytes (canonical encoding) on any chain.
+/// The maximum size of a block on any chain, in bytes of its canonical encoding.
 /// [`ChainSpec::max_transactions`](super::ChainSpec) is the limit of one chain: 10,000 on the lab
 /// chain, which take 1.5 MiB.
 pub const MAX_BLOCK_BYTES: usize = 16 << 20;
 
-/// Streams of a chain. The header tree stores the last block of each for every header.
+/// The maximum number of streams in a chain, each with its own seal and difficulty. For every
+/// header, the tree stores the last block of each stream.
 pub const MAX_STREAMS: usize = 4;
 
 /// A block's time must be after the median of this many blocks (as Bitcoin's "median time past").
@@ -28,103 +29,108 @@ pub const MAX_FUTURE_MS: u64 = 120_000;
 /// blocks to follow a tenfold change of the hash rate.
 pub const RETARGET_BLOCKS: u64 = 16;
 
-/// Limit of a solve time for the difficulty, in block times. Limits the change per block to factors
-/// between 16/21 and 16/9. One in 400 regular solve times is longer.
+/// The cap on a block's solve time in the difficulty adjustment, in target block times. It limits
+/// the change per block to factors between 16/21 and 16/9. One in 400 regular solve times is
+/// longer.
 pub const MAX_SOLVE_BLOCK_TIMES: u64 = 6;
 
-/// Distance between blocks on request that are dated ahead, in hundredths of a block time. With 5
-/// of [`MEDIAN_SPAN`] blocks this far apart and the others now, the difficulty remains: the 5 lower
-/// it to 40 %, and the step back and the others raise it again.
+/// The interval between future-dated blocks that are mined on demand, in percent of the block time.
+/// With 5 of [`MEDIAN_SPAN`] blocks this far apart and the others at the current time, the
+/// difficulty stays steady: the 5 lower it to 40 %, and the step back and the others raise it
+/// again.
 pub const REQUESTED_STEP_PERCENT: u64 = 420;
 
-/// Blocks on request are dated this far ahead at most, in milliseconds: 10 s less than
-/// [`MAX_FUTURE_MS`], because clocks differ.
+/// How far into the future a block that is mined on demand may be dated, in milliseconds: 10 s less
+/// than [`MAX_FUTURE_MS`], because clocks differ.
 pub const REQUESTED_FUTURE_MS: u64 = 110_000;
 
-/// Longest block time for the difficulty in milliseconds (34 years), so that its calculation does
-/// not overflow 128 bits.
+/// The longest target block time that the difficulty adjustment uses, in milliseconds (34 years),
+/// so that its calculation does not overflow 128 bits.
 pub const MAX_BLOCK_TIME_MS: u64 = 1 << 40;
 
-/// Ids in a locator, as in Bitcoin. 10 consecutive ones and then increasing distances reach any
-/// height with fewer.
+/// The maximum number of ids in a block locator, as in Bitcoin. 10 consecutive ones and then
+/// increasing distances reach any height with fewer.
 pub const MAX_LOCATOR: usize = 101;
 
 /// Consecutive ids at the start of a locator, so that short forks are found exactly.
 pub const LOCATOR_DENSE: usize = 10;
 
-/// Accounts in a bucket of the state tree. A bucket takes at most 13 SHA-256 blocks, and a tree of
-/// 100,000 accounts has four levels.
+/// The maximum number of accounts in a bucket, which is a leaf of the state tree. A bucket takes at
+/// most 13 SHA-256 blocks, and a tree of 100,000 accounts has four levels.
 pub const BUCKET_ACCOUNTS: usize = 16;
 
-/// Accounts in a part of a state that is sent to a peer. It takes 48 KB and less than a millisecond
-/// to verify.
+/// The maximum number of accounts in one part of a snapshot that is sent to a peer. Such a part
+/// takes 48 KB, and less than a millisecond to verify.
 pub const PART_ACCOUNTS: usize = 1_000;
 
 /// Distance between the heights of snapshots. Peers offer the same ones, so that a node can
 /// download parts from all of them.
 pub const SNAPSHOT_INTERVAL: u64 = 128;
 
-/// Blocks on top of a snapshot when it is offered. Reorgs are almost never as deep.
+/// How many blocks must be on top of a snapshot before it is offered to peers. Reorgs are almost
+/// never as deep.
 pub const SNAPSHOT_DEPTH: u64 = 64;
 
-/// Snapshots that are kept. A download has this many intervals of time until its snapshot
-/// disappears.
+/// How many state snapshots a node keeps. A download has this many snapshot intervals until its
+/// snapshot disappears.
 pub const SNAPSHOTS: u64 = 3;
 
-/// Unvalidated headers that are stored to find a snapshot, besides those of the best branch. They
-/// take 200 MB.
+/// The maximum number of unvalidated headers, besides those of the best branch, while a node looks
+/// for a snapshot. They take 200 MB.
 pub const SNAPSHOT_HEADERS: usize = 500_000;
 
-/// States of the last validated blocks that are kept. Deeper forks replay blocks from a checkpoint.
+/// How many of the most recently validated blocks keep their states in memory. Deeper forks replay
+/// blocks from a checkpoint.
 pub const RECENT_STATES: u64 = 64;
 
-/// Limit of transactions in the blocks of those states. Each one takes about 2 KiB, because it
-/// changes two accounts.
+/// The maximum number of transactions in the recent blocks whose states are kept. Each one takes
+/// about 2 KiB, because it changes two accounts.
 pub const RECENT_TRANSACTIONS: u64 = 16_384;
 
-/// Checkpoints for each doubling of the distance to the tip. A reorg of depth `d` replays up to
-/// about `d / 4` additional blocks. There is only one where [`RECENT_TRANSACTIONS`] came later,
-/// because each takes much memory.
+/// How many checkpoint states are kept for each doubling of the distance to the tip. A reorg of
+/// depth `d` replays up to about `d / 4` additional blocks. Beyond the last [`RECENT_TRANSACTIONS`]
+/// transactions there is only one per doubling, because each takes much memory.
 pub const CHECKPOINTS_PER_OCTAVE: u64 = 4;
 
-/// Unvalidated bodies in memory, and as many stored ones. Twice the sync window of 1,024 blocks,
-/// since there may be several branches. Reorgs of validated blocks in memory need no disk access
-/// and report every transaction.
+/// The maximum number of unvalidated block bodies in memory, and separately of stored ones. It is
+/// twice the sync window of 1,024 blocks, since there may be several branches. Reorgs of validated
+/// blocks in memory need no disk access and report every transaction.
 pub const MAX_BODIES: usize = 2048;
 
-/// Bytes (canonical encoding) of the unvalidated bodies in memory, and of those that wait for the
-/// store. Stored ones get half of it. Two of the largest blocks fit, so one can arrive while
-/// another is validated.
+/// The maximum size in bytes (canonical encoding) of the unvalidated block bodies in memory, and
+/// separately of those that wait for the store. Stored ones get half of it. Two of the largest
+/// blocks fit, so one can arrive while another is validated.
 pub const MAX_BODY_BYTES: usize = 32 << 20;
 
-/// Headers of blocks that are not validated, from all peers together. They take about 15 MB.
-/// Downloading the main chain needs 4,000 at a time.
+/// The maximum number of headers of unvalidated blocks, from all peers together. They take about 15
+/// MB. Downloading the main chain needs 4,000 at a time.
 pub const UNVALIDATED_HEADERS: usize = 32_000;
 
-/// Branches that are downloaded at the same time. Each peer may offer one.
+/// The maximum number of branches that are downloaded at the same time. Each peer may offer one.
 pub const BRANCHES: usize = 256;
 
-/// Blocks that may be validated in one job.
+/// The maximum number of blocks in one validation job.
 pub const VALIDATION_BATCH: usize = 48;
 
-/// Limit of transactions in the blocks that are validated in advance. Larger blocks gain little
-/// from it.
+/// The maximum number of transactions in the blocks that one job validates in advance. Larger
+/// blocks gain little from it.
 pub const FOLLOWING_TRANSACTIONS: usize = 2_000;
 
-/// Bodies in a request to the store.
+/// The maximum number of block bodies in one read request to the store.
 pub const LOAD_BATCH: usize = 16;
 
-/// Transactions in the mempool.
+/// The maximum number of transactions in the mempool.
 pub const POOL_TRANSACTIONS: usize = 100_000;
 
-/// Size of the mempool in bytes (canonical encoding).
+/// The maximum size of the mempool in bytes (canonical encoding).
 pub const POOL_BYTES: usize = 64 << 20;
 
-/// Consecutive nonces of an account that the mempool accepts: those of a full block on the lab
-/// chain, so that a single account can use its whole capacity.
+/// How many consecutive nonces of one account the mempool accepts: as many as a full block on the
+/// lab chain holds, so that a single account can fill a block.
 pub const POOL_ACCOUNT_CHAIN: u64 = 10_000;
 
-/// A replacement must increase the fee by this fraction, and by at least 1, to pay for its relay.
+/// The divisor for replace-by-fee: a replacement must raise the fee by the old fee divided by this,
+/// and by at least 1, to pay for its relay.
 pub const REPLACEMENT_FEE_DIVISOR: u64 = 10;
 
 /// Time after which the mempool drops a transaction, in milliseconds: 1 hour.
@@ -133,9 +139,10 @@ pub const POOL_EXPIRY_MS: u64 = 3_600_000;
 /// Default hash rate of a miner, in tries per second.
 pub const DEFAULT_TRIES_PER_SECOND: u64 = 2_000;
 
-/// Entries of a plot in memory: it takes a few seconds to compute and 1.6 MB.
+/// The maximum number of entries in a proof-of-space plot that is kept in memory. Such a plot takes
+/// 1.6 MB, and a few seconds to compute.
 pub const MAX_MEMORY_PLOT: u64 = 100_000;
 
-/// The last blocks that a node reads from its store when it starts, to report their contents: more
-/// than a wide dashboard has cards.
+/// How many of its latest blocks a node reads from its store when it starts, to report their
+/// contents. That is more than a wide dashboard shows.
 pub const BODIES_AT_START: u64 = 24;

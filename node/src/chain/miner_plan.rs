@@ -1,11 +1,11 @@
 //! What a miner does with a job. Both drivers follow this plan, so that a simulated miner finds its
 //! blocks as often as a real one.
 //!
-//! | What | Rule |
-//! |---|---|
-//! | Start | A miner waits from when it has first got a job with this parent. Other transactions do not make it wait again, and a pause does not count |
-//! | Plot | The miner's own, or else one in memory with the job's entries, up to [`MAX_MEMORY_PLOT`] |
-//! | Rate | The streams with proof of work share the job's tries equally |
+//! - **Start:** A miner waits from when it first got a job with this parent. Other transactions do
+//!   not make it wait again, and a pause does not count.
+//! - **Plot:** It uses its own plot, or else one in memory with the job's entries, up to
+//!   [`MAX_MEMORY_PLOT`].
+//! - **Rate:** The streams with proof of work share the job's tries equally.
 //!
 //! Only the search differs: a real miner hashes, and a simulated one draws how long that takes.
 
@@ -14,15 +14,15 @@ use super::{AccountId, Block, BlockId, MiningJob, Plot, PlotSource, SealKind, Te
 use std::sync::Arc;
 use std::time::Duration;
 
-/// The first block for which a miner only has to wait.
+/// A miner's next turn to seal a block without proof of work: when it comes, and in which stream.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Turn {
-    /// Unix milliseconds of a correct clock.
+    /// When the miner may seal the block, in Unix milliseconds of a correct clock.
     pub(crate) time: u64,
     pub(crate) stream: u8,
 }
 
-/// What a miner keeps from job to job.
+/// The state that a miner keeps from job to job: its plot, and when it began on the current parent.
 #[derive(Default)]
 pub(crate) struct Planner {
     given_plot: Option<Arc<dyn PlotSource>>,
@@ -70,13 +70,13 @@ impl Planner {
         self.began = None;
     }
 
-    /// The miner did not run for this long.
+    /// Delays the miner's turns by the length of a pause, during which it did not run.
     pub(crate) fn postpone(&mut self, pause: Duration) {
         self.began.iter_mut().for_each(|(_, time)| *time += pause);
     }
 
-    /// The first turn in the streams without proof of work, and why the plot cannot be used, if it
-    /// cannot.
+    /// Returns the miner's earliest turn in the streams without proof of work, and an error message
+    /// if its plot cannot be used.
     pub(crate) fn turn(&self, job: &MiningJob) -> (Option<Turn>, Option<String>) {
         let mut error = None;
         let waiting = job.spec.streams().filter(|(_, stream)| stream.seal != SealKind::Work);
@@ -90,13 +90,13 @@ impl Planner {
         (turns.min_by_key(|turn| turn.time), error)
     }
 
-    /// Builds and seals the block of a turn.
+    /// Builds and seals the block of a stream in which the miner's turn has come.
     pub(crate) fn seal(&self, job: &MiningJob, stream: u8) -> Option<Block> {
         let template = job.build_for(stream, &job.spec.stream(stream)?, self.began()?);
         self.wait(&template).ok()?.map(|(_, block)| block)
     }
 
-    /// Unix milliseconds.
+    /// Returns when the miner began on the current parent block, in Unix milliseconds.
     fn began(&self) -> Option<u64> {
         self.began.and_then(|(_, time)| u64::try_from(time.as_millis()).ok())
     }

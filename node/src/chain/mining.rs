@@ -23,28 +23,29 @@ pub struct MiningJob {
     pub difficulties: Vec<u64>,
     /// Earliest valid time of the new block, Unix milliseconds.
     pub earliest_time: u64,
-    /// Receives the reward and the fees.
+    /// The account that receives the new block's reward and fees.
     pub miner: AccountId,
-    /// Candidates, best first.
+    /// The candidate transactions for the new block, best first.
     pub transactions: Vec<Transaction>,
-    /// How far the times of blocks are ahead of a correct clock, in milliseconds.
+    /// How far the timestamps of mined blocks are ahead of a correct clock, in milliseconds.
     pub clock_skew: i64,
-    /// Speed of the search, in hashes per second.
+    /// The miner's hash rate, in hashes per second.
     pub tries_per_second: u64,
-    /// Entries of the plot that a miner without its own makes for proofs of space.
+    /// The size of the plot, in entries, that a miner computes for proofs of space if it has none
+    /// of its own.
     pub plot_entries: u64,
 }
 
-/// A block without a seal.
+/// A block template: a block that is ready to be mined, but has no seal yet.
 #[derive(Clone)]
 pub struct Template {
-    /// The block, with the number 0 in its seal.
+    /// The unsealed block, whose nonce or plot index is still 0.
     pub block: Block,
     spec: Arc<ChainSpec>,
     parent: Header,
     /// Earliest valid time of the block, Unix milliseconds.
     pub earliest_time: u64,
-    /// How far the times of blocks are ahead of a correct clock, in milliseconds.
+    /// How far the timestamps of mined blocks are ahead of a correct clock, in milliseconds.
     pub clock_skew: i64,
 }
 
@@ -68,7 +69,7 @@ impl MiningJob {
         self.build_for(0, &self.spec.first_stream(), now)
     }
 
-    /// [`MiningJob::build`] for any stream.
+    /// Builds a block template like [`MiningJob::build`], but for the stream with this number.
     pub(crate) fn build_for(&self, number: u8, stream: &Stream, now: u64) -> Template {
         let max =
             stream.max_transactions.min((MAX_BLOCK_BYTES - Block::EMPTY_SIZE) / Transaction::SIZE);
@@ -131,7 +132,8 @@ impl Template {
         self.search_from(&self.block.header, first, count)
     }
 
-    /// The same with the time of the block set to `now`, as by [`Template::set_time`].
+    /// Tries `count` nonces from `first` like [`Template::search`], with the block's time set to
+    /// `now` as by [`Template::set_time`].
     pub fn search_at(&self, now: u64, first: u64, count: u64) -> Option<Block> {
         self.search_from(&Header { time: self.time_at(now), ..self.block.header }, first, count)
     }
@@ -148,13 +150,14 @@ impl Template {
         })
     }
 
-    /// Whether the seal takes hashes. Otherwise it takes time: see [`Template::wait`].
+    /// Returns whether sealing the block takes proof of work. Otherwise the miner waits for its
+    /// turn: see [`Template::wait`].
     pub fn needs_work(&self) -> bool {
         matches!(self.block.header.seal, Seal::Work { .. })
     }
 
-    /// The sealed block of a stream without proof of work, and when the miner's turn comes, in Unix
-    /// milliseconds of a correct clock. `None`: never.
+    /// Seals a block of a stream without proof of work. Returns when the miner's turn comes, in
+    /// Unix milliseconds of a correct clock, and the block. Returns `None` if the turn never comes.
     ///
     /// The miner waits from the time for which the template was built: when it learned of the
     /// parent.

@@ -1,26 +1,26 @@
-//! What became of a transaction that a node follows.
+//! Tracked payments: the status of each transaction that a node follows.
 
 use super::{AccountId, BlockId, Transaction, TxId};
 use std::collections::BTreeMap;
 
-/// A transaction that a node follows, with what became of it.
+/// A transaction that a node tracks, with its current status.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, bincode::Encode, bincode::Decode)]
 pub struct Payment {
     /// The signed transfer.
     pub transaction: Transaction,
-    /// What became of it.
+    /// The payment's current status, such as pending or confirmed.
     pub status: PaymentStatus,
-    /// When it got this status, in Unix milliseconds.
+    /// When the payment got its current status, in Unix milliseconds.
     pub since: u64,
-    /// Whether a user submitted it to this node, which therefore keeps it until it is deep in the
-    /// chain.
+    /// Whether a user submitted the payment to this node, which therefore keeps it until it is deep
+    /// in the chain.
     pub is_kept: bool,
-    /// The height of the block that contained it, if a reorg dropped that block and it is in no
-    /// other one.
+    /// The height of the block that contained the payment, if a reorg dropped that block and no
+    /// other block contains it.
     pub dropped_at: Option<u64>,
 }
 
-/// Where a payment is, as seen from a node's main chain. Every status can change with the next
+/// The status of a payment, as seen from a node's main chain. Every status can change with the next
 /// reorg.
 #[derive(
     Clone,
@@ -38,42 +38,46 @@ pub struct Payment {
 #[strum(serialize_all = "kebab-case")]
 // The order of the variants is their encoding in the store.
 pub enum PaymentStatus {
-    /// It waits for a block.
+    /// The payment waits to be mined.
     Pending,
-    /// It waits for a payment of the same account with a lower nonce, which the node does not have.
+    /// The payment waits for one of the same account with a lower nonce, which the node does not
+    /// have.
     Queued,
-    /// It is in a block of the main chain.
+    /// The payment is in a block of the main chain.
     Confirmed {
-        /// The block.
+        /// The block that contains the payment.
         block: BlockId,
-        /// Its height.
+        /// The height of the block that contains the payment.
         height: u64,
     },
-    /// A reorg dropped its block, and it waits for another one.
+    /// A reorg dropped the payment's block, and it waits to be mined again.
     Returned,
-    /// The payer's balance does not cover it together with the payer's earlier payments.
+    /// The payer's balance does not cover the payment together with the payer's earlier ones.
     Unaffordable,
-    /// Another payment with the same nonce took its place: one that differs only in its fee, one
-    /// with which the user replaced it through this node, or any other while neither is in a block.
+    /// The payment was replaced by another with the same nonce: one that differs only in its fee,
+    /// one with which the user replaced it through this node, or any other while neither is in a
+    /// block.
     Replaced {
-        /// The other payment.
+        /// The payment that replaced this one.
         by: Rival,
     },
-    /// A different payment with the same nonce is in a block, and the user did not replace this one
-    /// with it through this node.
+    /// A double spend: a different payment with the same nonce is in a block, and the user did not
+    /// replace this one with it through this node.
     Conflict {
-        /// The other payment.
+        /// The mined payment that uses the same nonce.
         by: Rival,
     },
-    /// A reorg dropped its block, and it is not valid on the new main chain.
+    /// A reorg dropped the payment's block, and the payment is not valid on the new main chain.
     Reversed {
-        /// The payment with the same nonce; `None` if the payer lacks the coins.
+        /// The competing payment with the same nonce, or `None` if the payment is invalid because
+        /// the payer lacks the coins.
         by: Option<Rival>,
     },
-    /// It left the mempool, because it expired or the mempool was full. Kept payments never do.
+    /// The payment left the mempool, because it expired or the mempool was full. That never happens
+    /// to payments that a user submitted to this node.
     Dropped,
-    /// Its nonce is used in a block that the node has not seen, as after a start from a snapshot.
-    /// That block decides when it arrives.
+    /// The payment's outcome is unknown: its nonce is used in a block that the node has not seen,
+    /// as after a start from a snapshot. That block settles it when it arrives.
     Unknown,
 }
 
@@ -91,9 +95,9 @@ pub enum PaymentStatus {
     bincode::Decode,
 )]
 pub struct Rival {
-    /// Its id.
+    /// The id of the competing payment.
     pub id: TxId,
-    /// Its receiver.
+    /// The recipient of the competing payment.
     pub to: AccountId,
 }
 
@@ -103,23 +107,24 @@ impl PaymentStatus {
         self.into()
     }
 
-    /// Whether the payment is expected in a block.
+    /// Returns whether the payment is still expected to be mined.
     pub fn is_waiting(&self) -> bool {
         matches!(self, Self::Pending | Self::Queued | Self::Returned)
     }
 
-    /// Whether the payer lacks the coins for it. It becomes valid again if the payer receives them.
+    /// Returns whether the payer lacks the coins for the payment. It becomes valid again if the
+    /// payer receives them.
     pub fn lacks_funds(&self) -> bool {
         matches!(self, Self::Unaffordable | Self::Reversed { by: None })
     }
 
-    /// Whether its nonce is still its own: it is in no block, and no other payment has taken its
-    /// place.
+    /// Returns whether the payment can still be mined: it is in no block, and no other payment has
+    /// taken its nonce.
     pub fn is_open(&self) -> bool {
         self.is_waiting() || self.lacks_funds()
     }
 
-    /// The payment that took its place.
+    /// Returns the competing payment that took this one's nonce, if any.
     pub fn rival(&self) -> Option<Rival> {
         match *self {
             Self::Replaced { by } | Self::Conflict { by } => Some(by),
@@ -132,18 +137,19 @@ impl PaymentStatus {
 /// The payments in a store.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct StoredPayments {
-    /// Those of the node's users, and those that a reorg took out of the chain.
+    /// The tracked payments by id: those that the node's users submitted, and those that a reorg
+    /// took out of the chain.
     pub payments: BTreeMap<TxId, Payment>,
-    /// The rest of the mempool at the last clean stop.
+    /// The mempool's other transactions, as of the node's last clean shutdown.
     pub mempool: Vec<Transaction>,
 }
 
 /// Changes to [`StoredPayments`].
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct PaymentChanges {
-    /// `None` removes a payment.
+    /// The payments to store by id, where `None` removes a payment.
     pub payments: BTreeMap<TxId, Option<Payment>>,
-    /// `None` leaves the stored mempool as it is.
+    /// The transactions that replace the stored mempool, or `None` to leave it as it is.
     pub mempool: Option<Vec<Transaction>>,
 }
 
@@ -161,7 +167,7 @@ impl PaymentChanges {
 }
 
 impl StoredPayments {
-    /// Applies changes.
+    /// Applies a set of changes to the stored payments and mempool.
     pub fn apply(&mut self, changes: &PaymentChanges) {
         for (id, payment) in &changes.payments {
             match payment {

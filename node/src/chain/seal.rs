@@ -14,9 +14,9 @@ const CHALLENGE_TAG: &[u8] = b"rumormill/challenge/1";
 const PLOT_TAG: &[u8] = b"rumormill/plot/1";
 const LOTTERY_TAG: &[u8] = b"rumormill/lottery/1";
 
-/// Hashes for an entry of a plot. So many that storing an entry is cheaper than computing it for
-/// every block, and few enough to verify a proof in less than 50 µs without instructions for
-/// SHA-256.
+/// The number of hashes that computing one entry of a plot takes. So many that storing an entry is
+/// cheaper than computing it for every block, and few enough to verify a proof in less than 50 µs
+/// without instructions for SHA-256.
 const ENTRY_HASHES: u32 = 64;
 
 /// Proof that makes a header costly to forge. All encodings have the same size: a code and a
@@ -25,32 +25,33 @@ const ENTRY_HASHES: u32 = 64;
 pub enum Seal {
     /// Proof of work: the header's id meets its difficulty.
     Work {
-        /// Found by search.
+        /// The nonce that the miner found, with which the header's hash meets the target.
         nonce: u64,
     },
     /// Proof of space: an entry of the miner's plot is close to the challenge.
     Space {
-        /// The entry's number.
+        /// The index of the plot entry that proves the space.
         index: u64,
     },
     /// The miner waited as long as a lottery among the accounts demands.
     Clock,
 }
 
-/// What seals the blocks of a stream.
+/// The consensus mechanism that seals a stream's blocks: proof of work, proof of space or a
+/// lottery.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum SealKind {
-    /// [`Seal::Work`]
+    /// Proof of work, as in [`Seal::Work`].
     #[default]
     Work,
-    /// [`Seal::Space`]
+    /// Proof of space, as in [`Seal::Space`].
     Space,
-    /// [`Seal::Clock`]
+    /// A lottery that tells each miner how long to wait, as in [`Seal::Clock`].
     Clock,
 }
 
 impl Seal {
-    /// The kind, whose number is the code in encodings.
+    /// Returns the kind of the seal, whose discriminant is its code in encodings.
     pub const fn kind(&self) -> SealKind {
         match self {
             Self::Work { .. } => SealKind::Work,
@@ -59,7 +60,7 @@ impl Seal {
         }
     }
 
-    /// The number in encodings: nonce, index or 0.
+    /// Returns the number that encodings store for the seal: its nonce, its plot index, or 0.
     pub const fn number(&self) -> u64 {
         match self {
             Self::Work { nonce } => *nonce,
@@ -68,7 +69,7 @@ impl Seal {
         }
     }
 
-    /// The seal with this code and number, if there is one.
+    /// Decodes a seal from its kind's code and its number, or returns `None` if they are invalid.
     pub const fn from_code(code: u32, number: u64) -> Option<Self> {
         match (code, number) {
             (0, nonce) => Some(Self::Work { nonce }),
@@ -92,8 +93,8 @@ pub(super) fn is_valid(spec: &ChainSpec, parent: &Header, id: &BlockId, header: 
         }
 }
 
-/// How long the miner of a header with a seal that needs space or time has to wait, in
-/// milliseconds. `None`: forever.
+/// Returns how long the miner of a header with a proof of space or a lottery seal has to wait after
+/// the parent, in milliseconds, or `None` if its turn never comes.
 pub(super) fn wait(spec: &ChainSpec, parent: &Header, header: &Header) -> Option<u64> {
     let stream = spec.stream(header.stream)?;
     let challenge = challenge(parent, header.stream);
@@ -110,8 +111,9 @@ pub(super) fn wait(spec: &ChainSpec, parent: &Header, header: &Header) -> Option
     u64::try_from(block_times.checked_mul(stream.block_time_ms.into())? >> 32).ok()
 }
 
-/// What the miners of a block compare their plots with. Depends on the parent's miner and seal
-/// only, because the miner could choose the rest of the parent freely.
+/// Returns the challenge that miners compare their plots with for the block after `parent`. It
+/// depends on the parent's miner and seal only, because the miner could choose the rest of the
+/// parent freely.
 pub(super) fn challenge(parent: &Header, stream: u8) -> u64 {
     let hash = Sha256::new()
         .chain_update(CHALLENGE_TAG)
@@ -125,7 +127,7 @@ pub(super) fn challenge(parent: &Header, stream: u8) -> u64 {
 /// Checks that an entry belongs to the plot of this miner.
 ///
 /// # Errors
-/// It does not, so the plot is damaged.
+/// The entry doesn't match, so the plot is damaged.
 pub(crate) fn check_entry(miner: &AccountId, entry: &PlotEntry) -> Result<(), String> {
     if plot_entry(miner, entry.index) == entry.value {
         return Ok(());
@@ -185,15 +187,16 @@ fn exponential(uniform: u64) -> u128 {
 /// Turns a uniformly distributed number into the tries that a search for a proof of work takes:
 /// geometrically distributed, with the difficulty as their mean.
 pub(crate) fn tries_until_found(difficulty: u64, uniform: u64) -> u128 {
-    /// From here on, -ln(1 - p) differs from p by less than [`exponential`] can tell.
+    /// The difficulty from which on -ln(1 - p) differs from the chance per try, p, by less than
+    /// [`exponential`] can resolve.
     const LARGE: u64 = 1 << 16;
     let chance = u64::MAX / difficulty.max(1);
     let per_try = if difficulty < LARGE { exponential(u64::MAX - chance) } else { chance.into() };
     exponential(uniform).div_ceil(per_try).max(1)
 }
 
-/// Entries of one account's plot, sorted by value, so that the one closest to a challenge is found
-/// quickly.
+/// A plot for proofs of space: one account's precomputed entries, sorted by value so that the one
+/// closest to a challenge is found quickly.
 pub struct Plot {
     miner: AccountId,
     entries: Vec<PlotEntry>,
@@ -204,12 +207,12 @@ pub struct Plot {
 pub struct PlotEntry {
     /// The hash that is compared with a challenge.
     pub value: u64,
-    /// The entry's number.
+    /// The entry's index in the plot, from which its value is computed.
     pub index: u64,
 }
 
 impl Plot {
-    /// Computes the entries with these numbers: 64 hashes for each.
+    /// Computes a miner's plot with the entries at these indexes, which takes 64 hashes for each.
     pub fn new(miner: AccountId, indexes: std::ops::Range<u64>) -> Self {
         let mut entries: Vec<_> =
             indexes.map(|index| PlotEntry { value: plot_entry(&miner, index), index }).collect();
@@ -223,7 +226,8 @@ impl Plot {
     }
 }
 
-/// Where a miner finds the best entry of its plot.
+/// A proof-of-space plot, in memory or in a file, in which a miner looks up the entry closest to a
+/// challenge.
 pub trait PlotSource: Send + Sync {
     /// The account that the plot belongs to.
     fn miner(&self) -> AccountId;

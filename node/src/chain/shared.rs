@@ -1,20 +1,20 @@
-//! Values that a thread computes once, however often its nodes need them.
+//! Memoization: values that a thread computes once, however often its nodes need them.
 //!
-//! Each thread remembers the last transactions that entered a mempool, the ids of the last headers,
+//! Each thread caches the last transactions that entered a mempool, the ids of the last headers,
 //! and the last Merkle root. In a simulation, the thousands of nodes that get the same transaction
 //! then share its memory, and only the first node that gets a transaction or a block hashes it. A
 //! single node finds the ids of copies there, and the id of a block on its way from the connection
-//! to the store. A value is found only by its whole input, so what is remembered has no effect on
-//! any result.
+//! to the store. A value is found only by its whole input, so what is cached has no effect on any
+//! result.
 
 use super::{BlockId, Hash256, Header, Transaction, TxId};
 use std::cell::RefCell;
 use std::sync::Arc;
 
-/// Size of the table of transactions, which takes up to 1 MB. A transaction replaces the one in its
-/// slot.
+/// The number of slots in a thread's cache of transactions, which takes up to 1 MB. A transaction
+/// replaces the one in its slot.
 const SLOTS: usize = 4_096;
-/// The same for headers. Only few blocks spread at a time.
+/// The number of slots in a thread's cache of header ids. Only a few blocks spread at a time.
 const HEADER_SLOTS: usize = 32;
 
 /// A transaction with its id.
@@ -24,7 +24,8 @@ pub(super) struct Identified {
 }
 
 thread_local! {
-    /// Empty until the thread shares a transaction.
+    /// The thread's cache of recently shared transactions. It stays empty until the first one is
+    /// shared.
     static RECENT: RefCell<Vec<Option<Arc<Identified>>>> = const { RefCell::new(Vec::new()) };
     static HEADERS: RefCell<[Option<(Header, BlockId)>; HEADER_SLOTS]> = const { RefCell::new([None; HEADER_SLOTS]) };
     static LAST_ROOT: RefCell<Option<(Vec<TxId>, Hash256)>> = const { RefCell::new(None) };
@@ -54,7 +55,7 @@ pub(super) fn share(id: TxId, transaction: Transaction) -> Arc<Identified> {
     })
 }
 
-/// The id of a header. Calls `compute` unless it is remembered.
+/// Returns a header's id from the thread's cache, and calls `compute` on a miss.
 pub(super) fn header_id(header: &Header, compute: impl FnOnce() -> BlockId) -> BlockId {
     let slot = (header.time.wrapping_add(header.height) % HEADER_SLOTS as u64) as usize;
     HEADERS.with_borrow_mut(|headers| match &mut headers[slot] {
@@ -63,7 +64,8 @@ pub(super) fn header_id(header: &Header, compute: impl FnOnce() -> BlockId) -> B
     })
 }
 
-/// The same for the Merkle root of transaction ids.
+/// Returns the Merkle root of these transaction ids from the thread's cache, and calls `compute` on
+/// a miss.
 pub(super) fn transaction_root(ids: &[TxId], compute: impl FnOnce() -> Hash256) -> Hash256 {
     LAST_ROOT.with_borrow_mut(|last| match last {
         Some((known, root)) if known == ids => *root,

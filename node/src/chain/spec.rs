@@ -20,15 +20,15 @@ use super::{Account, AccountId, Block, BlockId, Header, KeyPair, Seal, SealKind,
 )]
 pub struct ChainId(pub u32);
 
-/// Parameters of a stream: blocks of one chain with their own difficulty. Every block follows the
-/// last one of any stream.
+/// Parameters of a stream: a class of blocks within one chain that has its own seal, difficulty and
+/// reward. Every block follows the last one of any stream.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Stream {
-    /// What seals its blocks.
+    /// The consensus mechanism that seals the stream's blocks.
     pub seal: SealKind,
-    /// Target time between its blocks in milliseconds.
+    /// The target time between the stream's blocks, in milliseconds.
     pub block_time_ms: u64,
-    /// Difficulty of its first blocks.
+    /// The difficulty of the stream's first blocks.
     pub initial_difficulty: u64,
     /// New coins for the miner of a block, in the smallest unit.
     pub reward: u64,
@@ -37,8 +37,8 @@ pub struct Stream {
 }
 
 impl Stream {
-    /// How far the time of a block may be ahead of the local clock, in milliseconds. Miners whose
-    /// turn depends on the time must not gain from a fast clock.
+    /// Returns how far a block's time may be ahead of the local clock, in milliseconds. Miners
+    /// whose turn depends on the time must not gain from a fast clock.
     pub(super) fn max_future_ms(&self) -> u64 {
         match self.seal {
             SealKind::Work => MAX_FUTURE_MS,
@@ -50,16 +50,16 @@ impl Stream {
 /// Parameters of a chain. Nodes are on the same chain if their genesis ids are equal.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ChainSpec {
-    /// The chain's number.
+    /// The chain's id, which is part of every signature.
     pub chain: ChainId,
-    /// What seals the blocks.
+    /// The consensus mechanism that seals the blocks of the chain's first stream.
     pub seal: SealKind,
     /// Target time between blocks in milliseconds.
     pub block_time_ms: u64,
     /// Difficulty of the first blocks.
     pub initial_difficulty: u64,
-    /// All blocks have the initial difficulty, for experiments in which the hash power does not
-    /// change.
+    /// Whether all blocks keep the initial difficulty, for experiments in which the hash power does
+    /// not change.
     pub constant_difficulty: bool,
     /// New coins for the miner of a block, in the smallest unit.
     pub reward: u64,
@@ -69,8 +69,8 @@ pub struct ChainSpec {
     pub genesis_time: u64,
     /// Initial balances, sorted by account.
     pub allocation: Vec<(AccountId, u64)>,
-    /// Streams besides the first, whose parameters are above. At most
-    /// [`MAX_STREAMS`](super::limits::MAX_STREAMS) together.
+    /// The chain's further streams of blocks, besides the first one that the other fields describe.
+    /// A chain has at most [`MAX_STREAMS`](super::limits::MAX_STREAMS) in all.
     pub more_streams: Vec<Stream>,
     /// Weights in the lottery of [`Seal::Clock`], sorted by account. If it is empty, all accounts
     /// have a weight of 1.
@@ -83,7 +83,7 @@ const LAB_FAUCET_SEED: [u8; 32] = *b"rumormill lab faucet: public key";
 /// Initial balance of the faucet: a billion coins.
 const LAB_FAUCET_BALANCE: u64 = 1_000_000_000 * COIN;
 
-/// 2026-01-01T00:00:00Z.
+/// The time of the lab chain's genesis block in Unix milliseconds: 2026-01-01T00:00:00Z.
 const LAB_GENESIS_TIME: u64 = 1_767_225_600_000;
 
 impl ChainSpec {
@@ -107,7 +107,7 @@ impl ChainSpec {
         }
     }
 
-    /// The parameters of stream 0.
+    /// Returns the parameters of the chain's first stream of blocks, which has the number 0.
     pub fn first_stream(&self) -> Stream {
         Stream {
             seal: self.seal,
@@ -118,7 +118,7 @@ impl ChainSpec {
         }
     }
 
-    /// The parameters of a stream.
+    /// Returns the parameters of the stream with this number, if the chain has it.
     pub fn stream(&self, number: u8) -> Option<Stream> {
         match number {
             0 => Some(self.first_stream()),

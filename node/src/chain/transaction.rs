@@ -27,15 +27,15 @@ impl fmt::Display for Coins {
     bincode::Decode,
 )]
 pub struct Transfer {
-    /// The chain on which it is valid.
+    /// The chain on which the transfer is valid.
     pub chain: ChainId,
-    /// The payer.
+    /// The account that pays.
     pub from: AccountId,
-    /// The recipient.
+    /// The account that receives the amount.
     pub to: AccountId,
-    /// What the recipient gets.
+    /// The amount that the recipient gets, in the smallest unit.
     pub amount: u64,
-    /// What the miner gets.
+    /// The fee that the block's miner gets, in the smallest unit.
     pub fee: u64,
     /// Number of transfers that the payer made before this one.
     pub nonce: u64,
@@ -84,7 +84,8 @@ impl Transfer {
         Self { to: self.from, amount: 0, ..*self }
     }
 
-    /// Whether it is a [cancellation](Self::cancellation).
+    /// Returns whether the transfer is a [cancellation](Self::cancellation): a payment of nothing
+    /// to the payer itself.
     pub fn is_cancellation(&self) -> bool {
         *self == self.cancellation()
     }

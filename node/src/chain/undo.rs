@@ -7,12 +7,13 @@
 use super::{Account, AccountId, Block, ChainSpec, Hash256, State};
 use std::collections::BTreeMap;
 
-/// Empty accounts of which each is tried as the one that existed before. Such an account is rare,
-/// and each try takes as long as the block.
+/// How many empty accounts are tried, when a block is undone, as the one that existed before it.
+/// Such an account is rare, and each try takes as long as the block.
 const GUESSES: usize = 16;
 
-/// `None` if no state with this root is found: the block doesn't belong to the state, or it has
-/// paid several accounts that existed without coins.
+/// Computes the state before a block from the state after it. Returns `None` if no state with this
+/// root is found: the block doesn't belong to the state, or it has paid several accounts that
+/// existed without coins.
 pub(super) fn state_before(
     spec: &ChainSpec,
     block: &Block,
@@ -33,7 +34,7 @@ pub(super) fn state_before(
         .find(|state| state.root() == root)
 }
 
-/// The accounts that a block changes, sorted by id.
+/// Returns the accounts that a block changes, as they were before it, sorted by id.
 fn accounts_before(
     spec: &ChainSpec,
     block: &Block,

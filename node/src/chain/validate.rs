@@ -21,13 +21,14 @@ use std::sync::Arc;
 pub struct ValidationJob {
     /// Parameters of the chain.
     pub spec: Arc<ChainSpec>,
-    /// The block.
+    /// The block to validate.
     pub block: Arc<Block>,
     /// The block's id. Nodes of one process share verdicts by id.
     pub id: BlockId,
     /// State after the parent.
     pub parent_state: State,
-    /// False if the block was validated before and only its state is needed.
+    /// Whether to verify the signatures. It is false if the block was validated before and only its
+    /// state is needed.
     pub check_signatures: bool,
     /// The next blocks, which are validated after this one. A driver may validate them in advance.
     pub following: Vec<(BlockId, Arc<Block>)>,
@@ -39,7 +40,7 @@ pub struct ValidationJob {
 /// id may be valid.
 #[derive(Clone)]
 pub struct Verdict {
-    /// The block.
+    /// The block that was validated.
     pub block: Arc<Block>,
     /// The block's id.
     pub id: BlockId,
@@ -53,7 +54,8 @@ impl ValidationJob {
         Verdict { block: Arc::clone(&self.block), id: self.id, result: self.validate() }
     }
 
-    /// The validation of the next block, if there is one and this block is valid.
+    /// Returns the job that validates the next block, if there is one and `verdict` says that this
+    /// block is valid.
     pub fn next(self, verdict: &Verdict) -> Option<Self> {
         let parent_state = verdict.result.as_ref().ok()?.clone();
         let mut following = self.following.into_iter();

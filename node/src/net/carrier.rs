@@ -20,15 +20,15 @@ use tokio::net::{TcpListener, TcpStream};
 /// Makes and secures the connections of a node.
 pub(super) struct Carrier {
     pub credentials: Credentials,
-    /// Where the node listens.
+    /// The address on which the node listens, if it does.
     listening: Option<SocketAddr>,
-    /// Pages from these origins may connect too.
+    /// The origins of the web pages that are additionally allowed to connect over WebSocket.
     origins: Vec<String>,
     #[cfg(feature = "quic")]
     pub quic: Option<super::quic::Endpoints>,
 }
 
-/// The port of a node, which it takes before it has its keys.
+/// A node's bound port, which it takes before it has loaded its keys.
 pub(super) struct Listener {
     pub address: SocketAddr,
     tcp: TcpListener,
@@ -36,7 +36,7 @@ pub(super) struct Listener {
     udp: Option<UdpSocket>,
 }
 
-/// A connection before its handshake.
+/// An inbound TCP or QUIC connection before its handshake.
 pub(super) enum Incoming {
     Tcp(TcpStream),
     #[cfg(feature = "quic")]
@@ -44,7 +44,7 @@ pub(super) enum Incoming {
 }
 
 impl Listener {
-    /// Takes the port: for TCP, and with QUIC for UDP too.
+    /// Binds the listening port for TCP, and with QUIC for UDP too.
     pub(super) fn bind(
         wanted: SocketAddr,
         transport: Transport,
@@ -77,7 +77,8 @@ pub(super) struct Acceptor {
 }
 
 impl Carrier {
-    /// `pong` is the node's timeout of a pong.
+    /// Creates the node's transport from its credentials. `pong` is the node's pong timeout, which
+    /// QUIC needs.
     #[cfg_attr(not(feature = "quic"), expect(unused_variables, reason = "for QUIC"))]
     pub(super) fn new(
         credentials: Credentials,
@@ -177,7 +178,7 @@ impl Carrier {
         }
     }
 
-    /// Closes what outlasts the listener and the connections.
+    /// Closes the QUIC endpoints, which outlast the listener and the connections.
     pub(super) async fn close(&self) {
         #[cfg(feature = "quic")]
         if let Some(endpoints) = &self.quic {

@@ -8,7 +8,7 @@ use std::sync::{Arc, LazyLock};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use tokio::time::Instant;
 
-/// Returns the system time since the Unix epoch.
+/// A function that returns the system time since the Unix epoch.
 type SystemClock = Arc<dyn Fn() -> Duration + Send + Sync + RefUnwindSafe>;
 
 /// Unix time that never goes back, for intervals. Clones share one clock.
@@ -20,13 +20,14 @@ type SystemClock = Arc<dyn Fn() -> Duration + Send + Sync + RefUnwindSafe>;
 pub(super) struct Clock {
     start: Time,
     anchor: Instant,
-    /// Microseconds that the monotonic clock missed. Only grows.
+    /// The microseconds that the monotonic clock has missed, for example while the machine was
+    /// suspended. It only grows.
     missed: Arc<AtomicU64>,
     system: SystemClock,
 }
 
-/// Nodes that start after the system clock was set back must not be behind the others and those who
-/// observe them.
+/// The clock that all nodes of this process share, so that nodes that start after the system clock
+/// was set back aren't behind the others and their observers.
 static PROCESS: LazyLock<Clock> = LazyLock::new(|| {
     Clock::with_system(Arc::new(|| {
         SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default()
@@ -77,7 +78,7 @@ impl Clock {
             .fetch_max(u64::try_from(missed.as_micros()).unwrap_or(u64::MAX), Ordering::Relaxed);
     }
 
-    /// How far this clock is ahead of the system time, because that was set back.
+    /// Returns how far this clock is ahead of the system time, which happens when that is set back.
     pub(super) fn lead(&self) -> Duration {
         self.now().since(Time::default() + (self.system)())
     }

@@ -28,7 +28,8 @@ struct QueuedFrame {
     /// The message to report if the frame is dropped. Only those that are [reported](is_reported)
     /// are kept.
     message: Option<Arc<Message>>,
-    /// [`ConnectionHandle::written`] when it was queued.
+    /// How many bytes the connection had [written](ConnectionHandle::written) when the frame was
+    /// queued.
     written: u64,
 }
 
@@ -36,8 +37,8 @@ struct QueuedFrame {
 struct SharedState {
     outbox: Outbox<QueuedFrame>,
     pacer: Pacer,
-    /// Until when the pacers have held back the frame that [`ConnectionHandle::pop_frames`] last
-    /// tried to take.
+    /// The time until which the bandwidth limits hold back the frame that
+    /// [`ConnectionHandle::pop_frames`] last tried to take.
     held_until: Time,
     /// When the connection last used the uplink for a frame that wasn't urgent.
     last_turn: Time,
@@ -46,20 +47,21 @@ struct SharedState {
     /// Link conditions that the task has not seen yet.
     new_conditions: Option<LinkConditions>,
     packets: Packets,
-    /// Decides what becomes of datagrams, if the link has conditions.
+    /// The shaper that loses, delays and duplicates datagrams, if the link has conditions.
     datagrams: Option<Box<Shaper>>,
 }
 
-/// What the node task knows about the backlog.
+/// The state of reporting a connection's send backlog to the node task.
 #[derive(Default)]
 struct BacklogReport {
     /// Whether the uplink has refused a frame in the connection task's current round.
     is_refused_by_uplink: bool,
-    /// Whether the last round has left frames in the outbox for any other reason.
+    /// Whether the connection task's last round left frames in the outbox for a reason other than
+    /// the node's total bandwidth limit.
     is_link_full: bool,
-    /// What the node task has last read.
+    /// The backlog that the node task read last.
     taken: Backlog,
-    /// Whether the node task has been told to read it again.
+    /// Whether the node task has been signaled to read the backlog again.
     is_signaled: bool,
 }
 
@@ -71,20 +73,21 @@ pub struct Uplink {
     line: Mutex<Line>,
 }
 
-/// The bandwidth for all peers, and whose turn it is.
+/// The state of the uplink that all peers share: its rate limiter, and which connection goes next.
 ///
 /// Connections that wait with the same priority would all wake at the same time, and the same one
 /// could win each race. So all but the one that has waited longest wake [`TURN_DELAY`] later. If
 /// that one doesn't show up, no bandwidth is lost.
 struct Line {
     pacer: Pacer,
-    /// For each priority, the earliest last turn among the connections that have been refused since
-    /// its last frame.
+    /// For each priority, when the longest-waiting connection last used the uplink. Only
+    /// connections that were refused since the priority's last frame count.
     longest_waiting: [Option<Time>; Priority::ALL.len()],
 }
 
 impl Line {
-    /// When a connection whose last turn was at this time may send.
+    /// Returns when a connection that last used the uplink at `last_turn` may send a frame of this
+    /// priority.
     fn ready(&self, priority: Priority, last_turn: Time) -> Time {
         let is_behind =
             self.longest_waiting[priority as usize].is_some_and(|other| other < last_turn);
@@ -119,24 +122,27 @@ impl Default for Uplink {
 pub struct ConnectionHandle {
     state: Mutex<SharedState>,
     pub limits: ReceiveLimits,
-    /// Bytes that the peer has accepted.
+    /// The number of bytes written to the connection's socket so far.
     written: AtomicU64,
-    /// Bytes of incomplete messages that the node hasn't counted yet.
+    /// The received bytes of incomplete messages that the node hasn't counted yet.
     arriving: AtomicUsize,
-    /// Whether the node's own download has slowed down the frames that are arriving.
+    /// Whether the timeouts of arriving frames should restart, because the node's own download has
+    /// slowed them down.
     is_excused: AtomicBool,
     /// The peer's [`Capabilities`].
     capabilities: AtomicU64,
     uplink: Arc<Uplink>,
-    /// Decides which packets the link loses.
+    /// The seed of the random numbers that decide which packets the link loses.
     pub(super) seed: u64,
     pub(super) pause: Arc<PauseControl>,
-    /// Set before the first frame, if the node captures them.
+    /// The hook that records the connection's frames. It is set before the first frame, if the node
+    /// captures them.
     pub(super) tap: OnceLock<Tap>,
     wake: Notify,
 }
 
-/// Its random numbers differ from those of the stream.
+/// Creates the shaper for a connection's datagrams. Its random numbers differ from those of the
+/// stream.
 fn datagram_shaper(conditions: LinkConditions, seed: u64) -> Box<Shaper> {
     Box::new(Shaper::new(conditions, !seed))
 }
@@ -173,7 +179,7 @@ impl ConnectionHandle {
         self.arriving.swap(0, Ordering::Relaxed)
     }
 
-    /// Gives the frames that are arriving their full time again, once more of them has arrived.
+    /// Asks for the timeouts of partly received frames to restart, once more data has arrived.
     pub(super) fn excuse_delay(&self) {
         self.is_excused.store(true, Ordering::Relaxed);
     }
@@ -182,7 +188,7 @@ impl ConnectionHandle {
         self.is_excused.swap(false, Ordering::Relaxed)
     }
 
-    /// The peer's handshake has arrived.
+    /// Records the capabilities that the peer announced in its handshake.
     pub fn set_capabilities(&self, capabilities: Capabilities) {
         self.capabilities.store(capabilities.0, Ordering::Relaxed);
     }
@@ -207,8 +213,8 @@ impl ConnectionHandle {
         self.wake.notify_one();
     }
 
-    /// How long each copy of a datagram waits before it is queued, and whether the link is cut.
-    /// There is no copy if the link loses it.
+    /// Applies the link conditions to a datagram. Returns how long each copy waits before it is
+    /// queued, and whether the link is cut. A lost datagram has no copies.
     pub(super) fn datagram_copies(&self) -> ([Option<Duration>; 2], bool) {
         let unshaped = ([Some(Duration::ZERO), None], false);
         lock(&self.state)
@@ -217,7 +223,7 @@ impl ConnectionHandle {
             .map_or(unshaped, |shaper| (shaper.datagram_copies(), shaper.conditions.cut))
     }
 
-    /// The conditions, if they have changed since the last call.
+    /// Returns the link conditions, if they have changed since the last call.
     pub(super) fn take_conditions(&self) -> Option<LinkConditions> {
         lock(&self.state).new_conditions.take()
     }
@@ -387,8 +393,8 @@ impl ConnectionHandle {
         taken > 0
     }
 
-    /// The connection's task has taken all the frames that it can for now. Returns whether it has
-    /// to tell the node task of a change.
+    /// Updates the backlog after the connection's task has taken all the frames that it can.
+    /// Returns whether the node task must be signaled about a change.
     pub(super) fn update_backlog(&self) -> bool {
         let mut state = lock(&self.state);
         let SharedState { outbox, backlog, .. } = &mut *state;
@@ -401,13 +407,13 @@ impl ConnectionHandle {
         has_news
     }
 
-    /// The node task has got the signal of [`Self::update_backlog`], so the next change needs
-    /// another one.
+    /// Records that the node task has received the signal of [`Self::update_backlog`], so that the
+    /// next change sends another one.
     pub(super) fn clear_backlog_signal(&self) {
         lock(&self.state).backlog.is_signaled = false;
     }
 
-    /// The backlog, if it has changed since the last call.
+    /// Returns the connection's send backlog, if it has changed since the last call.
     pub(super) fn take_backlog(&self) -> Option<Backlog> {
         let mut state = lock(&self.state);
         let backlog = state.outbox.backlog(state.backlog.is_link_full);
@@ -419,7 +425,8 @@ impl ConnectionHandle {
         self.uplink.bandwidth.total.is_some()
     }
 
-    /// When the limited bandwidth allows the next frame, if one waits for that.
+    /// Returns when the bandwidth limits allow the next frame to be sent, if they are holding one
+    /// back.
     pub(super) fn next_send(&self, now: Instant) -> Option<Instant> {
         if self.uplink.bandwidth == Bandwidth::default() {
             return None;
@@ -448,8 +455,8 @@ impl ConnectionHandle {
         self.written.fetch_add(bytes as u64, Ordering::Relaxed);
     }
 
-    /// Since when the oldest message of critical or high priority waits, and how many bytes the
-    /// peer has accepted since then.
+    /// Returns when the oldest waiting message of critical or high priority was queued, and how
+    /// many bytes the peer has accepted since then.
     pub(super) fn oldest_urgent(&self) -> Option<(Instant, u64)> {
         let state = lock(&self.state);
         let urgent = [Priority::Critical, Priority::High]
@@ -469,7 +476,8 @@ impl ConnectionHandle {
         lock(&self.state).outbox.stats(self.time(Instant::now()))
     }
 
-    /// Whether much is queued; see [`Outbox::is_backed_up`].
+    /// Returns whether the connection is congested, with much data in its outbox; see
+    /// [`Outbox::is_backed_up`].
     pub fn is_backed_up(&self) -> bool {
         lock(&self.state).outbox.is_backed_up()
     }

@@ -28,10 +28,10 @@ pub struct DnsResolver {
 /// Why a name could not be resolved.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum NameError {
-    /// Not a valid host name.
+    /// The name is not a valid host name.
     #[error("this is not a host name; check its spelling")]
     Malformed,
-    /// The lookup succeeded without addresses.
+    /// The lookup succeeded, but returned no addresses.
     #[error("the name has no address; check its spelling")]
     Empty,
     /// The lookup took too long.

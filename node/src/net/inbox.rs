@@ -16,7 +16,7 @@ use std::sync::Arc;
 use tokio::sync::{AcquireError, OwnedSemaphorePermit, Semaphore, mpsc};
 
 pub enum Item {
-    /// The listener has refused a connection that the user may have wanted.
+    /// A warning that the listener has refused a connection that the user may have wanted.
     Warning(String),
     /// A connection is established. The first item of each connection.
     Connected {
@@ -38,16 +38,17 @@ pub enum Item {
 
 pub struct QueuedItem {
     pub item: Item,
-    /// Released when this is dropped.
+    /// The item's room in the inbox, which is released when this is dropped.
     pub permit: Option<Permit>,
 }
 
-/// Room for one input, in the queue and in the connection's share of it.
+/// Semaphore permits for one input: its room in the inbox, and in its connection's share of the
+/// inbox.
 pub type Permit = (OwnedSemaphorePermit, OwnedSemaphorePermit);
 
 pub type PermitFuture = Pin<Box<dyn Future<Output = Result<Permit, AcquireError>> + Send>>;
 
-/// A connection's end of the queue.
+/// A connection's sending end of the queue to the node task.
 #[derive(Clone)]
 pub struct Inbox {
     queue: mpsc::UnboundedSender<QueuedItem>,
@@ -55,10 +56,11 @@ pub struct Inbox {
     share: Arc<Semaphore>,
 }
 
-/// The node task's end of the queue.
+/// The node task's receiving end of the queue from its connections.
 pub type InboxReceiver = mpsc::UnboundedReceiver<QueuedItem>;
 
-/// Creates the queue with the inbox of one connection. [`Inbox::for_connection`] makes more.
+/// Creates the queue from the connections to the node task, with a sender for one connection.
+/// [`Inbox::for_connection`] makes more.
 pub fn inbox() -> (Inbox, InboxReceiver) {
     // Bounded by the permits.
     let (queue, receiver) = mpsc::unbounded_channel();
@@ -67,8 +69,8 @@ pub fn inbox() -> (Inbox, InboxReceiver) {
     (Inbox { queue, total, share }, receiver)
 }
 
-/// Returns what an input of this many bytes takes of the queue and of its connection's share. The
-/// largest input takes all of both.
+/// Returns the permits that an input of this many bytes needs: in the whole inbox, and in its
+/// connection's share. The largest input takes all of both.
 fn weights(bytes: usize) -> (u32, u32) {
     let weight = bytes.saturating_add(INPUT_WEIGHT);
     (weight.min(INBOX_WEIGHT) as u32, weight.min(INBOX_SHARE) as u32)
@@ -80,7 +82,8 @@ impl Inbox {
         Self { share: Arc::new(Semaphore::new(INBOX_SHARE)), ..self.clone() }
     }
 
-    /// Sends an input if there is room. Otherwise returns it with a future for its permit.
+    /// Sends an input to the node task if the inbox has room. Otherwise returns it with a future
+    /// for its permit.
     ///
     /// # Errors
     /// As [`Self::send`].
@@ -106,7 +109,8 @@ impl Inbox {
         Ok(Some((input, Box::pin(permit))))
     }
 
-    /// Sends an item. Only items that a connection has one of at a time need no permit.
+    /// Sends an item to the node task. Only items that a connection has one of at a time need no
+    /// permit.
     ///
     /// # Errors
     /// [`DisconnectReason::ShuttingDown`] if the node task has ended.

@@ -13,9 +13,9 @@ pub const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(3);
 /// Longest HTTP request of a peer that opens a WebSocket. Browsers send about 500 bytes, and
 /// cookies for the same host.
 pub const UPGRADE_REQUEST: u64 = 16 << 10;
-/// Slowest accepted line, in bytes per second. It extends [`crate::proto::Timing::frame`] for large
-/// incoming frames and [`crate::proto::Timing::stalled`] for peers that receive a large frame while
-/// urgent messages wait.
+/// The slowest transfer rate that a peer may have, in bytes per second. It extends
+/// [`crate::proto::Timing::frame`] for large incoming frames and [`crate::proto::Timing::stalled`]
+/// for peers that receive a large frame while urgent messages wait.
 pub const MIN_RATE: u64 = 8 << 10;
 /// Timeout of a graceful close, from the flush to the peer's end of stream.
 pub const FLUSH_TIMEOUT: Duration = Duration::from_secs(1);
@@ -27,12 +27,15 @@ pub const MALFORMED_TIMEOUT: Duration = Duration::from_secs(5);
 pub const VALIDATION_SHUTDOWN: Duration = Duration::from_millis(400);
 /// How long the state machine may take to shut down.
 pub const STATE_SHUTDOWN: Duration = Duration::from_millis(1_500);
-/// How long connections may take to close after that.
+/// How long connections may take to close during a shutdown, after the state machine has had its
+/// time.
 pub const CONNECTION_SHUTDOWN: Duration = Duration::from_millis(1_500);
-/// How long the store may take to commit its queue after that.
+/// How long the store may take to commit its queue during a shutdown, after the connections have
+/// closed.
 pub const STORE_SHUTDOWN: Duration = Duration::from_millis(1_900);
-/// The same after a start from a snapshot, because one commit then stores the headers of the whole
-/// chain. `rumormill stop` waits a minute.
+/// How long the store may take to commit its queue during a shutdown that follows a start from a
+/// snapshot. One commit then stores the headers of the whole chain. `rumormill stop` waits a
+/// minute.
 #[cfg(feature = "tcp")]
 pub(super) const SNAPSHOT_SHUTDOWN: Duration = Duration::from_secs(50);
 
@@ -54,21 +57,21 @@ pub const MAX_CERTIFICATE: usize = 2 << 10;
 pub const MAX_EMPTY_TLS_RECORDS: usize = 16;
 /// How long a refused connection is read from, so that the refusal arrives.
 pub const REFUSAL_DRAIN_TIMEOUT: Duration = Duration::from_millis(250);
-/// Maximum number of bytes read from it during that time.
+/// Maximum number of bytes that are read from a refused connection before it is closed.
 pub const REFUSAL_DRAIN_BYTES: u64 = 4 << 10;
 /// Bytes read from a connection before it is refused because the node is full: the first message of
 /// any transport fits.
 pub const FULL_REFUSAL_READ: usize = 512;
 
-/// A longer frame gets its own records. Copying it to share one with other frames would cost more
-/// than another record.
+/// The size in bytes above which a frame is encrypted in records of its own. Copying it to share a
+/// record with other frames would cost more than another record.
 pub const SEALED_ALONE: usize = 8 << 10;
-/// Bytes that the system's send buffer holds in addition to those in transit. More would delay
-/// urgent messages.
+/// The most unsent bytes that the system's send buffer may hold, in addition to those in transit.
+/// More would delay urgent messages.
 pub const MAX_UNSENT: u32 = 256 << 10;
 
-/// Bytes gathered for one write: loopback TCP moves 7 GB/s in writes of 256 KiB, 0.2 GB/s in writes
-/// of 1 KiB.
+/// The number of bytes gathered for one write to a socket. Loopback TCP moves 7 GB/s in writes of
+/// 256 KiB, but 0.2 GB/s in writes of 1 KiB.
 pub const WRITE_BATCH: usize = 256 << 10;
 /// Smallest read buffer: the memory of an idle connection.
 pub const MIN_READ: usize = 4 << 10;
@@ -78,35 +81,35 @@ pub const MAX_READ: usize = 256 << 10;
 /// Maximum number of frames in transit over one direction of a link with conditions: as many as an
 /// outbox holds.
 pub const TRANSIT_FRAMES: usize = 1_000;
-/// Maximum number of bytes in transit, unless the last frame exceeds it: as many as an outbox
-/// holds.
+/// Maximum number of bytes in transit over one direction of a link with conditions, as many as an
+/// outbox holds. The last frame may exceed it.
 pub const TRANSIT_BYTES: usize = 8 << 20;
-/// How far ahead a link with conditions accepts frames. Timers tick in milliseconds, and a link
-/// that waits for one loses bandwidth.
+/// How long before a simulated link is free it already accepts the next frame. Timers tick in
+/// milliseconds, and a link that waits for one loses bandwidth.
 pub const TRANSIT_AHEAD: Duration = Duration::from_millis(5);
-/// How much later a connection may use a limited uplink while another one has waited longer: two
+/// How much longer a connection waits for a limited uplink if another one has waited longer: two
 /// ticks of the timers, and less than the eighth of
 /// [`SEND_BURST`](crate::proto::limits::SEND_BURST) that separates the priorities.
 pub(super) const TURN_DELAY: Duration = Duration::from_millis(2);
-/// Longest timer. Tasks that wait longer set it again.
+/// The longest duration for which a timer is set. Tasks that wait longer set it again.
 pub const MAX_TIMER: Duration = Duration::from_secs(3_600);
 /// Time between two bytes of a node with slow writes: slow enough for any deadline, fast enough to
 /// look like a working connection.
 pub const SLOW_WRITE_INTERVAL: Duration = Duration::from_secs(1);
 
-/// Total weight of received inputs that the node task has not handled, in bytes. The largest frame
-/// fits; connections stop reading beyond it.
+/// The capacity of the inbox: the total weight in bytes of the received inputs that the node task
+/// has not handled yet. The largest frame fits; connections stop reading beyond it.
 pub const INBOX_WEIGHT: usize = 16 << 20;
-/// One connection's share of it: about 30 of the largest announcements. A larger frame takes the
-/// whole share.
+/// One connection's share of the inbox, in bytes: about 30 of the largest announcements. A larger
+/// frame takes the whole share.
 pub const INBOX_SHARE: usize = 1 << 20;
-/// Weight of an input in addition to its bytes, which bounds the number of small messages to
-/// 16,384.
+/// The inbox space that each input takes in addition to its bytes, which bounds the number of
+/// queued small messages to 16,384.
 pub const INPUT_WEIGHT: usize = 1 << 10;
 /// Maximum number of inputs handled before the clock is read again.
 pub const INPUT_BATCH: usize = 256;
-/// Transactions in signature checks at which the node stops reading from peers: about 0.15 s of
-/// work for one thread.
+/// The number of transactions awaiting signature checks at which the node stops reading from peers:
+/// about 0.15 s of work for one thread.
 ///
 /// The last batch of inputs can add a connection's whole share of the inbox. The sum stays below
 /// [`TRANSACTIONS_CHECKING`], so that one peer's flood can't make the node drop the transactions of
@@ -117,8 +120,8 @@ const _: () = assert!(PENDING_CHECKS + INBOX_SHARE / Transaction::SIZE < TRANSAC
 /// Maximum number of inbound connections whose handshake is not complete: bounds their memory and
 /// time. A class of 150 joins at once.
 pub const PENDING_INBOUND: usize = 256;
-/// Rate at which a node without a free slot still accepts connections, to name other nodes to them.
-/// A class of 150 joins at once. A flood costs 2 % of a core.
+/// The rate at which a node without a free slot still accepts connections, to refer them to other
+/// nodes. A class of 150 joins at once. A flood costs 2 % of a core.
 pub const REFERRALS: Rate = Rate { burst: 128, count: 32, per: Duration::from_secs(1) };
 /// How long a pending connection is safe from eviction: two and a half round trips of 200 ms, the
 /// duration of a handshake.
@@ -154,24 +157,26 @@ pub const UNMAP_TIMEOUT: Duration = Duration::from_secs(1);
 /// Shortest and longest pause after accepting a connection failed, for example without free file
 /// descriptors.
 pub const ACCEPT_RETRY: (Duration, Duration) = (Duration::from_millis(50), Duration::from_secs(1));
-/// Time without such a failure after which it is over. Any host can cause it again and again.
+/// How long the listener must go without an accept error before it counts as recovered. Any host
+/// can cause such errors again and again.
 pub const ACCEPT_RECOVERY: Duration = Duration::from_secs(60);
 
 /// Maximum number of block verdicts kept for other nodes of the process.
 pub const VERDICTS: usize = 256;
-/// Maximum number of transactions in the blocks of those verdicts: about 8 MiB, and as much again
-/// for the states.
+/// Maximum number of transactions in the blocks whose verdicts are cached: about 8 MiB, and as much
+/// again for the states.
 pub const VERDICT_TRANSACTIONS: usize = 50_000;
-/// Signatures that are worth a thread of their own: they take a millisecond.
+/// The smallest batch of signatures that is worth a thread of its own. It takes a millisecond to
+/// verify.
 pub const LEAST_BATCH: usize = 64;
-/// Maximum number of valid signatures that are remembered: about 7 MiB.
+/// Maximum number of valid signatures that are cached: about 7 MiB.
 pub const SIGNATURES: usize = 32_768;
 
 /// Maximum number of requests that the store thread puts into one commit, so that a continuous flow
 /// does not delay the commit.
 pub const STORE_BATCH: usize = 4_096;
 
-/// Events that a reader of [`Events`](super::Events) may fall behind.
+/// The number of events by which a reader of [`Events`](super::Events) may fall behind.
 pub const EVENT_BUFFER: usize = 1_024;
 
 /// How far the system clock may differ from the node's before the node follows: more than a time
@@ -180,8 +185,8 @@ pub const CLOCK_TOLERANCE: Duration = Duration::from_secs(1);
 /// How often a node compares its clock with the system's.
 pub const CLOCK_CHECK: Duration = Duration::from_secs(1);
 
-/// Added to the niceness of mining threads: they get a tenth of the time that other threads get on
-/// a busy processor.
+/// The niceness that is added to mining threads, so that on a busy processor they get a tenth of
+/// the time that other threads get.
 #[cfg(target_os = "linux")]
 pub const MINING_NICENESS: i32 = 10;
 /// Shortest and longest time that the miner sleeps between two slices of work.
@@ -189,7 +194,7 @@ pub const MINING_SLICE: (Duration, Duration) =
     (Duration::from_millis(5), Duration::from_millis(50));
 /// Maximum number of tries before the miner looks for a new job: about 10 ms.
 pub const MINING_STRIDE: u64 = 16_384;
-/// How often the miner updates the header's time.
+/// How often the miner updates the timestamp of the header that it is mining.
 pub const MINING_TIME: Duration = Duration::from_secs(1);
 
 // A port mapping is removed while the state machine shuts down.
@@ -202,8 +207,8 @@ const _: () = assert!(
         < 5_000
 );
 
-/// Bytes on their way in one direction of a QUIC connection: enough for 10 MiB/s with a round trip
-/// of 100 ms.
+/// The flow-control window of one direction of a QUIC connection, in bytes: enough for 10 MiB/s
+/// with a round trip of 100 ms.
 pub const QUIC_WINDOW: u32 = 1 << 20;
 
 /// Bytes of a QUIC connection id, all of them random: among 10,000 connections, a new one collides
@@ -214,20 +219,21 @@ pub(super) const QUIC_CONNECTION_ID: usize = 8;
 /// Interval between packets on an idle QUIC connection. Many routers forget a UDP flow after 30 s.
 pub const QUIC_KEEP_ALIVE: Duration = Duration::from_secs(15);
 
-/// How long the proof of a dialer's address is valid. In a burst of dials, packets are dropped and
-/// repeated after growing pauses, so it must last longer than any handshake may take.
+/// The lifetime of a QUIC retry token, which proves a dialer's address. In a burst of dials,
+/// packets are dropped and repeated after growing pauses, so it must last longer than any handshake
+/// may take.
 pub const QUIC_ADDRESS_PROOF: Duration = Duration::from_secs(300);
 
 /// How long a node that stops waits for its last QUIC packets to be sent.
 pub const QUIC_CLOSE: Duration = Duration::from_millis(100);
 
-/// Ports that a node with QUIC tries, if it may take any: the one that the system chooses for TCP
-/// can be taken for UDP.
+/// How many ports a node with QUIC tries if it may listen on any. The one that the system chooses
+/// for TCP may already be in use for UDP.
 pub const QUIC_PORT_TRIES: usize = 8;
 
 pub use crate::chain::limits::{BODIES_AT_START, MAX_MEMORY_PLOT};
 
-/// Bytes of an incomplete record or frame after which the node is told that they arrive: less than
-/// a full packet.
+/// How many bytes of an incomplete record or frame must arrive before the node is told about the
+/// progress: less than a full packet.
 #[cfg(feature = "tcp")]
 pub(crate) const REPORTED_PART: usize = 1 << 10;

@@ -15,7 +15,8 @@ use std::hash::{Hash, Hasher};
 use std::sync::{Arc, Mutex, Weak};
 use tokio::time::Instant;
 
-/// The conditions of what this node sends, by peer, for current and future connections.
+/// The link conditions that apply to what this node sends, by peer, for current and future
+/// connections.
 pub(super) struct LinkTable {
     seed: u64,
     node: NodeId,
@@ -26,10 +27,10 @@ pub(super) struct LinkTable {
 
 #[derive(Default)]
 struct Links {
-    /// Peers whose link is not clear.
+    /// The peers that have link conditions of their own.
     conditioned: SmallMap<NodeId, ConditionedLink>,
     connections: Vec<(NodeId, Weak<ConnectionHandle>)>,
-    /// The conditions for all other peers.
+    /// The link conditions for peers that have none of their own.
     general: LinkConditions,
 }
 
@@ -42,12 +43,14 @@ impl Links {
 #[derive(Default)]
 struct ConditionedLink {
     conditions: LinkConditions,
-    /// Connections made under these conditions.
+    /// The number of connections made while the link had conditions. It goes into each one's random
+    /// seed.
     connections: u64,
 }
 
 impl LinkTable {
-    /// Each direction of a link draws its losses from `seed` and both node ids.
+    /// Creates a table without any link conditions. Each direction of a link draws its losses from
+    /// `seed` and both node ids.
     pub(super) fn new(
         seed: u64,
         node: NodeId,
@@ -145,7 +148,8 @@ impl DelayQueue {
         }
     }
 
-    /// Whether frames can bypass the queue: the link is clear and nothing is in transit.
+    /// Returns whether frames can bypass the delay queue, because the link has no conditions and
+    /// nothing is in transit.
     pub(super) fn is_idle(&self) -> bool {
         self.queue.is_empty() && self.shaper.conditions.is_clear()
     }

@@ -25,9 +25,9 @@ pub(super) struct Accepted<S = TcpStream> {
     pub stream: S,
     /// The remote address. IPv4-mapped addresses are converted to IPv4.
     pub address: SocketAddr,
-    /// Held until the handshake is complete.
+    /// The connection's slot among the pending handshakes, held until its own is complete.
     pub pending_slot: PendingSlot,
-    /// Held until the connection ends.
+    /// The connection's slot in the limit per IP address, held until it ends.
     pub address_slot: AddressSlot,
 }
 
@@ -39,13 +39,13 @@ pub(super) fn bind(address: SocketAddr) -> Result<(TcpListener, SocketAddr), Sta
     Ok((listener, bound))
 }
 
-/// Where connections come from: a [`TcpListener`], or a test.
+/// A source of inbound connections: a [`TcpListener`], or a mock in tests.
 pub(super) trait Source: Send {
     type Stream: Send;
 
     fn accept(&mut self) -> impl Future<Output = io::Result<(Self::Stream, SocketAddr)>> + Send;
 
-    /// Closes a connection, after an optional refusal.
+    /// Closes an unwanted connection, after sending it the refusal if there is one.
     fn refuse(&mut self, stream: Self::Stream, refusal: Option<Refusal>);
 }
 
@@ -56,8 +56,9 @@ impl Source for TcpListener {
         TcpListener::accept(self).await
     }
 
-    /// Does not wait: the ten bytes fit into the buffer of a new socket. Reads what has arrived,
-    /// because closing with unread data would reset the connection and discard the refusal.
+    /// Sends the refusal and closes the connection, without waiting: the ten bytes fit into the
+    /// buffer of a new socket. It first reads what has arrived, because closing with unread data
+    /// would reset the connection and discard the refusal.
     fn refuse(&mut self, stream: TcpStream, refusal: Option<Refusal>) {
         let (Some(refusal), Ok(mut stream)) = (refusal, stream.into_std()) else { return };
         // If either fails, the connection closes without a refusal.
@@ -86,7 +87,7 @@ pub(super) async fn accept_connections<S: Source>(
     let pending = Arc::new(PendingInbound::new(pause));
     let mut retry = ACCEPT_RETRY.0;
     let start = Instant::now();
-    // When a failure is over, if there was one.
+    // When the listener counts as recovered from its last accept error, if there was one.
     let mut recovers: Option<Instant> = None;
     loop {
         if recovers.is_some_and(|at| at <= Instant::now()) {
@@ -149,14 +150,15 @@ pub(super) struct ConnectionFilter {
 #[derive(Default)]
 struct FilterState {
     admission: Admission,
-    /// Open inbound connections by [`host`].
+    /// The number of open inbound connections from each [`host`].
     connections: HashMap<IpAddr, usize>,
-    /// Connections that a full node accepts in order to name other nodes to them.
+    /// The rate limit on the connections that a full node accepts only to refer them to other
+    /// nodes.
     referrals: TokenBucket,
 }
 
 impl ConnectionFilter {
-    /// Applies to new connections only.
+    /// Sets the rules for admitting inbound connections. They apply to new connections only.
     pub(super) fn set_admission(&self, admission: Admission) {
         lock(&self.state).admission = admission;
     }

@@ -15,13 +15,13 @@ use std::sync::{Arc, OnceLock};
 use std::thread;
 use std::time::Duration;
 
-/// What to mine; `None` to stop mining.
+/// The miner's next job, or `None` to stop mining.
 pub(super) type Job = Option<Box<MiningJob>>;
 
-/// How to mine.
+/// The miner's settings: its number of threads and its plot.
 #[derive(Clone)]
 pub(super) struct MinerOptions {
-    /// Threads that search for proofs of work. They share the tries per second.
+    /// The number of threads that search for proofs of work. They share the tries per second.
     pub threads: NonZeroUsize,
     /// The miner's plot, for proofs of space. Default: one in memory with the entries that the job
     /// names, up to 100,000.
@@ -34,13 +34,14 @@ impl Default for MinerOptions {
     }
 }
 
-/// A job that the threads share.
+/// A mining job that the miner's threads share.
 struct Assignment {
     number: u64,
     job: Box<MiningJob>,
-    /// When the node gave it, and how long the node was paused before that.
+    /// When the node handed out the job, and how long it had been paused in total by then.
     given: (Time, Duration),
-    /// Those of the streams with proof of work. Built by the first thread that needs them.
+    /// The block templates of the streams with proof of work. The first thread that needs them
+    /// builds them.
     templates: OnceLock<Vec<Template>>,
 }
 
@@ -51,16 +52,17 @@ pub(super) struct Miner {
     threads: Vec<Sender<Option<Arc<Assignment>>>>,
     /// Number of the current job, or a higher one if there is none.
     current: Arc<AtomicU64>,
-    /// How often the job was set. `current` also counts each block that was found.
+    /// How many times a job was set. Unlike `current`, it doesn't count the blocks that were found.
     jobs: u64,
     /// How many blocks the node has received from the threads.
     received: u64,
-    /// How many they had found when the last job was withdrawn.
+    /// How many blocks the threads had found when a job was last withdrawn. Those that arrive
+    /// afterwards are discarded.
     withdrawn: u64,
 }
 
 impl Miner {
-    /// Starts the threads. They pass their results to `results`: one block for each job, and
+    /// Starts the mining threads. They pass their results to `results`: one block for each job, and
     /// whether the plot can be used.
     pub(super) fn start(
         options: &MinerOptions,
@@ -128,8 +130,8 @@ impl Miner {
     }
 }
 
-/// The rate of a job. A machine that is too slow makes up for the tries of a tenth of a second, and
-/// skips the others.
+/// Returns the token-bucket rate that limits a thread's hashing. A machine that is too slow makes
+/// up for the tries of a tenth of a second, and skips the others.
 fn rate(tries_per_second: u64) -> Rate {
     let burst = if tries_per_second == 0 { 0 } else { tries_per_second / 10 + 2 };
     Rate { burst, count: tries_per_second, per: Duration::from_secs(1) }
@@ -141,20 +143,21 @@ struct MinerThread<R> {
     results: R,
     jobs: Receiver<Option<Arc<Assignment>>>,
     current: Arc<AtomicU64>,
-    /// Each thread searches a part of its own.
+    /// The nonce at which this thread begins, so that each thread searches its own range.
     first_nonce: u64,
     thread: u64,
     threads: u64,
-    /// Only the first thread uses it, because one is enough for waiting.
+    /// The planner of the miner's turns in streams without proof of work. Only the first thread
+    /// uses it, because one is enough for waiting.
     planner: Planner,
-    /// The node's pauses that the planner knows of.
+    /// The node's total paused time that the planner has already accounted for.
     paused: Duration,
-    /// The stream that was mined last. They take turns, also when blocks are found faster than
-    /// that.
+    /// The position of the stream that was mined last. Streams are mined round-robin, even when
+    /// blocks are found faster than a round takes.
     stream: usize,
     /// Whether the plot could not be used for the last block.
     plot_fails: bool,
-    /// Tries a second of the last search.
+    /// The hash rate of the thread's last search, in tries per second.
     speed: u64,
 }
 
@@ -185,7 +188,7 @@ impl<R: Fn(Input)> MinerThread<R> {
         }
     }
 
-    /// Works on a job until a block is found or there is another job, which it returns.
+    /// Mines a job until a block is found or a new job arrives, and returns the next job, if any.
     fn mine(
         &mut self,
         assignment: &Assignment,
@@ -205,7 +208,7 @@ impl<R: Fn(Input)> MinerThread<R> {
             self.planner.start(job, given.since(Time(0)));
             turn = self.next_turn(job);
         }
-        // The first threads make the tries that remain.
+        // The first threads share the remainder of the division.
         let all = job.searches().map(|(_, rate)| rate).fold(0, u64::saturating_add);
         let rate = rate(all / self.threads + u64::from(self.thread < all % self.threads));
         if std::mem::replace(&mut self.speed, rate.count) != rate.count {
@@ -259,7 +262,8 @@ impl<R: Fn(Input)> MinerThread<R> {
         }
     }
 
-    /// The node has been paused for this long in all. Returns whether that is news.
+    /// Postpones the miner's turns by any new pauses, given the node's total paused time. Returns
+    /// whether there were any.
     fn note_pauses(&mut self, paused: Duration) -> bool {
         let new = paused.saturating_sub(self.paused);
         self.paused += new;
@@ -267,7 +271,8 @@ impl<R: Fn(Input)> MinerThread<R> {
         !new.is_zero()
     }
 
-    /// The first block for which this miner only has to wait, and when its turn comes.
+    /// Returns the miner's next turn in the streams without proof of work: its time in Unix
+    /// milliseconds, and the sealed block.
     fn next_turn(&mut self, job: &MiningJob) -> Option<(u64, Block)> {
         let (turn, error) = self.planner.turn(job);
         let error = error.map(|reason| format!("no block is mined with the plot: {reason}"));

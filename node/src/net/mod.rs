@@ -1,4 +1,5 @@
-//! Runs a node over TCP or QUIC: the tokio driver of the state machine in [`proto`](crate::proto).
+//! Networking: runs a node over TCP or QUIC, as the tokio driver of the state machine in
+//! [`proto`](crate::proto).
 //!
 //! [`Node`] is the handle to a running node, and [`NodeBuilder`] starts it. The driver passes
 //! inputs to the state machine and executes its outputs. It knows no rules of the protocol.
@@ -7,11 +8,13 @@
 //! |---|---|
 //! | `node`, `builder` | the public interface |
 //! | `driver`, `clock` | the node's task, and the tasks it spawns; its time |
-//! | `listener`, `pending_inbound` | accepts connections, and limits those whose handshake is not complete |
-//! | `carrier`, `shared_port`, `stream` | the sockets; dials from the listening port; the bytes of a connection |
+//! | `listener`, `pending_inbound` | accepts connections; limits pending handshakes |
+//! | `carrier`, `shared_port` | the sockets; dials from the listening port |
+//! | `stream` | the bytes of a connection |
 //! | `secure`, `quic` | transports: Noise, TLS or plain over TCP, and QUIC |
 //! | `websocket` | peers in web pages |
-//! | `connection`, `connection_handle`, `inbox` | one task per connection; what it shares with the node's task; backpressure |
+//! | `connection`, `connection_handle` | one task per connection; what it shares with the driver |
+//! | `inbox` | the queue from the connections to the driver, with backpressure |
 //! | `links` | link conditions: latency, loss, bandwidth |
 //! | `tap` | captures the frames of connections |
 //! | `pause_control` | pausing and killing a node |

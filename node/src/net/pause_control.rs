@@ -13,13 +13,13 @@ use tokio::time::{Instant, sleep_until};
 pub(super) enum RunMode {
     #[default]
     Running,
-    /// Nothing moves, as in a stopped process.
+    /// The node is paused: none of its tasks makes progress, as in a stopped process.
     Paused,
-    /// Ends without another step, as after `kill -9`. Final.
+    /// The node ends without another step, as after `kill -9`. This mode is final.
     Killed,
 }
 
-/// Shared by the tasks of a node.
+/// The switch that pauses, resumes or kills a node. All of the node's tasks share it.
 #[derive(Default)]
 pub(super) struct PauseControl {
     mode: watch::Sender<RunMode>,
@@ -29,13 +29,13 @@ pub(super) struct PauseControl {
 
 #[derive(Default)]
 struct PausedTime {
-    /// Total of all earlier pauses.
+    /// The total duration of the pauses that have ended.
     earlier: Duration,
-    /// Start of the current one.
+    /// When the current pause began, if the node is paused.
     since: Option<Instant>,
 }
 
-/// A deadline that pauses extend by their duration.
+/// A deadline that is extended by the time for which the node is paused.
 #[derive(Clone)]
 pub struct Deadline {
     control: Arc<PauseControl>,
@@ -101,7 +101,7 @@ impl PauseControl {
         Deadline { control: Arc::clone(self), due: Instant::now() + timeout, paused: self.paused() }
     }
 
-    /// Whether the node writes its frames one byte per second.
+    /// Sets whether the node writes its frames at one byte per second.
     pub(super) fn set_slow_writes(&self, on: bool) {
         self.slow_writes.store(on, Ordering::Relaxed);
     }
@@ -118,12 +118,12 @@ impl PausedTime {
 }
 
 impl Deadline {
-    /// When it passes, without further pauses.
+    /// Returns when the deadline passes, if the node isn't paused again.
     pub fn due(&self) -> Instant {
         self.due + lock(&self.control.paused).total().saturating_sub(self.paused)
     }
 
-    /// Waits until it has passed. Never ready while the node is suspended.
+    /// Waits until the deadline has passed. Never ready while the node is suspended.
     pub async fn passed(&self) {
         loop {
             self.control.running().await;

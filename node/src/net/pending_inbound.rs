@@ -18,16 +18,17 @@ use tokio::time::Instant;
 
 struct Pending {
     host: IpAddr,
-    /// Safe from eviction until then.
+    /// The end of the grace period, during which the connection is safe from eviction.
     grace: Deadline,
     evicted: Arc<Notify>,
-    /// Set after the transport's handshake.
+    /// The handle that closes the connection on eviction. It is set after the transport's
+    /// handshake.
     handle: Option<Arc<ConnectionHandle>>,
 }
 
 #[derive(Default)]
 struct PendingConnections {
-    /// In the order of arrival.
+    /// The connections whose handshake is pending, in the order of their arrival.
     pending: SmallMap<u64, Pending>,
     next_id: u64,
 }

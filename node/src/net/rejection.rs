@@ -8,13 +8,14 @@ use std::net::IpAddr;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Rejection {
     Banned,
-    /// Its IP address has this many connections already.
+    /// The dialer's IP address has already reached its limit of this many connections.
     PerAddress(usize),
     Full,
 }
 
 impl Rejection {
-    /// What the other side is told. Whoever may be attacking the node learns nothing.
+    /// Returns the refusal to send to the rejected dialer, if any. Whoever may be attacking the
+    /// node learns nothing.
     pub(super) const fn answer(self) -> Option<Refusal> {
         match self {
             Self::Full => Some(Refusal::Full),
@@ -23,7 +24,8 @@ impl Rejection {
     }
 }
 
-/// Names each reason at most once a minute, because anyone can cause any number of refusals.
+/// Logs rejected connections, each reason at most once a minute, because anyone can cause any
+/// number of them.
 #[derive(Default)]
 pub(super) struct RejectionLog {
     banned: LogThrottle,
@@ -32,8 +34,8 @@ pub(super) struct RejectionLog {
 }
 
 impl RejectionLog {
-    /// Only the limit per address is worth a warning: honest nodes behind one router reach it, and
-    /// get no answer.
+    /// Logs a rejected connection. Only the limit per address gets a warning, because honest nodes
+    /// behind one router reach it, and get no answer.
     pub(super) fn report(
         &mut self,
         rejection: Rejection,

@@ -17,8 +17,8 @@ pub(super) fn share(listener: &TcpListener) {
     let _ = socket2::SockRef::from(listener).set_reuse_port(true);
 }
 
-/// Connects from the port of `listening`. `None`: the system does not allow that, or these two
-/// ports are connected already.
+/// Connects to `address` from the port of `listening`. Returns `None` if the system does not allow
+/// that, or if these two ports are connected already.
 pub(super) async fn connect(
     listening: SocketAddr,
     address: SocketAddr,

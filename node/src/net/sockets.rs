@@ -5,13 +5,14 @@ use socket2::{Domain, Socket, Type};
 use std::io;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, TcpListener, UdpSocket};
 
-/// Connections that wait to be accepted. Systems lower it to their own limit.
+/// The listen backlog: how many connections may wait to be accepted. Systems lower it to their own
+/// limit.
 const BACKLOG: i32 = 1_024;
 
-/// Listens for TCP connections, without blocking.
+/// Binds a non-blocking TCP listener to an address.
 ///
 /// # Errors
-/// Those of the system, as for a port that is in use.
+/// Returns the system's error, for example for a port that is in use.
 pub fn bind_tcp(address: SocketAddr) -> io::Result<TcpListener> {
     if !cfg!(target_os = "linux") {
         check_overlap(address, &|other| bind(other, Type::STREAM).map(drop))?;

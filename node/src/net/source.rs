@@ -11,7 +11,8 @@ use if_addrs::IfAddr;
 use std::io;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, UdpSocket};
 
-/// The only IP address on which the node listens, if a dial of `address` should come from it.
+/// Returns the IP address on which the node listens, if that is a specific one and a dial of
+/// `address` should come from it.
 pub(super) fn own_source(listening: Option<SocketAddr>, address: SocketAddr) -> Option<IpAddr> {
     let own = listening?.ip();
     let is_link_local = matches!(own, IpAddr::V6(own) if own.is_unicast_link_local());
@@ -24,7 +25,8 @@ pub(super) fn own_source(listening: Option<SocketAddr>, address: SocketAddr) -> 
     (own.is_loopback() || is_on_route(own, address)).then_some(own)
 }
 
-/// The local IP address that lets the system choose the route to an address.
+/// Returns the wildcard or loopback address to bind to, so that the system chooses the route to
+/// `address`.
 pub(super) fn any_source(address: SocketAddr) -> IpAddr {
     match (address.is_ipv4(), address.ip().is_loopback()) {
         (true, true) => Ipv4Addr::LOCALHOST.into(),

@@ -15,7 +15,7 @@ pub(super) type Confirmation = Box<dyn FnOnce(bool) + Send>;
 
 pub(super) enum StoreRequest {
     Store(Box<Batch>),
-    /// Answered by [`Input::Loaded`].
+    /// Loads blocks for the state machine, and is answered by [`Input::Loaded`].
     Load(u64, Vec<BlockId>),
     /// Loads one block for a query of the handle.
     Read(BlockId, oneshot::Sender<Option<Arc<Block>>>),
@@ -24,25 +24,27 @@ pub(super) enum StoreRequest {
     Confirm(Confirmation),
 }
 
-/// Where a node keeps its data.
+/// The storage of a node: its block store, its address file, and its data directory.
 pub(super) struct Storage {
     pub store: Box<dyn Store>,
     pub addresses: Option<AddressFile>,
-    /// Locked for as long as the store is open.
+    /// The node's data directory, which stays locked for as long as the store is open.
     pub directory: Option<DataDirectory>,
 }
 
-/// Commits what is queued and ends when this is dropped.
+/// The handle to the thread that owns the store. When it is dropped, the thread commits what is
+/// queued and ends.
 pub(super) struct StoreThread {
     requests: Sender<StoreRequest>,
     abandoned: Arc<AtomicBool>,
     finished: oneshot::Receiver<Result<(), StopError>>,
-    /// Whether it has been sent the headers before a snapshot.
+    /// Whether the store was sent the headers before a snapshot, whose commit needs a longer
+    /// timeout at shutdown.
     has_snapshot: AtomicBool,
 }
 
 impl StoreThread {
-    /// Starts the thread. It passes its results to `results`.
+    /// Starts the store's thread, which passes its results to `results`.
     pub(super) fn start(
         storage: Storage,
         results: impl Fn(Input) + Send + 'static,
@@ -100,7 +102,7 @@ impl StoreThread {
 #[derive(Default)]
 struct Queue {
     batches: WriteQueue,
-    /// The error of the last attempt, if nothing was added since.
+    /// The error of the last commit, unless a batch was queued since.
     error: Option<String>,
 }
 

@@ -13,11 +13,11 @@ use tokio::net::TcpStream;
 
 /// A connection to a peer.
 pub enum Stream {
-    /// TCP.
+    /// A plain TCP connection.
     Tcp(TcpStream),
     /// A WebSocket, from a web page.
     WebSocket(Box<WebSocket<TcpStream>>),
-    /// QUIC.
+    /// The stream of a QUIC connection.
     #[cfg(feature = "quic")]
     Quic(Box<QuicStream>),
 }
@@ -35,7 +35,7 @@ macro_rules! with_inner {
 }
 
 impl Stream {
-    /// Accepts a WebSocket if the dialer requests one.
+    /// Wraps an inbound TCP connection, and upgrades it to a WebSocket if the dialer requests one.
     ///
     /// # Errors
     /// The request was refused, with a reason for people who open the address in a browser.

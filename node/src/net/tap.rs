@@ -24,12 +24,12 @@ impl SharedCapture {
         }
     }
 
-    /// See [`Capture::read`].
+    /// Returns the captured entries that match the query; see [`Capture::read`].
     pub fn read(&self, query: Query) -> Vec<Entry> {
         lock(&self.capture).read(self.clock.now(), query)
     }
 
-    /// See [`Capture::release`].
+    /// Stops capturing a peer that only a query has asked for; see [`Capture::release`].
     pub fn release(&self, peer: NodeId) {
         lock(&self.capture).release(peer);
     }
@@ -51,20 +51,20 @@ impl SharedCapture {
 pub(super) struct Tap {
     shared: SharedCapture,
     connection: ConnectionId,
-    /// One for each frame that waits in the inbox.
+    /// The captured copies of the received frames that still wait in the inbox, oldest first.
     arrived: Mutex<VecDeque<Frame>>,
 }
 
 impl Tap {
-    /// A frame has left the outbox.
+    /// Captures a frame that has left the outbox.
     pub(super) fn on_sent(&self, frame: impl FnOnce() -> Frame) {
         let now = self.shared.clock.now();
         lock(&self.shared.capture).add_frame(now, self.connection, frame);
     }
 
-    /// A frame has arrived. It enters the capture only when the node handles it, so that its
-    /// consequences follow it directly, and so that a flood cannot push out the frame that got the
-    /// peer banned.
+    /// Keeps a copy of a frame that has arrived. It enters the capture only when the node handles
+    /// it, so that its consequences follow it directly, and so that a flood cannot push out the
+    /// frame that got the peer banned.
     pub(super) fn on_arrived(&self, raw: RawFrame<'_>, is_chunked: bool) {
         let frame = match raw {
             RawFrame::Whole { code, payload } => Frame::from_wire(Way::Received, code, payload),
@@ -74,7 +74,7 @@ impl Tap {
         lock(&self.arrived).push_back(Frame { is_chunked, ..frame });
     }
 
-    /// The node is about to handle the oldest frame that has arrived.
+    /// Moves the oldest received frame into the capture, just before the node handles it.
     pub(super) fn on_handled(&self, now: Time) {
         let Some(frame) = lock(&self.arrived).pop_front() else { return };
         lock(&self.shared.capture).add_frame(now, self.connection, || frame);

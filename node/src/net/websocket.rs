@@ -26,7 +26,7 @@ const BINARY: u8 = 2;
 const CLOSE: u8 = 8;
 const PING: u8 = 9;
 const PONG: u8 = 10;
-/// Marks the last frame of a message.
+/// The FIN bit of a WebSocket frame, which marks the last frame of a message.
 const LAST: u8 = 0x80;
 /// Longest header of a frame from a client: two bytes, the length and the mask.
 const HEADER: usize = 2 + 8 + 4;
@@ -54,22 +54,22 @@ impl Socket for WebSocket<TcpStream> {
 /// The server's end of a WebSocket, as a stream of bytes.
 pub struct WebSocket<S> {
     stream: BufReader<S>,
-    /// The beginning of a header.
+    /// The bytes of the next frame's header that have arrived so far.
     header: Vec<u8>,
     /// The frame that is being received.
     incoming: Incoming,
-    /// What has arrived of the content of a control frame.
+    /// The payload of the incoming control frame, as far as it has arrived.
     control: Vec<u8>,
-    /// A control frame that waits for the end of the frame that is being sent. Only the last ping
-    /// needs an answer.
+    /// The opcode and payload of a control frame that waits for the end of the frame that is being
+    /// sent. Only the last ping needs an answer.
     reply: Option<(u8, Vec<u8>)>,
     /// Headers and control frames that are sent before the next content.
     unsent: Vec<u8>,
-    /// How much of the frame that is being sent is missing.
+    /// The number of payload bytes of the current outgoing frame that are still to be sent.
     outgoing: usize,
-    /// A closing frame was sent, and nothing may follow it.
+    /// Whether a closing frame was sent, which nothing may follow.
     is_closing: bool,
-    /// One has arrived.
+    /// Whether a closing frame has arrived from the client.
     is_closed: bool,
 }
 
@@ -105,7 +105,7 @@ impl Incoming {
         Ok(Self { opcode, missing, mask: *mask })
     }
 
-    /// Decodes the next bytes of the content.
+    /// Unmasks the next bytes of the frame's payload in place.
     fn unmask(&mut self, content: &mut [u8]) {
         content.iter_mut().zip(self.mask.iter().cycle()).for_each(|(byte, mask)| *byte ^= mask);
         self.mask.rotate_left(content.len() % 4);
@@ -113,7 +113,7 @@ impl Incoming {
     }
 }
 
-/// The length of a header of which some bytes are known.
+/// Returns the full length of a WebSocket frame header, as far as its `known` first bytes tell.
 fn header_length(known: &[u8]) -> usize {
     match known.get(1).map(|second| second & 0x7f) {
         None => 2,
@@ -128,11 +128,11 @@ fn malformed() -> io::Error {
 }
 
 impl<S: AsyncRead + AsyncWrite + Unpin> WebSocket<S> {
-    /// Answers the request of a client. A page must come from the host that it connects to, or from
-    /// a `trusted` origin.
+    /// Performs the server's side of the WebSocket handshake. A page must come from the host that
+    /// it connects to, or from a `trusted` origin.
     ///
     /// # Errors
-    /// It was refused.
+    /// The client's request was refused.
     pub async fn accept(stream: S, trusted: &[String]) -> io::Result<Self> {
         let mut stream = BufReader::new(stream);
         let (status, error) = match answer(&read_request(&mut stream).await?, trusted) {
@@ -191,7 +191,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> WebSocket<S> {
         }
     }
 
-    /// Reads the content of a frame that is not for the reader.
+    /// Reads more of the payload of a control frame, which the stream's reader never sees.
     fn poll_control(&mut self, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
         let mut content = [0; CONTROL as usize];
         let mut buf = ReadBuf::new(&mut content[..self.incoming.missing as usize]);
@@ -238,7 +238,8 @@ impl<S: AsyncRead + AsyncWrite + Unpin> WebSocket<S> {
         }
     }
 
-    /// Sends what is unsent, then some of the content. Returns how much of the content was sent.
+    /// Sends the pending headers and control frames, and then some of `content`. Returns how many
+    /// bytes of `content` were sent.
     fn poll_send(&mut self, cx: &mut Context<'_>, content: &[u8]) -> Poll<io::Result<usize>> {
         loop {
             let parts = [IoSlice::new(&self.unsent), IoSlice::new(content)];
@@ -289,8 +290,8 @@ impl<S: AsyncRead + AsyncWrite + Unpin> AsyncRead for WebSocket<S> {
 }
 
 impl<S: AsyncRead + AsyncWrite + Unpin> AsyncWrite for WebSocket<S> {
-    /// The caller continues with the same bytes if not all were accepted, so a frame can begin
-    /// before all of it is sent.
+    /// Writes `buf` as a binary frame. The caller continues with the same bytes if not all were
+    /// accepted, so a frame can begin before all of it is sent.
     fn poll_write(
         self: Pin<&mut Self>,
         cx: &mut Context<'_>,
@@ -362,7 +363,8 @@ async fn read_request(stream: &mut (impl AsyncBufRead + Unpin)) -> io::Result<Ve
     Ok(request)
 }
 
-/// The answer that opens the WebSocket, or a status and the reason why there is none.
+/// Returns the HTTP response that upgrades a request to a WebSocket, or else the status and the
+/// reason for refusing it.
 fn answer(request: &[u8], trusted: &[String]) -> Result<String, (&'static str, &'static str)> {
     const NO_PAGE: (&str, &str) = (
         "400 Bad Request",

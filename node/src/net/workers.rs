@@ -28,13 +28,14 @@ pub struct Workers {
     results: Arc<Results>,
 }
 
-/// What the nodes of a pool share.
+/// The state that the nodes of a worker pool share, above all its caches of verdicts and
+/// signatures.
 struct Results {
     threads: usize,
-    /// Why threads are missing.
+    /// The error that kept some of the pool's threads from starting, if any.
     start_error: Option<String>,
     verdicts: Mutex<Verdicts>,
-    /// Checked transfers with a valid signature, by signature.
+    /// The cache of transfers whose signatures were found valid, by signature.
     signatures: Mutex<RecentMap<[u8; 64], Transfer>>,
 }
 
@@ -47,7 +48,7 @@ struct Verdicts {
 }
 
 enum Slot {
-    /// In validation. These wait for the verdict.
+    /// A block whose validation is running, with the callbacks that wait for its verdict.
     Running(Arc<Block>, Vec<Reply>),
     Done(Arc<Verdict>),
 }
@@ -84,7 +85,7 @@ impl Workers {
         Self::new(thread::available_parallelism().map_or(1, usize::from))
     }
 
-    /// Why threads are missing, if they are.
+    /// Returns the error that kept some of the pool's threads from starting, if any.
     pub(super) fn start_error(&self) -> Option<String> {
         self.results.start_error.clone()
     }
@@ -263,8 +264,8 @@ fn validate(job: &ValidationJob) -> Arc<Verdict> {
     }))
 }
 
-/// Runs a check that should not panic. If it does, it is repeated once. `None` after the second
-/// panic, so that the caller gets an answer and no peer is penalized.
+/// Runs a check that should not panic, and retries it once if it does. Returns `None` after a
+/// second panic, so that the caller gets an answer and no peer is penalized.
 fn attempt<T>(work: impl Fn() -> T) -> Option<T> {
     for _ in 0..2 {
         let done = catch_panic(&work);

@@ -3,8 +3,8 @@
 
 use crate::proto::Time;
 
-/// A complete binary tree in an array. The second half has the times of the nodes, and each other
-/// place the earlier of its children.
+/// A tournament tree of the time of each node's next event. It is a complete binary tree in an
+/// array: the second half has the nodes' times, and every other entry the earlier of its children.
 pub(super) struct Agenda {
     tree: Vec<Time>,
 }
@@ -18,7 +18,7 @@ impl Default for Agenda {
 }
 
 impl Agenda {
-    /// An agenda with these times, by index.
+    /// Builds the tree from the time of each node's next event, in the order of the nodes' indexes.
     pub(super) fn new(times: impl ExactSizeIterator<Item = Time>) -> Self {
         let leaves = times.len().next_power_of_two();
         let mut tree = vec![Time::MAX; leaves];
@@ -30,17 +30,17 @@ impl Agenda {
         Self { tree }
     }
 
-    /// The times by index, followed by any number of [`Time::MAX`].
+    /// Returns the time of each node's next event by index, padded with [`Time::MAX`].
     pub(super) fn times(&self) -> &[Time] {
         &self.tree[self.tree.len() / 2..]
     }
 
-    /// The earliest time; [`Time::MAX`] if nothing is due.
+    /// Returns the time of the earliest event of any node, or [`Time::MAX`] if nothing is due.
     pub(super) fn first(&self) -> Time {
         self.tree[ROOT]
     }
 
-    /// The lowest index whose time is before `end`.
+    /// Returns the lowest index of a node that has an event before `end`.
     pub(super) fn before(&self, end: Time) -> Option<usize> {
         let leaves = self.times().len();
         let mut place = (self.first() < end).then_some(ROOT)?;

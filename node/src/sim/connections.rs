@@ -22,11 +22,12 @@ const UPLOAD_NOTICE: Duration = Duration::from_secs(1);
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Phase {
-    /// A listener's end that is not encrypted yet, with the port that the dial came from.
+    /// The listener's end of a connection whose handshake is not complete, with the port that the
+    /// dial came from.
     Handshake { port: u16 },
-    /// The node got `Connected`, and not yet `Disconnected`.
+    /// The connection is open: the node got `Connected`, and not yet `Disconnected`.
     Open,
-    /// Closed by the node, or the node was killed. Messages may still wait.
+    /// The node has closed the connection, or was killed. Messages may still be waiting to be sent.
     Closed,
 }
 
@@ -38,7 +39,8 @@ pub(super) struct ConnectionEnd {
     pub(super) link: SimLink,
 }
 
-/// The other end of a connection. The dialer's end has an even number, the listener's the next one.
+/// Returns the id of a connection's other end. The dialer's end has an even number, and the
+/// listener's the next one.
 pub(super) fn other(connection: ConnectionId) -> ConnectionId {
     ConnectionId(connection.0 ^ 1)
 }
@@ -101,8 +103,8 @@ impl Host {
         Ok(())
     }
 
-    /// Sends a message beside the stream of an open connection. Returns how many copies arrive, and
-    /// whether the link is cut.
+    /// Sends a message as a datagram, outside the ordered stream of an open connection. Returns how
+    /// many copies arrive, and whether the link is cut.
     pub(super) fn send_datagram(
         &mut self,
         id: ConnectionId,
@@ -173,7 +175,7 @@ impl Host {
         }
     }
 
-    /// The link to a peer may be free for the next message.
+    /// Handles the event that a link may be free again, by sending its next messages.
     pub(super) fn on_link_free(&mut self, id: ConnectionId, cx: &mut Context<'_>) {
         if self
             .connections
@@ -184,12 +186,14 @@ impl Host {
         }
     }
 
-    /// Whether more waits for the peer than the link can send soon.
+    /// Returns whether the connection is congested: more is queued for the peer than the link can
+    /// send soon.
     pub(super) fn is_backed_up(&self, id: ConnectionId) -> bool {
         self.connections.get(&id).is_some_and(|connection| connection.link.is_backed_up())
     }
 
-    /// New events about the link of a connection; see [`SimLink::take_events`].
+    /// Returns the events about changes in a connection's outbox and packet loss; see
+    /// [`SimLink::take_events`].
     pub(super) fn take_events(
         &mut self,
         id: ConnectionId,
@@ -202,7 +206,8 @@ impl Host {
             .flatten()
     }
 
-    /// Payload reaches the node, or the line with limited bandwidth before it.
+    /// Handles a payload that reaches the host: queues it on the downlink if that has a bandwidth
+    /// limit, and otherwise returns the resulting input.
     pub(super) fn on_arrival(
         &mut self,
         id: ConnectionId,
@@ -219,7 +224,8 @@ impl Host {
         None
     }
 
-    /// A chunk has come through the line.
+    /// Delivers the chunk that has just passed the bandwidth-limited downlink, and starts the next
+    /// one.
     pub(super) fn on_downlink_free(&mut self, cx: &mut Context<'_>) -> Option<Input> {
         let (arrived, next) = self.downlink.as_mut()?.complete(cx.now);
         if let Some(time) = next {
@@ -229,7 +235,7 @@ impl Host {
         self.on_payload(id, payload, cx)
     }
 
-    /// Payload arrives. Returns the resulting input, if the connection still exists.
+    /// Turns an arriving payload into an input for the node, if the connection still exists.
     fn on_payload(
         &mut self,
         id: ConnectionId,
@@ -293,8 +299,8 @@ impl Host {
         });
     }
 
-    /// Closes this end. The peer learns of it after all waiting messages (`flush`), or immediately.
-    /// Returns whether the connection was open.
+    /// Closes this end of a connection. With `flush`, the peer learns of it after all waiting
+    /// messages, and otherwise immediately. Returns whether the connection was open.
     pub(super) fn close(
         &mut self,
         id: ConnectionId,
@@ -312,7 +318,7 @@ impl Host {
         phase == Phase::Open
     }
 
-    /// The operating system of a killed process resets its connections.
+    /// Resets all of the host's connections, as the operating system does when a process is killed.
     pub(super) fn reset_connections(&mut self, cx: &mut Context<'_>) {
         let connections: Vec<_> = self.connections.keys().copied().collect();
         for id in connections {
@@ -320,8 +326,8 @@ impl Host {
         }
     }
 
-    /// The conditions of links to one node, or to all, have changed. Messages that waited on a cut
-    /// link are sent.
+    /// Applies changed conditions to the links to one node, or to all. Messages that waited on a
+    /// cut link are sent.
     pub(super) fn update_links(&mut self, to: Option<usize>, cx: &mut Context<'_>) {
         let connections = self
             .connections
@@ -336,12 +342,13 @@ impl Host {
         }
     }
 
-    /// The limit for all peers together.
+    /// Returns the rate limiter that all peers share, if the node's total bandwidth is limited.
     fn total(&self) -> Option<&Pacer> {
         self.uplink.as_deref().filter(|total| total.is_limited())
     }
 
-    /// Something was sent to a peer.
+    /// Records that a payload was sent. With sequential uploads, a long message holds its lane from
+    /// its first chunk to its last.
     pub(super) fn on_upload(&mut self, id: ConnectionId, payload: &Payload) {
         if !self.sequential_uploads {
             return;
@@ -355,8 +362,7 @@ impl Host {
         }
     }
 
-    /// If the last upload of a lane is over, the next one is that which has waited for the longest
-    /// time.
+    /// Starts the longest-waiting upload in each lane whose last upload is over.
     pub(super) fn start_next_uploads(&mut self, cx: &mut Context<'_>) {
         // A link that starts its upload in one lane may finish one in the other.
         while self.sequential_uploads
@@ -366,8 +372,8 @@ impl Host {
         }
     }
 
-    /// Gives a lane to the next connection and returns that, unless the current upload goes on or
-    /// none waits.
+    /// Gives a lane to the connection whose upload has waited longest, and returns that connection.
+    /// Returns `None` if the current upload goes on, or none waits.
     fn pass_on_lane(&mut self, lane: Lane) -> Option<ConnectionId> {
         let total = self.total();
         let transfer = |connection: &ConnectionEnd| connection.link.waiting_transfer(lane, total);
@@ -383,8 +389,8 @@ impl Host {
         next
     }
 
-    /// During an upload, the peers that wait for theirs learn now and then that the node is busy,
-    /// and not silent.
+    /// Sends a periodic keepalive to the peers that wait for their turn to receive an upload, so
+    /// that they see the node as busy rather than silent.
     fn notify_waiting(&mut self, cx: &mut Context<'_>) {
         if self.uploading.iter().all(Option::is_none) || cx.now.since(self.notified) < UPLOAD_NOTICE
         {

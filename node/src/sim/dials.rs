@@ -10,15 +10,15 @@ use crate::proto::{ConnectionId, DialError, Direction, DisconnectReason, Input, 
 use crate::util::derived_seed;
 use std::net::SocketAddr;
 
-/// Latencies until the dialer's end is encrypted: one round trip for TCP, one for the first two
-/// messages of Noise XX.
+/// The number of one-way trips until the dialer's end is encrypted: a round trip for TCP, and one
+/// for the first two messages of Noise XX.
 const DIALER_TRIPS: u32 = 4;
 
 /// A dial without an answer yet.
 #[derive(Clone, Copy)]
 pub(super) struct Dial {
     pub(super) address: SocketAddr,
-    /// The port that the other end sees.
+    /// The source port of the dial, as the other end sees it.
     source_port: u16,
     /// The role of this node in the handshake. It is inbound only at one end of hole punching.
     direction: Direction,
@@ -34,7 +34,8 @@ pub(super) struct Syn {
 }
 
 impl Host {
-    /// Dials from any port, or with `from_listener` from the listening port and in that role.
+    /// Dials an address from an ephemeral port. If `from_listener` is set, the dial comes from the
+    /// listening port, and the node takes that role in the handshake.
     pub(super) fn dial(
         &mut self,
         address: SocketAddr,
@@ -81,7 +82,7 @@ impl Host {
         }
     }
 
-    /// Answers a dial.
+    /// Handles the first packet of an inbound dial: accepts it, refuses it, or lets it time out.
     pub(super) fn on_dialed(&mut self, connection: ConnectionId, syn: Syn, cx: &mut Context<'_>) {
         let from = syn.from;
         let is_filtered = match cx.world.router(self.index) {
@@ -116,9 +117,9 @@ impl Host {
         );
     }
 
-    /// Whether a dial comes through this node's router and becomes a connection. That takes a dial
-    /// in the opposite direction, between the same ports. Of the two, the initiator's stands for
-    /// the connection.
+    /// Returns whether a dial passes this node's NAT router and becomes a connection. That takes a
+    /// dial in the opposite direction, between the same ports. Of the two, the initiator's stands
+    /// for the connection.
     fn passes_router(&mut self, syn: Syn, cx: &mut Context<'_>) -> bool {
         let source = SocketAddr::new(cx.world.address_of(syn.from).ip(), syn.source_port);
         let opposite = self
@@ -139,8 +140,8 @@ impl Host {
         false
     }
 
-    /// The dialer's end is encrypted. The listener's end follows when the last message of the
-    /// handshake arrives.
+    /// Opens the dialer's end of a connection once the listener has answered. The listener's end
+    /// follows when the last message of the handshake arrives.
     pub(super) fn on_accepted(
         &mut self,
         connection: ConnectionId,

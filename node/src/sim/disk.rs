@@ -15,7 +15,7 @@ use std::time::Duration;
 pub(super) struct Disk {
     pub(super) is_full: bool,
     pub(super) latency: Duration,
-    /// What the store hasn't taken yet.
+    /// The queued changes that the store hasn't committed yet.
     pub(super) unstored: WriteQueue,
     waiting: Vec<DiskRequest>,
 }
@@ -28,7 +28,7 @@ pub(super) enum DiskRequest {
 }
 
 impl Disk {
-    /// The node's process has ended.
+    /// Discards the pending reads and writes, because the node's process has ended.
     pub(super) fn discard_requests(&mut self) {
         self.unstored = WriteQueue::default();
         self.waiting.clear();

@@ -1,14 +1,15 @@
-//! The line on which a node receives: all its peers share the bandwidth.
+//! A node's downlink: the incoming bandwidth that all its peers share.
 
 use super::link::Payload;
 use crate::proto::{ConnectionId, Outbox, Pacer, Time};
 use crate::small_map::SmallMap;
 use std::time::Duration;
 
-/// The payload of one connection that is not through yet.
+/// The data from one connection that has yet to pass the receiver's downlink.
 #[derive(Default)]
 struct Backlog {
-    /// Has no limits, because the payload has left its sender and must not be lost.
+    /// The payloads that wait for the downlink. The queue has no limits, because they have left
+    /// their sender and must not be lost.
     queue: Outbox<Payload>,
     /// The end of the connection, which follows everything else.
     end: Option<Payload>,
@@ -19,31 +20,32 @@ impl Backlog {
         self.queue.is_empty() && self.end.is_none()
     }
 
-    /// Takes at most `limit` bytes. Returns what arrives with them, and their number.
+    /// Takes at most `limit` bytes from the queue. Returns the payload that arrives with them, and
+    /// the number of bytes.
     fn pop(&mut self, limit: usize) -> Option<(Payload, usize)> {
         let Some(chunk) = self.queue.pop(limit) else { return Some((self.end.take()?, 0)) };
         let bytes = chunk.range.len();
 
-        // The line may have split a chunk of the sender further.
+        // The downlink may have split a chunk of the sender further.
         let is_part = !chunk.is_last || matches!(chunk.message, Payload::Chunk { .. });
         let payload = if is_part { Payload::chunk(bytes, chunk.priority) } else { chunk.message };
         Some((payload, bytes))
     }
 }
 
-/// What arrives over a line with limited bandwidth. The connections take turns, a chunk at a time.
+/// A node's incoming link with limited bandwidth. The connections take turns, a chunk at a time.
 ///
-/// With TCP, what has no room on the line waits at its sender, whose outbox decides the order. Here
-/// it waits in the same order.
+/// With TCP, data that has no room on the link waits at its sender, whose outbox decides the order.
+/// Here it waits in the same order.
 pub(super) struct Downlink {
-    /// Bytes per second.
+    /// The downlink's bandwidth in bytes per second.
     bandwidth: u64,
-    /// What waits, by connection. No backlog is empty.
+    /// The data that waits for the downlink, by connection. No backlog is empty.
     waiting: SmallMap<ConnectionId, Backlog>,
-    /// What arrives when the chunk that uses the line is through.
+    /// The connection and payload of the chunk that is passing the downlink.
     current: Option<(ConnectionId, Payload)>,
-    /// What rounding the time of the last chunk to microseconds left over, so that the errors do
-    /// not add up.
+    /// The remainder from rounding the last chunk's time to microseconds, which is carried over so
+    /// that the errors do not add up.
     remainder: u64,
 }
 
@@ -52,7 +54,8 @@ impl Downlink {
         Self { bandwidth: bandwidth.max(1), waiting: SmallMap::new(), current: None, remainder: 0 }
     }
 
-    /// Payload reaches the line. Returns when the next chunk is through, if the line was free.
+    /// Queues a payload that reaches the downlink. If the downlink was idle, returns when the first
+    /// chunk will have passed.
     pub(super) fn push(&mut self, id: ConnectionId, payload: Payload, now: Time) -> Option<Time> {
         let backlog = self.waiting.get_or_default(id);
         if matches!(payload, Payload::End(_)) {
@@ -66,8 +69,8 @@ impl Downlink {
         if self.current.is_some() { None } else { self.start_after(id, now) }
     }
 
-    /// The current chunk is through. Returns it, or the payload that it completes, and when the
-    /// next one is through.
+    /// Finishes the current chunk. Returns it, or the payload that it completes, and when the next
+    /// chunk will have passed.
     pub(super) fn complete(
         &mut self,
         now: Time,
@@ -76,7 +79,8 @@ impl Downlink {
         (Some((id, arrived)), self.start_after(id, now))
     }
 
-    /// A connection was closed. What its peer still sends ends soon, and is not received.
+    /// Discards the queued data of a connection that was closed. What its peer still sends ends
+    /// soon, and is not received.
     pub(super) fn remove(&mut self, id: ConnectionId) {
         if let Some(backlog) = self.waiting.get_mut(&id) {
             backlog.queue = Outbox::new();
@@ -86,7 +90,8 @@ impl Downlink {
         }
     }
 
-    /// The turn passes to the next connection after this one.
+    /// Starts a chunk of the connection that follows `last` in round-robin order, and returns when
+    /// it will have passed.
     fn start_after(&mut self, last: ConnectionId, now: Time) -> Option<Time> {
         let mut following =
             self.waiting.iter().skip_while(|(id, _)| **id <= last).chain(&self.waiting);

@@ -22,7 +22,8 @@ use crate::util::{FixedHasher, derived_seed};
 use std::hash::Hash;
 use std::sync::Arc;
 
-/// What a node needs to process an event.
+/// The context in which a simulated node processes an event: the time, the shared world, and its
+/// thread's worker and mailbox.
 pub(super) struct Context<'a> {
     pub(super) now: Time,
     pub(super) world: &'a World,
@@ -33,14 +34,14 @@ pub(super) struct Context<'a> {
 pub(super) struct Host {
     pub(super) index: usize,
     pub(super) node: Option<Box<dyn NodeBehavior>>,
-    /// Wraps the node to make it misbehave.
+    /// The function that wraps the node to make it misbehave, if any.
     pub(super) wrap: Option<BehaviorWrapper>,
     pub(super) store: Box<dyn Store>,
     pub(super) disk: Disk,
     /// The saved address book, which survives restarts.
     pub(super) addresses: Option<Box<SavedAddresses>>,
-    /// Boxed like other large fields that are rarely used, so that the others share few cache
-    /// lines.
+    /// The node's configuration. It is boxed like other large fields that are rarely used, so that
+    /// the rest share few cache lines.
     pub(super) config: Box<Config>,
     keys: Box<KeyPair>,
     starts: u64,
@@ -51,15 +52,16 @@ pub(super) struct Host {
     pub(super) connections: SmallMap<ConnectionId, ConnectionEnd>,
     pub(super) connection_numbers: Numbers,
     pub(super) dials: SmallMap<ConnectionId, Dial>,
-    /// The bandwidth for all peers; `None` if there is no limit, not even for one peer.
+    /// The rate limiter for what the node sends to all peers together, or `None` if there is no
+    /// limit, not even per peer.
     pub(super) uplink: Option<Box<Pacer>>,
-    /// The line on which the node receives, if its bandwidth is limited.
+    /// The node's incoming link, if its bandwidth is limited.
     pub(super) downlink: Option<Box<Downlink>>,
-    /// Long messages are sent to one peer after the other.
+    /// Whether long messages are sent to one peer after the other, rather than to all at once.
     pub(super) sequential_uploads: bool,
-    /// The connection with the current upload of each lane.
+    /// For each lane of sequential uploads, the connection that is using it.
     pub(super) uploading: Lanes<Option<ConnectionId>>,
-    /// When the peers that wait for theirs were last notified.
+    /// When the peers that wait for an upload were last sent a keepalive.
     pub(super) notified: Time,
     miner: Box<Miner>,
     /// When the miner finds a block, unless the node is paused.
@@ -67,18 +69,18 @@ pub(super) struct Host {
     /// The ledger of a node that has stopped, if the store has all of it.
     stored_ledger: Option<Box<Ledger>>,
     paused_since: Option<Time>,
-    /// Inputs that wait while it is paused, in order.
+    /// The inputs and orders that have arrived while the node is paused, in order.
     backlog: Vec<Waiting>,
-    /// What the node captures from its next start on.
+    /// Which connections the node captures from its next start on.
     pub(super) capture_scope: Option<Box<Scope>>,
     pub(super) capture: Option<Box<Capture>>,
-    /// Number of delivered messages.
+    /// The number of messages delivered to this node.
     pub(super) delivered: u64,
     /// The hash of everything sent, delivered, started and killed, with its time and in order.
     pub(super) trace: FixedHasher,
 }
 
-/// What has arrived for a paused node.
+/// An input or order that has arrived for a paused node, and waits until it resumes.
 enum Waiting {
     Input(Input),
     Order(Order),
@@ -162,7 +164,7 @@ impl Host {
         Ok(())
     }
 
-    /// What the store holds.
+    /// Loads the node's ledger, payments and protocol data from its store.
     fn load(
         &mut self,
         genesis: &Genesis,
@@ -234,7 +236,7 @@ impl Host {
         self.deadline = node.map_or(Time::MAX, |node| node.next_deadline().max(now));
     }
 
-    /// Time of the next event.
+    /// Returns the time of the host's next event, deadline or mined block.
     pub(super) fn next(&self) -> Time {
         self.queue.next().min(self.deadline).min(self.block_due)
     }
@@ -333,8 +335,8 @@ impl Host {
         id
     }
 
-    /// Handles a command that submits a transaction at once. Returns `None` if the node is paused
-    /// or does not run.
+    /// Immediately handles a command that submits a transaction, and returns the outcome. Returns
+    /// `None` if the node is paused or does not run.
     #[cfg(feature = "tcp")]
     pub(super) fn submit(
         &mut self,
@@ -350,19 +352,19 @@ impl Host {
         Some(super::Submission { id, result, is_stored: self.disk.unstored.is_empty() })
     }
 
-    /// Reports counters, unless the node is paused.
+    /// Has the node report these counters, unless it is paused.
     pub(super) fn read(&mut self, counters: Counters, cx: &mut Context<'_>) {
         if self.paused_since.is_none() {
             self.handle(Input::Command(Command::Read(counters)), cx);
         }
     }
 
-    /// Adds an event of this node.
+    /// Schedules an event for this node.
     pub(super) fn schedule(&mut self, time: Time, event: SimEvent) {
         self.queue.push((time, self.event_numbers.next()), event);
     }
 
-    /// Adds an event of any node.
+    /// Schedules an event for the node `to`, which may be this one.
     pub(super) fn send_event(
         &mut self,
         to: usize,
@@ -377,17 +379,18 @@ impl Host {
         }
     }
 
-    /// An event of another node arrives.
+    /// Queues an event that another node has sent to this one.
     pub(super) fn receive(&mut self, event: RemoteEvent) {
         self.queue.push(event.key, event.event);
     }
 
-    /// Adds something that happened to the trace.
+    /// Adds an occurrence and its time to the node's trace hash.
     pub(super) fn trace(&mut self, now: Time, what: &str, details: impl Hash) {
         (now, what, details).hash(&mut self.trace);
     }
 
-    /// Replaces the mining job. Returns the answer to a new one.
+    /// Replaces the mining job. For a new job, returns the input that tells the node when its block
+    /// is due.
     pub(super) fn mine(&mut self, job: Option<Box<MiningJob>>, now: Time) -> Option<Input> {
         let is_job = job.is_some();
         match job {

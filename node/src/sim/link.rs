@@ -14,8 +14,8 @@ const LAST_HANDSHAKE_BYTES: usize = 180;
 
 #[derive(Clone)]
 pub(super) enum Payload {
-    /// A message with the size of its frame, and how many bytes of it were sent before, in other
-    /// chunks.
+    /// A message, or its last chunk, with the size of its whole frame and how many bytes of it were
+    /// sent before in other chunks.
     Message { message: Arc<Message>, bytes: u32, before: u32, priority: Priority },
     /// A chunk of a message, except the last, with its size and the message's priority.
     Chunk { bytes: u32, priority: Priority },
@@ -34,7 +34,7 @@ impl Payload {
         Self::Chunk { bytes: clamped(bytes), priority }
     }
 
-    /// Bytes on the wire, for the outbox.
+    /// Returns the payload's size on the wire in bytes.
     pub(super) fn bytes(&self) -> usize {
         match self {
             Self::Message { bytes, .. } | Self::Chunk { bytes, .. } => *bytes as usize,
@@ -43,13 +43,15 @@ impl Payload {
         }
     }
 
-    /// Bytes that arrive together.
+    /// Returns the number of bytes that arrive with this payload, without those that earlier chunks
+    /// carried.
     pub(super) fn arriving(&self) -> usize {
         let before = if let Self::Message { before, .. } = self { *before as usize } else { 0 };
         self.bytes().saturating_sub(before)
     }
 
-    /// How urgent it is. Chunks of a message stay in order.
+    /// Returns the payload's priority. All chunks of a message have the same one, so they stay in
+    /// order.
     pub(super) fn priority(&self) -> Priority {
         match self {
             Self::Message { priority, .. } | Self::Chunk { priority, .. } => *priority,
@@ -58,18 +60,19 @@ impl Payload {
         }
     }
 
-    /// Whether it is the end of a message that was sent in several chunks.
+    /// Returns whether the payload is the end of a message that was sent in several chunks.
     pub(super) fn ends_transfer(&self) -> bool {
         matches!(self, Self::Message { before: 1.., .. })
     }
 }
 
-/// Smaller than the size of any frame with padding, and half as large in memory.
+/// Converts a size to a `u32`, which takes half the memory. It saturates, which only a frame with
+/// padding could cause.
 fn clamped(bytes: usize) -> u32 {
     u32::try_from(bytes).unwrap_or(u32::MAX)
 }
 
-/// A line in which long messages wait for each other if uploads are sequential. Low priority has
+/// A queue in which long messages wait for each other if uploads are sequential. Low priority has
 /// its own, so that it gets its share during an upload, and holds up no block.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Lane {
@@ -88,7 +91,7 @@ impl Lane {
 /// A value for each [`Lane`].
 pub(super) type Lanes<T> = [T; Lane::ALL.len()];
 
-/// What a link does next.
+/// The next step of a simulated link: it delivers a payload, or is busy for a while.
 pub(super) enum Sent {
     /// This payload arrives at this time.
     Arrives(Time, Payload),
@@ -96,16 +99,18 @@ pub(super) enum Sent {
     Wait(Time),
 }
 
-/// The outbox and the shaper of one direction.
+/// One direction of a simulated connection: its outbox and its traffic shaper.
 pub(super) struct SimLink {
-    /// Created when a message has to wait for the first time, which never happens on most links.
+    /// The queue of messages that wait for the link. It is created when one first has to wait,
+    /// which never happens on most links.
     outbox: Option<Box<Outbox<Payload>>>,
-    /// Whether something waits in it. Most messages can be sent without reading its memory.
+    /// Whether the outbox holds any messages. With this flag, most messages can be sent without
+    /// reading the outbox's memory.
     waits: bool,
     shaper: Shaper,
-    /// The bandwidth that the sender uses for this peer.
+    /// The rate limiter for the bandwidth that the sender uses for this peer.
     pacer: Pacer,
-    /// The connection ends when the outbox is empty.
+    /// The reason with which the connection ends once the outbox is empty, if it is closing.
     end: Option<Box<DisconnectReason>>,
     ended: bool,
     /// Time of the next [`LinkFree`](super::queue::SimEvent::LinkFree) event.
@@ -116,7 +121,7 @@ pub(super) struct SimLink {
     reported: Reported,
 }
 
-/// What was last reported, to the node and in events.
+/// A link's backlog and statistics as they were last reported, to the node and in events.
 #[derive(Default)]
 struct Reported {
     backlog: Backlog,
@@ -125,7 +130,8 @@ struct Reported {
 }
 
 impl SimLink {
-    /// `bandwidth` is the sender's limit for one peer.
+    /// Creates a link with these conditions. `bandwidth` is the sender's limit for one peer, in
+    /// bytes per second.
     pub(super) fn new(conditions: LinkConditions, bandwidth: Option<u64>, seed: u64) -> Self {
         Self {
             outbox: None,
@@ -181,8 +187,8 @@ impl SimLink {
         self.shaper.transmit_datagram(start, bytes)
     }
 
-    /// Bytes that are sent at once. A link without limits is free again immediately, so chunks
-    /// would make no difference.
+    /// Returns the most bytes that the link sends in one chunk. A link without limits is free again
+    /// immediately, so it needs no chunks.
     fn max_chunk(&self, total: Option<&Pacer>) -> usize {
         if total.is_some() || self.pacer.is_limited() || self.shaper.conditions.bandwidth.is_some()
         {
@@ -192,7 +198,8 @@ impl SimLink {
         }
     }
 
-    /// Since when a message of this lane waits that takes several chunks, if the link can send it.
+    /// Returns when the lane's oldest message that takes several chunks was queued, if there is one
+    /// and the link isn't cut.
     pub(super) fn waiting_transfer(&self, lane: Lane, total: Option<&Pacer>) -> Option<Time> {
         let priorities = Priority::ALL.into_iter().filter(|priority| Lane::of(*priority) == lane);
         priorities.filter_map(|priority| self.waiting_chunks(priority, total)).min()
@@ -204,7 +211,7 @@ impl SimLink {
         (payload.bytes() > self.max_chunk(total)).then_some(since)
     }
 
-    /// Whether more waits than the link can send soon.
+    /// Returns whether the link is congested: more is queued than it can send soon.
     pub(super) fn is_backed_up(&self) -> bool {
         self.outbox.as_ref().is_some_and(|outbox| outbox.is_backed_up())
     }
@@ -248,7 +255,7 @@ impl SimLink {
         self.ended
     }
 
-    /// The backlog, if it has changed since the last call.
+    /// Returns the link's send backlog, if it has changed since the last call.
     pub(super) fn take_backlog(&mut self) -> Option<Backlog> {
         let backlog = self
             .outbox
@@ -257,7 +264,7 @@ impl SimLink {
         (std::mem::replace(&mut self.reported.backlog, backlog) != backlog).then_some(backlog)
     }
 
-    /// Events about what changed since the last call.
+    /// Returns events about changes in the link's outbox and packet loss since the last call.
     pub(super) fn take_events(
         &mut self,
         connection: ConnectionId,
@@ -273,7 +280,8 @@ impl SimLink {
         waits.into_iter().chain(loss)
     }
 
-    /// A queued check is due. Returns false if another one replaced it.
+    /// Consumes the scheduled check of whether the link is free. Returns false if it isn't due,
+    /// because another check has replaced it.
     pub(super) fn start_check(&mut self, now: Time) -> bool {
         self.next_check.take_if(|at| *at <= now).is_some()
     }

@@ -3,13 +3,13 @@
 use super::queue::RemoteEvent;
 use crate::proto::{NodeEvent, Time};
 
-/// The events of one partition. Its buffers are reused, because new ones would have to grow in each
-/// run.
+/// The events that one partition of the simulation exchanges with the others. Its buffers are
+/// reused, because new ones would have to grow in each run.
 #[derive(Default)]
 pub(super) struct Mailbox {
     /// Events for other nodes, by partition: the index of the node modulo the number of partitions.
     pub(super) sent: Vec<Vec<RemoteEvent>>,
-    /// When the first of them is due.
+    /// When the earliest of the events sent to other nodes is due.
     pub(super) first_sent: Time,
     /// Events from other nodes since the last window, by the partition that they come from.
     pub(super) received: Vec<Vec<RemoteEvent>>,

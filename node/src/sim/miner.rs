@@ -16,7 +16,7 @@ use std::time::Duration;
 
 const MICROS_PER_SECOND: u128 = 1_000_000;
 
-/// When a block of which stream is found.
+/// When a miner finds its next block, and the number of that block's stream.
 type Turn = (Time, u8);
 
 pub(super) struct Miner {
@@ -27,9 +27,9 @@ pub(super) struct Miner {
 
 struct Task {
     job: Box<MiningJob>,
-    /// The first success of the searches in all streams with proof of work.
+    /// When the miner first finds a block in any stream with proof of work.
     search: Option<Turn>,
-    /// The first turn in all other streams.
+    /// When the miner's first turn comes in the streams without proof of work.
     wait: Option<Turn>,
 }
 
@@ -40,7 +40,7 @@ impl Task {
 }
 
 impl Miner {
-    /// The miner of the node with this index.
+    /// Creates the miner of the node with this index, with its own random numbers.
     pub(super) fn new(seed: u64, index: usize) -> Self {
         // Other users of the same seed get other numbers.
         let seed = derived_seed(seed ^ u64::from_le_bytes(*b"miners  "), index as u64);
@@ -78,7 +78,7 @@ impl Miner {
         self.planner.stop();
     }
 
-    /// The miner did not run for this long.
+    /// Delays the miner's next block by the length of a pause, during which it did not run.
     pub(super) fn postpone(&mut self, pause: Duration) {
         self.planner.postpone(pause);
         let Some(Task { search, wait, .. }) = &mut self.task else { return };

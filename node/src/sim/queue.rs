@@ -7,7 +7,7 @@ use crate::proto::{Command, ConnectionId, DialError, Order, Time};
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-/// What will happen at a node.
+/// A scheduled event of the simulation at one node, such as an arriving message or a dial.
 pub(super) enum SimEvent {
     Command(Box<Command>),
     Order(Box<Order>),
@@ -33,11 +33,11 @@ pub(super) enum SimEvent {
     },
     /// The link to a peer may be free for its next message.
     LinkFree(ConnectionId),
-    /// The next chunk has come through the line on which the node receives.
+    /// The next chunk has passed the node's bandwidth-limited downlink.
     DownlinkFree,
-    /// A slow disk gets to the requests that wait for it.
+    /// A slow disk is ready to serve the requests that wait for it.
     DiskReady,
-    /// A block is validated.
+    /// The validation of a block has finished.
     Validated(Arc<Verdict>),
 }
 
@@ -51,11 +51,12 @@ pub(super) struct RemoteEvent {
     pub(super) event: SimEvent,
 }
 
-/// The lowest bits of a number are the index of the node that it comes from. There can be a million
-/// nodes.
+/// The number of low bits in an event or connection number that hold the index of its node. They
+/// allow for a million nodes.
 const INDEX_BITS: u32 = 20;
 
-/// Increasing numbers that no other node uses. They do not depend on the order in which nodes run.
+/// A generator of increasing numbers that no other node uses. They do not depend on the order in
+/// which nodes run.
 pub(super) struct Numbers {
     index: usize,
     used: u64,
@@ -72,7 +73,8 @@ impl Numbers {
     }
 }
 
-/// Future events in order. A node has few at a time, and most new ones are the last.
+/// A node's scheduled events, sorted by time. A node has few at a time, and most new ones go at the
+/// end.
 #[derive(Default)]
 pub(super) struct Queue {
     events: VecDeque<(Key, SimEvent)>,

@@ -9,10 +9,11 @@ use std::ops::Range;
 
 /// The port of outbound connections, on which no node listens.
 const EPHEMERAL_PORT: u16 = 49_152;
-/// The ports that a router chooses from.
+/// The range of external ports that a strict NAT router chooses from.
 const MAPPED_PORTS: Range<u64> = 10_000..49_152;
 
-/// How a router maps the ports of the node behind it.
+/// The kind of NAT router in front of a simulated node, which decides how the node's ports are
+/// mapped.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Router {
     /// Endpoint-independent mapping that preserves the port. Hole punching works between two such

@@ -21,28 +21,30 @@ struct Body {
     number: u64,
 }
 
-/// Usage by the bodies in one status.
+/// The memory used by the block bodies that have one status.
 #[derive(Default)]
 struct Usage {
     blocks: usize,
     bytes: usize,
-    /// No eviction before this many insertions, so that a full memory is not searched for
-    /// candidates on each.
+    /// The insertion count before which nothing is evicted, so that a full cache isn't searched for
+    /// candidates on every insertion.
     next_eviction: u64,
 }
 
-/// Order of eviction: the body with the greatest value is evicted first, one with `None` never.
+/// A block body's eviction priority: the greatest value is evicted first, and `None` never.
 pub(super) type Eviction = Option<(bool, u64)>;
 
 pub(super) struct Bodies {
     bodies: SmallMap<Index, Body>,
-    /// Number of all insertions into a status.
+    /// How many times a body was inserted or changed its status. It serves as the clock for
+    /// eviction.
     inserted: u64,
-    /// Indexed by [`BodyStatus`].
+    /// The memory usage of the bodies in each status, indexed by [`BodyStatus`].
     usage: [Usage; 3],
-    /// For unvalidated and for stored bodies.
+    /// The maximum number of bodies in memory, which applies separately to unvalidated and to
+    /// stored ones.
     max_blocks: usize,
-    /// For each status; half of it for stored bodies.
+    /// The maximum size of the bodies in each status, in bytes. Stored bodies get half of it.
     max_bytes: usize,
 }
 
@@ -82,7 +84,7 @@ impl Bodies {
         }
     }
 
-    /// The store has the block now.
+    /// Records that the store has committed a block, so that its body may be evicted.
     pub(super) fn stored(&mut self, index: Index) {
         let Some(body) =
             self.bodies.get_mut(&index).filter(|body| body.status == BodyStatus::Unstored)
@@ -122,8 +124,8 @@ impl Bodies {
         if status == BodyStatus::Stored { self.max_bytes / 2 } else { self.max_bytes }
     }
 
-    /// Removes bodies until an eighth of each limit is free, and returns their blocks. `eviction`
-    /// gets the block and the number of later insertions.
+    /// Evicts bodies until an eighth of each limit is free, and returns the indexes of their
+    /// blocks. `eviction` ranks a body, given its index and the number of insertions since its own.
     pub(super) fn evict(&mut self, eviction: impl Fn(Index, u64) -> Eviction) -> Vec<Index> {
         let mut evicted = Vec::new();
         let inserted = self.inserted;

@@ -31,7 +31,7 @@ impl Path {
         self.blocks.iter().copied()
     }
 
-    /// How many blocks of the path come before this one; `None` if it is not on the path.
+    /// Returns a block's position on the path, counted from 0, or `None` if it is not on the path.
     pub(super) fn position(&self, tree: &Tree, index: Index) -> Option<usize> {
         let above = tree.height(index).checked_sub(tree.height(self.first()))?;
         let position = usize::try_from(above).ok()?;
@@ -121,13 +121,14 @@ impl Paths {
         self.0.retain(|path| path.first() != index);
     }
 
-    /// Drops the paths that do not pass the threshold.
+    /// Drops the paths that can't beat the main chain, unless they are still growing or contain a
+    /// wanted block.
     pub(super) fn drop_hopeless(&mut self, tree: &Tree, threshold: &Threshold) {
         self.0.retain(|path| path.is_worth_keeping(tree, threshold));
     }
 
-    /// Truncates each path before its first block that does not pass. If a block passes, its
-    /// unvalidated ancestors must pass too.
+    /// Truncates each path before its first block for which `passes` is false. If a block passes,
+    /// its unvalidated ancestors must pass too.
     pub(super) fn truncate(
         &mut self,
         tree: &Tree,
@@ -165,24 +166,25 @@ pub struct Branch<'a> {
 }
 
 impl Branch<'_> {
-    /// Its last header.
+    /// Returns the branch's last header as a tip.
     pub fn tip(&self) -> Tip {
         self.ledger.tree.tip(self.path.last())
     }
 
-    /// The number of its blocks at or below a height.
+    /// Returns the number of the branch's blocks at or below a height.
     pub(super) fn len_up_to(&self, height: u64) -> usize {
         let above = self.tip().height.saturating_sub(height);
         self.path.blocks.len().saturating_sub(usize::try_from(above).unwrap_or(usize::MAX))
     }
 
-    /// Whether it has a block that a protocol has named. Any peer may have that one without
-    /// announcing it.
+    /// Returns whether the branch has a block that a custom protocol has asked for. Any peer may
+    /// have that block without announcing it.
     pub(crate) fn is_wanted(&self) -> bool {
         self.path.has_wanted(&self.ledger.tree, &self.ledger.threshold())
     }
 
-    /// Height of the highest block that a peer with this best block has; `None` if it has none.
+    /// Returns the height up to which a peer whose best block is `best` has this branch, or `None`
+    /// if that block is not on it.
     pub fn shared_height(&self, best: &BlockId) -> Option<u64> {
         let index = self.ledger.tree.find(best)?;
         self.path.position(&self.ledger.tree, index)?;
@@ -195,14 +197,16 @@ impl Branch<'_> {
         entries.map(|entry| (entry.id, entry.header.height, entry.has_body()))
     }
 
-    /// Id and height of the missing bodies among the next `window` blocks, lowest first.
+    /// Returns the id and height of each missing body among the branch's next `window` blocks,
+    /// lowest first.
     ///
     /// Only considers the next block while unvalidated bodies take half of their limit.
     pub fn missing_bodies(&self, window: usize) -> impl Iterator<Item = (BlockId, u64)> + '_ {
         self.without_body(window, true)
     }
 
-    /// The same without bodies that are [requested](Ledger::set_requested).
+    /// Returns the id and height of each body among the branch's next `window` blocks that is
+    /// missing and not yet [requested](Ledger::set_requested), lowest first.
     pub fn wanted_bodies(&self, window: usize) -> impl Iterator<Item = (BlockId, u64)> + '_ {
         self.without_body(window, false)
     }
@@ -240,7 +244,7 @@ impl Ledger {
         order.into_iter().map(|position| Branch { ledger: self, path: self.paths.get(position) })
     }
 
-    /// The first of them.
+    /// Returns the unvalidated branch with the most work, if there is one.
     pub(crate) fn best_branch(&self) -> Option<Branch<'_>> {
         let path = self.paths.iter().min_by_key(|path| download_order(&self.tree, path.last()))?;
         Some(Branch { ledger: self, path })
@@ -254,7 +258,8 @@ impl Ledger {
             .any(|path| Branch { ledger: self, path }.wanted_bodies(window).next().is_some())
     }
 
-    /// Number of known blocks left to validate on the chain of this block.
+    /// Returns the number of known blocks that are left to validate on the chain that contains
+    /// `member`.
     pub fn headers_ahead(&self, member: &BlockId) -> usize {
         let Some(member) = self.tree.find(member) else { return 0 };
         let is_on_main = self.main.contains(&self.tree, member);
@@ -265,8 +270,8 @@ impl Ledger {
         same_chain.map(|path| path.blocks.len()).max().unwrap_or(0)
     }
 
-    /// Sets whether more headers are expected after this one. Until then its branch is downloaded
-    /// even if it has less work than the tip.
+    /// Sets whether more headers are expected after `last`. While they are, its branch is
+    /// downloaded even if it has less work than the tip.
     pub fn expect_more_headers(&mut self, last: &BlockId, more: bool) {
         if let Some(last) = self.tree.find(last).filter(|last| may_be_chosen(&self.tree, *last)) {
             self.paths.set_growing(&self.tree, last, more);
@@ -274,7 +279,7 @@ impl Ledger {
         }
     }
 
-    /// Notes whether a body is requested from a peer.
+    /// Records whether a block's body has been requested from a peer.
     pub fn set_requested(&mut self, id: &BlockId, requested: bool) {
         if let Some(index) = self.tree.find(id) {
             self.tree.update(index, |entry| entry.requested = requested);

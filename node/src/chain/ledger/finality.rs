@@ -17,20 +17,20 @@ pub enum RefusalReason {
     /// The block or one of its ancestors breaks a rule.
     #[error("it is invalid")]
     Invalid,
-    /// The node would have to leave the branch of a final block.
+    /// The block conflicts with a final block, so the node would have to leave that block's branch.
     #[error("that would contradict a final block")]
     Rival,
-    /// The node still waited for the block when too many later ones were named.
+    /// The node gave up waiting for the block, because a protocol named too many later ones.
     #[error("it has not arrived, and too many later blocks wait")]
     Displaced,
 }
 
-/// Whether the ledger can continue from a block.
+/// Whether the ledger can continue from a block: right away, after more work, or never.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Readiness {
     /// The block is validated, and the state after it is kept.
     Ready,
-    /// It can once this block is downloaded and validated, or its state is computed again; see
+    /// The ledger first has to download and validate this block, or compute its state again; see
     /// [`Ledger::set_wanted`].
     Needs(BlockId),
     Refused(RefusalReason),
@@ -59,13 +59,14 @@ impl Ledger {
         }
     }
 
-    /// Whether a block is validated, and may become a part of the main chain. Its state does not
-    /// matter.
+    /// Checks whether a block is validated and may become part of the main chain, whether or not
+    /// its state is kept.
     pub(crate) fn has_validated(&self, id: &BlockId) -> Readiness {
         self.readiness(id, |_| self.main.last())
     }
 
-    /// `goal` leads from the validated block to the one whose state is needed.
+    /// Checks whether a block is validated, may be chosen, and has the state that it needs. `goal`
+    /// maps the block to the one whose state must be kept.
     fn readiness(&self, id: &BlockId, goal: impl Fn(Index) -> Index) -> Readiness {
         let Some(index) = self.tree.find(id) else { return Readiness::Needs(*id) };
         match self.tree.get(index) {
@@ -79,7 +80,8 @@ impl Ledger {
         }
     }
 
-    /// The blocks that are validated, and whose states are computed, whatever their work.
+    /// Returns the blocks that custom protocols have asked for. The ledger validates them and
+    /// computes their states whatever their work.
     pub(crate) fn wanted(&self) -> &[BlockId] {
         &self.choice.wanted
     }
@@ -101,7 +103,8 @@ impl Ledger {
             .collect()
     }
 
-    /// Validated blocks that the store lacks, and without which such a state cannot be computed.
+    /// Returns the validated blocks that the store has lost, and that are needed to compute the
+    /// state of a wanted block.
     pub(crate) fn lost_bodies(&self) -> impl Iterator<Item = BlockId> + '_ {
         let next = |last| {
             self.tree.back_from(last).take_while(|index| self.states.get(*index).is_none()).last()
@@ -136,8 +139,8 @@ impl Ledger {
         moved
     }
 
-    /// Restores the final block of a store. An earlier release does not know it, and may have left
-    /// its branch. Then it is wanted.
+    /// Restores the final block that a store has recorded. An earlier release ignores that record
+    /// and may have left the block's branch, in which case the block becomes wanted.
     pub(super) fn restore_final(&mut self, id: BlockId) {
         match self.tree.find(&id).filter(|index| self.main.contains(&self.tree, *index)) {
             Some(index) => self.exclude_rivals(index),
@@ -145,8 +148,8 @@ impl Ledger {
         }
     }
 
-    /// Whether a start from the snapshot after this block would leave out the validation of a
-    /// wanted block, or leave its branch.
+    /// Returns whether starting from the snapshot after this block would skip the validation of a
+    /// block that a protocol wants, or leave its branch.
     pub(super) fn skips_wanted(&self, snapshot: Index) -> bool {
         let height = self.tree.height(snapshot);
         let is_above = |index: Index| {

@@ -29,7 +29,7 @@ pub(super) struct ForkChoice {
 
 /// Decides which unvalidated blocks are worth their download and validation.
 pub(super) struct Threshold {
-    /// A branch with more work than this may become the main chain.
+    /// The total work that a branch must exceed to become the main chain.
     work: u128,
     pub(super) wanted: Vec<Index>,
 }
@@ -40,13 +40,15 @@ impl Threshold {
     }
 }
 
-/// Whether a branch that ends with this block may be chosen, as far as that is known.
+/// Returns whether fork choice may pick the branch that ends with this block: it isn't known to be
+/// invalid or to conflict with the final block.
 pub(super) fn may_be_chosen(tree: &Tree, index: Index) -> bool {
     let entry = tree.get(index);
     !entry.invalid && !entry.is_rival
 }
 
-/// Sorts unvalidated branches by their last blocks, the most promising first.
+/// Returns the sort key of the unvalidated branch that ends with `last`, which puts the branch with
+/// the most work first.
 pub(super) fn download_order(tree: &Tree, last: Index) -> impl Ord + use<> {
     (Reverse(tree.get(last).work), last)
 }
@@ -105,12 +107,13 @@ impl Ledger {
         })
     }
 
-    /// The same for a block in the ledger.
+    /// Returns whether the ledger has this block, and it is on a branch that doesn't contain the
+    /// final block.
     pub(crate) fn is_known_rival(&self, id: &BlockId) -> bool {
         self.header(id).is_some_and(|header| self.is_rival(id, header))
     }
 
-    /// Makes a block of the main chain the final one, and marks its rivals.
+    /// Makes a block of the main chain the final one, and marks the blocks that conflict with it.
     pub(super) fn exclude_rivals(&mut self, finalized: Index) {
         let (earlier, height) =
             (std::mem::replace(&mut self.choice.finalized, finalized), self.tree.height(finalized));

@@ -31,7 +31,8 @@ impl Ledger {
         concerning.map(|entry| (entry.header.height, entry.id))
     }
 
-    /// Whether the state at a height of the main chain is kept, and lacks an account.
+    /// Returns whether the state at a height of the main chain is kept, and the account doesn't
+    /// exist in it.
     fn is_unused_at(&self, height: u64, account: &AccountId) -> bool {
         let state = self.main.at(height).and_then(|index| self.states.get(index));
         state.is_some_and(|state| state.get(account).is_none())

@@ -57,26 +57,27 @@ use tree::{Chain, GENESIS, Index, Tree};
 /// The last block of a chain.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Tip {
-    /// Its id.
+    /// The id of the tip block.
     pub id: BlockId,
-    /// Its height.
+    /// The height of the tip block.
     pub height: u64,
     /// Total work of the chain: the sum of all difficulties.
     pub work: u128,
-    /// Its time, Unix milliseconds.
+    /// The timestamp of the tip block, in Unix milliseconds.
     pub time: u64,
 }
 
 /// The state after a block, which peers can download.
 #[derive(Clone)]
 pub struct Snapshot {
-    /// The block.
+    /// The id of the block after which the snapshot was taken.
     pub id: BlockId,
-    /// The state after it.
+    /// The state of all accounts after the snapshot's block.
     pub state: State,
 }
 
-/// The content of a store.
+/// Everything that a store holds for a node: the chain's headers and state, and the data kept
+/// alongside them.
 pub struct Stored {
     /// All stored headers except genesis, parents first.
     pub headers: Vec<Header>,
@@ -84,15 +85,15 @@ pub struct Stored {
     pub tip: BlockId,
     /// The state after the tip.
     pub state: State,
-    /// All blocks from this height on are stored.
+    /// The height from which on all blocks are stored. Older ones were pruned or skipped.
     pub first_block: u64,
-    /// The newest snapshot.
+    /// The newest stored snapshot of the state, if there is one.
     pub snapshot: Option<Snapshot>,
-    /// What the node knows of payments. The ledger does not use it.
+    /// The node's stored payment records and mempool. The ledger does not use them.
     pub payments: StoredPayments,
     /// The last block that a protocol has made final.
     pub finalized: Option<BlockId>,
-    /// What custom protocols have stored. The ledger does not use it.
+    /// The key-value data that custom protocols have stored. The ledger does not use it.
     pub protocols: ProtocolData,
 }
 
@@ -100,7 +101,8 @@ pub struct Stored {
 pub type ProtocolData = std::collections::BTreeMap<(String, String), Vec<u8>>;
 
 impl Stored {
-    /// A chain without gaps.
+    /// Creates the stored data of a chain that has all its blocks, and no snapshot, payments or
+    /// protocol data.
     pub fn new(headers: Vec<Header>, tip: BlockId, state: State) -> Self {
         let (payments, protocols) = Default::default();
         Self {
@@ -115,15 +117,16 @@ impl Stored {
         }
     }
 
-    /// Removes and returns what the ledger does not use.
+    /// Removes and returns the payments and the custom protocols' data, which the ledger does not
+    /// use.
     pub(crate) fn take_beside_chain(&mut self) -> (StoredPayments, ProtocolData) {
         (std::mem::take(&mut self.payments), std::mem::take(&mut self.protocols))
     }
 }
 
-/// The next step of the validation.
+/// The next step that the ledger needs its caller to take for block validation to advance.
 pub enum Need {
-    /// None: all available bodies are validated, or a step is in progress.
+    /// There is nothing to do: all available bodies are validated, or a step is in progress.
     Nothing,
     /// Load these bodies from the store and pass them to [`Ledger::insert_body`], or to
     /// [`Ledger::forget_body`] if they are missing.
@@ -132,42 +135,42 @@ pub enum Need {
     Validate(ValidationJob),
 }
 
-/// A change of the main chain that removed blocks.
+/// A chain reorganization: a change of the main chain that removed blocks.
 #[derive(Clone)]
 pub struct Reorg {
-    /// The last common block.
+    /// The last block that the old and the new main chain have in common.
     pub fork: BlockId,
-    /// Its height.
+    /// The height of the last block that the old and the new main chain have in common.
     pub fork_height: u64,
     /// Removed blocks, lowest first, as far as their bodies are in memory.
     pub disconnected: Vec<Arc<Block>>,
-    /// The other removed blocks, lowest first.
+    /// The ids of the removed blocks whose bodies are not in memory, lowest first.
     pub missing: Vec<BlockId>,
-    /// The tip before.
+    /// The tip before the reorg.
     pub old_tip: BlockId,
-    /// Number of removed blocks.
+    /// The number of blocks that the reorg removed from the main chain.
     pub depth: u64,
 }
 
-/// The effect of a verdict.
+/// The effect on the ledger of connecting a block's validation result, such as a new tip.
 pub enum Connected {
-    /// The tip changed.
+    /// The main chain has a new tip.
     Tip {
-        /// Added blocks, lowest first. After a very deep reorg some may be missing, because their
-        /// bodies are not in memory.
+        /// The blocks added to the main chain, lowest first. After a very deep reorg some may be
+        /// missing, because their bodies are not in memory.
         connected: Vec<Arc<Block>>,
-        /// Set if the main chain lost blocks.
+        /// The reorg, if the main chain lost blocks.
         reorg: Option<Reorg>,
     },
     /// The block is valid, but its branch is not better than the main chain. Or it was validated
     /// before, and the store has lost it.
     Side(Arc<Block>),
-    /// The block was validated before. Its state was needed again.
+    /// The block was already validated, and was executed again only because its state was needed.
     Replayed,
     /// The block and its descendants are invalid. For [`BlockError::BodyMismatch`] and
     /// [`BlockError::Unchecked`], only the body was dropped.
     Invalid(BlockError),
-    /// The verdict is not for the current job.
+    /// The verdict was ignored, because it is not for the current validation job.
     Stale,
 }
 
@@ -187,27 +190,28 @@ pub struct Ledger {
     state: State,
     states: States,
     replay: Replay,
-    /// The last block that couldn't be undone.
+    /// The last block that couldn't be undone to recover the state before it.
     irreversible: Option<Index>,
     bodies: Bodies,
-    /// Bodies requested from the store for a validation. Those that have arrived stay in memory
-    /// until then.
+    /// The bodies requested from the store for validation. Those that have arrived stay in memory
+    /// until they are validated.
     loads: BTreeSet<Index>,
-    /// The block that is being validated.
+    /// The block that is being validated, if any.
     job: Option<Index>,
     /// The blocks that an earlier job has offered for validation in advance.
     offered: Range<Index>,
     /// All blocks of the main chain from this height on are in memory or in the store, except for
     /// `lost` ones.
     first_block: u64,
-    /// What `first_block` was before a jump to a snapshot, for as long as the store keeps the
+    /// The value of `first_block` before a jump to a snapshot, for as long as the store keeps the
     /// blocks from there on.
     first_block_before_jump: Option<u64>,
     /// Validated blocks that the store should have, but doesn't.
     lost: BTreeSet<Index>,
-    /// Limit of headers of blocks that are not validated.
+    /// The maximum number of headers whose blocks are not validated yet.
     header_limit: usize,
-    /// Headers of the best branch up to this height don't count against that limit.
+    /// The height up to which the best branch's headers don't count against the limit on
+    /// unvalidated headers.
     exempt_height: u64,
     choice: ForkChoice,
 }
@@ -216,7 +220,7 @@ pub struct Ledger {
 #[derive(Default)]
 struct Replay {
     last: Index,
-    /// Lowest first. The state before the first one is kept.
+    /// The blocks to execute again, lowest first. The state before the first one is kept.
     blocks: VecDeque<Index>,
 }
 
@@ -227,8 +231,8 @@ impl Ledger {
         Self::with_genesis(spec, genesis, state)
     }
 
-    /// [`Ledger::new`] with the result of [`ChainSpec::genesis`], so that the ledgers of a process
-    /// can share it.
+    /// Creates a ledger from a precomputed result of [`ChainSpec::genesis`], so that the ledgers of
+    /// a process can share it.
     pub fn with_genesis(spec: Arc<ChainSpec>, genesis: Block, state: State) -> Self {
         let mut ledger = Self {
             tree: Tree::new(genesis.header, !spec.more_streams.is_empty()),
@@ -284,7 +288,8 @@ impl Ledger {
         self.tree.find(id).map(|index| &self.tree.get(index).header)
     }
 
-    /// The id of a header. Looking for it at its height is much faster than hashing it.
+    /// Returns a header's id. It first looks the header up at its height, which is much faster than
+    /// hashing it.
     pub(crate) fn id_of(&self, header: &Header) -> BlockId {
         let index = self
             .main
@@ -315,12 +320,12 @@ impl Ledger {
         self.tree.find(id).is_some_and(|index| self.tree.get(index).validated)
     }
 
-    /// The block of the main chain at this height.
+    /// Returns the id of the main chain's block at this height.
     pub fn at_height(&self, height: u64) -> Option<BlockId> {
         self.main.at(height).map(|index| self.tree.get(index).id)
     }
 
-    /// Whether the body is in memory or in the store.
+    /// Returns whether the block's body is in memory or in the store.
     pub fn has_body(&self, id: &BlockId) -> bool {
         self.tree.find(id).is_some_and(|index| self.tree.get(index).has_body())
     }
@@ -338,12 +343,12 @@ impl Ledger {
         tips
     }
 
-    /// Number of bodies in memory.
+    /// Returns the number of block bodies in memory.
     pub fn bodies_in_memory(&self) -> usize {
         self.bodies.len()
     }
 
-    /// Number of headers.
+    /// Returns the number of headers in the block tree, on all branches.
     pub fn headers(&self) -> usize {
         self.tree.len()
     }
@@ -399,7 +404,8 @@ impl Ledger {
         self.insert_header_with_id(header.id(), header, now)
     }
 
-    /// The same for a header whose id is known, because hashing takes most of the time.
+    /// Checks a header and adds it to the tree, like [`Ledger::insert_header`], but takes the id
+    /// from the caller, because hashing takes most of the time.
     pub(crate) fn insert_header_with_id(
         &mut self,
         id: BlockId,
@@ -418,14 +424,14 @@ impl Ledger {
         Ok(())
     }
 
-    /// Whether a header follows a known one and breaks no rule, whatever its time and the final
-    /// block are.
+    /// Returns whether a header has a known parent and breaks no consensus rule, ignoring the local
+    /// clock and the final block.
     pub(crate) fn is_sound(&self, id: &BlockId, header: &Header) -> bool {
         validation::check(&self.tree, &self.spec, id, header, u64::MAX).is_ok()
     }
 
-    /// A ledger that ends at this height of the main chain; `None` if the state there is not kept
-    /// any more.
+    /// Returns a copy of the ledger that ends at this height of the main chain, or `None` if the
+    /// state there is no longer kept.
     pub fn truncated(&self, height: u64) -> Option<Self> {
         let last = self.main.at(height)?;
         let entries =
@@ -438,15 +444,16 @@ impl Ledger {
         ledger.with_headers(entries.map(|entry| (entry.id, entry.header)), &stored).ok()
     }
 
-    /// The input for building the next block of the first stream at once, without transactions. The
-    /// block's time is chosen so that the difficulty stays near `usual`, however many follow each
-    /// other. `now` is Unix milliseconds.
+    /// Returns a job for mining the first stream's next block on demand, without transactions. The
+    /// block's time is chosen so that the difficulty stays near `usual`, however many blocks follow
+    /// each other. `now` is Unix milliseconds.
     pub fn requested_mining_job(&self, miner: AccountId, usual: u64, now: u64) -> MiningJob {
         Self::job_at(self.mining_job(miner), self.requests().next_time(usual, now), now)
     }
 
-    /// The same on any block whose state is kept, near the initial difficulty. Without proof of
-    /// work, the miner waits for its turn.
+    /// Returns a job for mining a block on demand on top of `parent`, timed to stay near the
+    /// initial difficulty, or `None` if the state after `parent` isn't kept. Without proof of work,
+    /// the miner waits for its turn.
     pub(crate) fn requested_mining_job_on(
         &self,
         parent: &BlockId,
@@ -460,8 +467,8 @@ impl Ledger {
         Some(if self.spec.seal == SealKind::Work { Self::job_at(job, time, now) } else { job })
     }
 
-    /// How many such blocks, up to `count`, can follow each other at once before the difficulty
-    /// exceeds `highest`.
+    /// Returns how many blocks, up to `count`, can be mined on demand in a row before the
+    /// difficulty exceeds `highest`.
     pub fn requests_without_exceeding(
         &self,
         highest: u64,
@@ -492,8 +499,8 @@ impl Ledger {
         Requests::new(&self.tree, &self.spec, self.main.last())
     }
 
-    /// The same with a time that lowers the difficulty: `block_times` after the last block, which
-    /// may be dated ahead.
+    /// Returns a mining job whose block is timed to lower the difficulty: `block_times` block
+    /// intervals after the tip, which may be in the future.
     pub fn lowering_mining_job(&self, miner: AccountId, now: u64, block_times: u64) -> MiningJob {
         let time =
             self.tip().time.saturating_add(self.spec.block_time_ms.saturating_mul(block_times));
@@ -511,7 +518,7 @@ impl Ledger {
         job
     }
 
-    /// The input for building the next block, without transactions.
+    /// Returns a job for mining the next block on the tip, without transactions.
     pub fn mining_job(&self, miner: AccountId) -> MiningJob {
         self.job_on(self.main.last(), &self.state, miner)
     }

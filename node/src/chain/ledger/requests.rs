@@ -1,4 +1,5 @@
-//! Blocks on request: their times, and how many can follow at once without raising the difficulty.
+//! Mining on demand: the timestamps of such blocks, and how many can be mined in a row without
+//! raising the difficulty.
 
 use super::tree::{GENESIS, Index, Tree, median};
 use super::validation::next_difficulty;
@@ -8,13 +9,14 @@ use crate::chain::limits::{
 use crate::chain::{ChainSpec, SealKind, seal};
 use std::collections::VecDeque;
 
-/// At most this many of the last [`MEDIAN_SPAN`] blocks may be dated ahead, or the median follows
-/// them.
+/// The most blocks among the last [`MEDIAN_SPAN`] that may be dated in the future without moving
+/// the median time.
 const RUN: usize = MEDIAN_SPAN / 2;
-/// Longest distance between them, in milliseconds.
+/// The longest interval between blocks that are dated in the future, in milliseconds.
 const LONGEST_STEP: u64 = REQUESTED_FUTURE_MS / RUN as u64;
 
-/// What the time of the next block of the first stream depends on.
+/// The recent block times and the difficulty, from which the timestamp of a block that is mined on
+/// demand is chosen.
 pub(super) struct Requests<'a> {
     spec: &'a ChainSpec,
     height: u64,
@@ -42,8 +44,9 @@ impl<'a> Requests<'a> {
         }
     }
 
-    /// How many blocks in a row, up to `count`, leave the difficulty at or below `highest` once a
-    /// regular block follows. `usual` and `now` are as in [`Self::next_time`].
+    /// Returns how many blocks, up to `count`, can be mined on demand in a row and leave the
+    /// difficulty at or below `highest` once a regular block follows. `usual` and `now` are as in
+    /// [`Self::next_time`].
     pub(super) fn without_exceeding(
         mut self,
         highest: u64,
@@ -73,27 +76,27 @@ impl<'a> Requests<'a> {
         (0..count).take_while(fits).count() as u32
     }
 
-    /// Distance between blocks that are dated ahead, so that the difficulty remains. If it is too
-    /// long, each block on request raises it.
+    /// Returns the interval in milliseconds between future-dated blocks that keeps the difficulty
+    /// steady. If it is too long to use, each block mined on demand raises the difficulty.
     fn step(&self) -> u64 {
         self.spec.block_time_ms.saturating_mul(REQUESTED_STEP_PERCENT) / 100
     }
 
-    /// Whether the times of blocks change the difficulty, and their miner can choose them. Miners
-    /// that wait for their turn do so after the time of the last block.
+    /// Returns whether block timestamps affect the difficulty, and a miner can choose them. Miners
+    /// that wait for their turn can't: they wait from the time of the last block.
     fn can_choose_times(&self) -> bool {
         !self.spec.constant_difficulty
             && self.spec.streams().all(|(_, stream)| stream.seal == SealKind::Work)
     }
 
-    /// The time of the next block, so that the difficulty stays near `usual`. `now` is Unix
-    /// milliseconds, as the result.
+    /// Returns the timestamp for the next on-demand block that keeps the difficulty near `usual`.
+    /// Both `now` and the result are Unix milliseconds.
     ///
     /// The difficulty follows the intervals between blocks, so many blocks at once would raise it.
     /// But it counts a step back of any length as [`MAX_SOLVE_BLOCK_TIMES`]. So some blocks are
-    /// dated further and further ahead, and then others now until the difficulty is back. Most are
-    /// dated now, which leaves the median where it is. With block times over 5 s, the limit for
-    /// future times leaves no room for that.
+    /// dated further and further ahead, and then others at the current time until the difficulty is
+    /// back. Most are dated at the current time, which leaves the median where it is. With block
+    /// times over 5 s, the limit for future times leaves no room for that.
     ///
     /// After the chain has stalled, because its difficulty is too high, the steps are longer and
     /// lower it.

@@ -24,14 +24,16 @@ impl Ledger {
         Self::new(spec).with_stored(stored)
     }
 
-    /// [`Ledger::restore`] for a ledger that has only the genesis block.
+    /// Restores the stored chain into a ledger that has only the genesis block, as
+    /// [`Ledger::restore`] does.
     pub(crate) fn with_stored(mut self, mut stored: Stored) -> Result<Self, RestoreError> {
         let headers = std::mem::take(&mut stored.headers);
         self.tree.reserve(headers.len());
         self.with_headers(drain_and_shrink(headers).map(|header| (header.id(), header)), &stored)
     }
 
-    /// The same with headers whose ids are known, in place of the stored ones.
+    /// Restores a chain from `stored`, but takes the headers from `headers`, whose ids are already
+    /// computed.
     pub(super) fn with_headers(
         self,
         headers: impl Iterator<Item = (BlockId, Header)>,
@@ -81,7 +83,7 @@ impl Ledger {
         Ok(ledger.resume(stored))
     }
 
-    /// Forgets all that the store does not have, with the same result as [`Ledger::restore`]. It
+    /// Resets the ledger to what the store has, with the same result as [`Ledger::restore`]. It
     /// does not read `stored.headers`.
     ///
     /// All validated blocks must be in the store. Returns `None` if the store has another tip, or
@@ -107,7 +109,8 @@ impl Ledger {
         Some(self.resume(stored))
     }
 
-    /// Completes a ledger that has the stored headers and its main chain.
+    /// Finishes restoring a ledger that already has the stored headers and its main chain: sets the
+    /// states, the final block and the side branches.
     fn resume(mut self, stored: &Stored) -> Self {
         self.states.insert(self.main.last(), stored.state.clone(), 0);
         (self.state, self.first_block) = (stored.state.clone(), stored.first_block);

@@ -11,8 +11,8 @@ use crate::chain::limits::LOAD_BATCH;
 use crate::chain::undo::state_before;
 
 impl Ledger {
-    /// Undoes blocks down to the place where the branch of `last` leaves the main chain. Returns
-    /// the step that this waits for, or `None` if the rest is a replay.
+    /// Undoes blocks of the main chain down to where the branch of `last` forks off. Returns what
+    /// must be loaded before it can go on, or `None` if only a replay remains.
     pub(super) fn rewind_for(&mut self, last: Index) -> Option<Need> {
         let fork = self.fork_without_state(last)?;
         let mut height = self.start_of_rewind(fork)?;
@@ -32,8 +32,8 @@ impl Ledger {
         None
     }
 
-    /// The height of the last block of the main chain up to `last`, unless a state is kept from
-    /// there on.
+    /// Returns the height at which the branch of `last` forks off the main chain, or `None` if a
+    /// state is kept between that fork and `last`.
     fn fork_without_state(&self, last: Index) -> Option<u64> {
         let mut without_state =
             self.tree.back_from(last).take_while(|index| self.states.get(*index).is_none());
@@ -42,7 +42,8 @@ impl Ledger {
             .map(|index| self.tree.height(index))
     }
 
-    /// The height of the nearest state above a fork, unless a replay from below is the better way.
+    /// Returns the height of the nearest kept state above a fork, from which to undo blocks, or
+    /// `None` if replaying from below is better.
     fn start_of_rewind(&self, fork: u64) -> Option<u64> {
         let above = self.heights_with_state().filter(|height| *height > fork).min()?;
         let below = self.heights_with_state().filter(|height| *height < fork).max()?;
@@ -60,8 +61,8 @@ impl Ledger {
             .map(|index| self.tree.height(index))
     }
 
-    /// Adds the state before a block whose body is in memory, and whose own state is kept. Returns
-    /// whether that was possible.
+    /// Computes and keeps the state before a block by undoing it. The block's body must be in
+    /// memory, and its own state kept. Returns whether that was possible.
     fn undo(&mut self, index: Index) -> bool {
         self.loads.remove(&index);
         let (Some(block), Some(after)) = (self.bodies.get(index), self.states.get(index)) else {

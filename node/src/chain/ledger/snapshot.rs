@@ -17,9 +17,9 @@ fn snapshot_height(height: u64) -> Option<u64> {
     Some(highest - highest % SNAPSHOT_INTERVAL).filter(|height| *height > 0)
 }
 
-/// A move of the tip to the block of a snapshot.
+/// The result of moving the tip straight to a snapshot's block.
 pub(crate) struct Jump {
-    /// Set if the main chain lost blocks.
+    /// The reorg, if the main chain lost blocks.
     pub(crate) reorg: Option<Reorg>,
 }
 
@@ -47,8 +47,9 @@ impl Ledger {
         self.may_start_from(index).then(|| self.tree.tip(index))
     }
 
-    /// The block may have less work than the tip if it leads to a better one. Otherwise a node that
-    /// can't undo its own branch would have to wait for the next snapshot.
+    /// Returns whether the node may start from the snapshot after this block. The block may have
+    /// less work than the tip if it leads to a better one. Otherwise a node that can't undo its own
+    /// branch would have to wait for the next snapshot.
     fn may_start_from(&self, index: Index) -> bool {
         let is_better = |index| self.is_better(index, self.main.last());
         let leads_to_better = self
@@ -68,14 +69,17 @@ impl Ledger {
         self.header_limit = if active { SNAPSHOT_HEADERS } else { UNVALIDATED_HEADERS };
     }
 
-    /// Limit of headers of blocks that are not validated.
+    /// Returns the maximum number of headers whose blocks are not validated yet.
     pub fn header_limit(&self) -> usize {
         self.header_limit + self.exempt_headers()
     }
 
-    /// The best branch may have any length while the node looks for a snapshot. That gives an
-    /// attacker nothing new: whoever can make up the heaviest chain of headers can make empty
-    /// blocks for them, and a node that validates those keeps their headers too.
+    /// Returns how many of the best branch's headers don't count against the limit on unvalidated
+    /// headers.
+    ///
+    /// That branch may have any length while the node looks for a snapshot. This gives an attacker
+    /// nothing new: whoever can make up the heaviest chain of headers can make empty blocks for
+    /// them, and a node that validates those keeps their headers too.
     pub(super) fn exempt_headers(&self) -> usize {
         self.best_branch().map_or(0, |branch| branch.len_up_to(self.exempt_height))
     }
@@ -91,9 +95,9 @@ impl Ledger {
         has_jumped
     }
 
-    /// [`Ledger::start_from`], except that the store keeps its blocks until
-    /// [`Ledger::finish_jump`], so that those of a dropped branch can still be read. If the node
-    /// stops before that, it treats the skipped blocks as lost, and fetches them.
+    /// Continues from a downloaded state like [`Ledger::start_from`], but the store keeps its
+    /// blocks until [`Ledger::finish_jump`], so that those of a dropped branch can still be read.
+    /// If the node stops before that, it treats the skipped blocks as lost, and fetches them.
     pub(crate) fn jump_to(&mut self, id: &BlockId, state: State) -> Option<Jump> {
         let index = self.tree.find(id)?;
         let entry = self.tree.get(index);
@@ -139,7 +143,7 @@ impl Ledger {
         self.first_block_before_jump.map_or(self.first_block, |before| before.min(self.first_block))
     }
 
-    /// The node has all blocks of the main chain from this height on.
+    /// Returns the height from which on the node has all blocks of the main chain.
     pub fn first_block(&self) -> u64 {
         self.holes().next().map_or(self.first_block, |height| height + 1)
     }
@@ -159,8 +163,8 @@ impl Ledger {
             .take_while(|height| *height >= self.first_block)
     }
 
-    /// Id and height of up to `count` blocks before the [first one](Ledger::first_block), the
-    /// highest first, whose bodies are missing.
+    /// Returns the id and height of up to `count` missing blocks below [`Ledger::first_block`], the
+    /// highest first.
     pub fn missing_history(&self, count: usize) -> impl Iterator<Item = (BlockId, u64)> + '_ {
         let heights = self.holes().chain((1..self.first_block).rev()).take(count);
         let entries =
@@ -168,7 +172,8 @@ impl Ledger {
         entries.filter(|entry| !entry.has_body()).map(|entry| (entry.id, entry.header.height))
     }
 
-    /// The headers of blocks before the [first one](Ledger::first_block), lowest first.
+    /// Returns the headers of the main chain's blocks that are older than the [first kept
+    /// block](Ledger::first_block), lowest first.
     pub fn headers_before_first(&self) -> Vec<Header> {
         (1..self.first_block)
             .filter_map(|height| self.main.at(height))
@@ -222,17 +227,19 @@ impl Ledger {
 pub(super) struct States {
     entries: SmallMap<Index, CachedState>,
     inserted: u64,
-    /// Transactions in the blocks of all inserted states.
+    /// The total number of transactions in the blocks of all states inserted so far.
     transactions: u64,
-    /// `inserted` and `transactions` when states were last dropped.
+    /// The number of states that had been inserted when the cache was last pruned.
     pruned: u64,
+    /// The total number of transactions when the cache was last pruned.
     pruned_transactions: u64,
 }
 
 struct CachedState {
     state: State,
-    /// `inserted` and `transactions` when it was inserted.
+    /// The state's sequence number in the order of insertion.
     number: u64,
+    /// The total number of transactions when the state was inserted.
     transactions: u64,
 }
 

@@ -22,11 +22,11 @@ pub(super) const GENESIS: Index = 0;
 /// lookups are for one of them.
 const NEWEST: usize = 3;
 
-/// A header and the state of its block.
+/// An entry of the block tree: a header, and the status of its block.
 pub(super) struct TreeNode {
     pub(super) id: BlockId,
     pub(super) header: Header,
-    /// Genesis is its own parent.
+    /// The index of the parent block. Genesis is its own parent.
     pub(super) parent: Index,
     /// Total work up to and including this block.
     pub(super) work: u128,
@@ -34,13 +34,13 @@ pub(super) struct TreeNode {
     pub(super) validated: bool,
     /// The block or one of its ancestors was found invalid.
     pub(super) invalid: bool,
-    /// Its branch does not contain the final block.
+    /// Whether the block's branch conflicts with the final block.
     pub(super) is_rival: bool,
-    /// The body is in the store.
+    /// Whether the block's body is in the store.
     pub(super) stored: bool,
-    /// The body is in memory.
+    /// Whether the block's body is in memory.
     pub(super) in_memory: bool,
-    /// The body is requested from a peer.
+    /// Whether the block's body has been requested from a peer.
     pub(super) requested: bool,
 }
 
@@ -50,7 +50,7 @@ impl TreeNode {
         self.stored || self.in_memory
     }
 
-    /// Whether the body has to be requested.
+    /// Returns whether the block's body is missing and has not been requested yet.
     pub(super) fn is_wanted(&self) -> bool {
         !self.has_body() && !self.requested
     }
@@ -59,16 +59,16 @@ impl TreeNode {
 /// All known headers.
 #[derive(Default)]
 pub(super) struct Tree {
-    /// Sorted by index. The position of a header is its index, less the number of pruned headers
-    /// before it.
+    /// The tree's headers, sorted by index. The position of a header is its index, less the number
+    /// of pruned headers before it.
     entries: Vec<TreeNode>,
-    /// The index of each entry.
+    /// The permanent index of the header at each position of `entries`.
     indexes: Vec<Index>,
     /// For each entry, the last block of each stream up to and including it; genesis if there is
     /// none. A chain with a single stream doesn't need it.
     last_of_streams: Option<Vec<[Index; MAX_STREAMS]>>,
-    /// Finds an index by the [short form](BlockId::short) of its id, which is what users type.
-    /// Nothing depends on its order.
+    /// A hash table that finds a header's index by the [short form](BlockId::short) of its id,
+    /// which is what users type. Nothing depends on its order.
     by_id: HashTable<Index>,
     next: Index,
     /// Blocks that are neither validated nor stored. Their number is limited by [`Tree::prune`],
@@ -76,11 +76,12 @@ pub(super) struct Tree {
     unvalidated: BTreeSet<Index>,
     /// Blocks whose bodies are neither in memory nor in the store.
     without_body: BTreeSet<Index>,
-    /// Those of them that are not requested. During a download, these are few of many.
+    /// The blocks whose bodies are missing and not yet requested. During a download, these are few
+    /// of the many that are missing.
     wanted: BTreeSet<Index>,
 }
 
-/// Adds an index to a set or removes it, if that has changed.
+/// Adds an index to a set or removes it, if its membership has changed.
 fn set_member(set: &mut BTreeSet<Index>, index: Index, was_in: bool, is_in: bool) {
     match (was_in, is_in) {
         (false, true) => drop(set.insert(index)),
@@ -98,7 +99,8 @@ pub(super) fn median(times: impl Iterator<Item = u64>) -> u64 {
     sorted[count / 2]
 }
 
-/// Where an index is in `indexes`, which are sorted, or would be if it were not pruned.
+/// Returns the position of an index in the sorted `indexes`, or as an error the position that it
+/// would have if it had not been pruned.
 fn position(indexes: &[Index], index: Index) -> Result<usize, usize> {
     // The guess is exact for all headers after the last gap.
     let pruned = indexes.last().map_or(0, |last| last + 1 - indexes.len());
@@ -120,7 +122,8 @@ fn hash_of_id(id: &BlockId) -> u64 {
     hash_of_short_id(significant_number(&id.0))
 }
 
-/// A short id is random already, but the table also reads the highest bits of a hash.
+/// Returns the table hash of a short id. The id is random already, but it is repeated because the
+/// table also reads the highest bits of a hash.
 fn hash_of_short_id(short: u32) -> u64 {
     u64::from(short) << 32 | u64::from(short)
 }
@@ -143,7 +146,8 @@ fn remove_positions<T>(items: &mut Vec<T>, positions: &[usize]) {
     }
 }
 
-/// Whether to give memory back. That happens after peers have filled it with made-up headers.
+/// Returns whether a collection uses under a quarter of its capacity, and should shrink. That
+/// happens after peers have filled it with made-up headers.
 fn is_mostly_empty(length: usize, capacity: usize) -> bool {
     length < capacity / 4
 }
@@ -169,7 +173,7 @@ impl Tree {
     pub(super) fn insert(&mut self, id: BlockId, header: Header, parent: Index) -> Index {
         let index = self.next;
         self.next += 1;
-        // Genesis has none.
+        // Genesis has no parent.
         let parent_position = position(&self.indexes, parent).ok();
         let parent_entry = parent_position.map(|position| &self.entries[position]);
 
@@ -221,7 +225,7 @@ impl Tree {
         }
     }
 
-    /// In the order of arrival.
+    /// Returns the blocks whose short id is `short`, in the order of their arrival.
     pub(super) fn with_short_id(&self, short: u32) -> Vec<Index> {
         let candidates = self.by_id.iter_hash(hash_of_short_id(short)).copied();
         let mut found: Vec<Index> = candidates
@@ -245,7 +249,7 @@ impl Tree {
         &self.entries[position_of_kept(&self.indexes, index)]
     }
 
-    /// Changes the state of a block.
+    /// Changes a block's status flags, and keeps the sets that depend on them up to date.
     pub(super) fn update(&mut self, index: Index, change: impl FnOnce(&mut TreeNode)) {
         let Ok(position) = position(&self.indexes, index) else { return };
         let entry = &mut self.entries[position];
@@ -291,8 +295,8 @@ impl Tree {
         removed
     }
 
-    /// Blocks in this range whose bodies are neither in memory nor in the store, parents first;
-    /// those that are requested only if `requested`.
+    /// Returns the blocks in this range whose bodies are neither in memory nor in the store,
+    /// parents first. Bodies that are already requested count only if `requested` is true.
     pub(super) fn without_body(
         &self,
         range: RangeInclusive<Index>,
@@ -346,7 +350,8 @@ impl Tree {
         found
     }
 
-    /// Blocks without descendants. Only the last one of `main` can be among them.
+    /// Returns the blocks without descendants. Of the blocks of `main`, only the last can be among
+    /// them.
     pub(super) fn leaves(&self, main: &Chain) -> impl Iterator<Item = Index> {
         let beside = self.beside(main);
         let parents: BTreeSet<Index> = beside.iter().map(|index| self.get(*index).parent).collect();
@@ -358,7 +363,7 @@ impl Tree {
         self.from(index + 1).map(|(index, _)| index).collect()
     }
 
-    /// The blocks that are not on a chain, parents first.
+    /// Returns the blocks that are not on `chain`, parents first.
     pub(super) fn beside(&self, chain: &Chain) -> Vec<Index> {
         // The indexes of a chain ascend too.
         let mut on_chain = chain.blocks.iter().peekable();

@@ -60,8 +60,8 @@ impl Ledger {
         }
     }
 
-    /// The store couldn't return a block. If it should have it, the block is requested from peers
-    /// again.
+    /// Records that the store couldn't return a block. If the store should have it, the block is
+    /// requested from peers again.
     pub(crate) fn note_unreadable(&mut self, id: &BlockId) {
         let entry = self.tree.find(id).map(|index| self.tree.get(index));
         if entry.is_some_and(|entry| entry.stored && !entry.in_memory) {
@@ -69,7 +69,7 @@ impl Ledger {
         }
     }
 
-    /// The store has returned a block that it couldn't read before.
+    /// Records that the store has returned a block that it couldn't read before.
     pub(crate) fn note_readable(&mut self, id: &BlockId) {
         if self.tree.find(id).is_some_and(|index| self.lost.contains(&index)) {
             self.stored(id);
@@ -78,13 +78,13 @@ impl Ledger {
         }
     }
 
-    /// The store has answered. Any body that is still missing has to be asked for again when it's
-    /// next needed.
+    /// Records that the store has answered the pending loads. Any body that is still missing has to
+    /// be asked for again when it's next needed.
     pub(crate) fn end_loads(&mut self) {
         self.loads.retain(|index| self.tree.get(*index).in_memory);
     }
 
-    /// The block was stored, so its body may leave memory.
+    /// Records that a block was stored, so that its body may be evicted from memory.
     pub fn stored(&mut self, id: &BlockId) {
         let Some(index) = self.tree.find(id) else { return };
         if self.tree.height(index) < self.first_block && !self.tree.get(index).in_memory {
@@ -99,7 +99,7 @@ impl Ledger {
         self.extend_history();
     }
 
-    /// Whether a verdict is still to come.
+    /// Returns whether a block's validation is in progress.
     pub(crate) fn is_validating(&self) -> bool {
         self.job.is_some()
     }
@@ -137,8 +137,8 @@ impl Ledger {
         Need::Nothing
     }
 
-    /// The next step toward the state after `last`, starting from the nearest state that is kept.
-    /// `None` if a body is missing.
+    /// Returns the next step toward computing the state after `last`, starting from the nearest
+    /// state that is kept, or `None` if a body is missing.
     fn replay_to(&mut self, last: Index) -> Option<Need> {
         if self.replay.last != last || self.replay.blocks.is_empty() {
             if let Some(need) = self.rewind_for(last) {
@@ -184,7 +184,8 @@ impl Ledger {
         self.load(blocks)
     }
 
-    /// Loads the bodies of the first of these blocks. `None` if the store lacks the very first.
+    /// Asks the store for the next batch of these blocks' bodies. Returns `None` if the store lacks
+    /// the first one.
     pub(super) fn load(&mut self, blocks: Vec<Index>) -> Option<Need> {
         if !self.tree.get(*blocks.first()?).stored {
             return None;
@@ -200,7 +201,8 @@ impl Ledger {
         Some(if ids.is_empty() { Need::Nothing } else { Need::Load(ids) })
     }
 
-    /// The first of these blocks, as far as they are small and can be validated immediately.
+    /// Returns the leading blocks of `blocks` that a worker may validate in advance: unvalidated
+    /// ones whose bodies are in memory, up to a limit on their transactions.
     fn following(&self, blocks: &[Index]) -> Vec<(BlockId, Arc<Block>)> {
         let mut transactions = 0;
         let following = blocks.iter().map_while(|index| {
@@ -266,8 +268,8 @@ impl Ledger {
         }
     }
 
-    /// The reorg in which the main chain has lost the blocks `removed`, above the height `fork`.
-    /// `None` if it has lost none.
+    /// Describes the reorg in which the main chain lost the blocks `removed` above the height
+    /// `fork`, or returns `None` if it lost none.
     pub(super) fn describe_reorg(&self, fork: u64, removed: &[Index]) -> Option<Reorg> {
         let old_tip = self.tree.get(*removed.last()?).id;
         let entries = removed.iter().map(|index| self.tree.get(*index));
@@ -384,7 +386,7 @@ pub(super) fn check(
     Ok(parent)
 }
 
-/// The difficulty of the next block of a stream after this block.
+/// Returns the difficulty of a stream's next block after the block `index`.
 ///
 /// Ignores the solve time of the stream's first block, because it includes the time until the
 /// network started.

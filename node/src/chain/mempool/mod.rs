@@ -17,7 +17,7 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BinaryHeap};
 use std::sync::Arc;
 
-/// The mempool. Does not verify signatures.
+/// The pool of transactions that wait to be mined. It does not verify signatures.
 pub struct Mempool {
     queues: BTreeMap<AccountId, Queue>,
     by_id: BTreeMap<TxId, Arc<Identified>>,
@@ -26,10 +26,12 @@ pub struct Mempool {
     state: State,
     /// Number of transactions added so far. Of two with the same fee, the first one is mined first.
     arrivals: u64,
-    /// Number of transactions that don't wait for a missing nonce.
+    /// The number of transactions that can be mined, because no earlier nonce of their account is
+    /// missing.
     minable: usize,
     capacity: usize,
-    /// See [`Mempool::take_evicted`]. At most `capacity`.
+    /// The ids of evicted transactions, at most `capacity`, until [`Mempool::take_evicted`]
+    /// collects them.
     evicted: Vec<TxId>,
     expired: RecentIds,
 }
@@ -63,7 +65,8 @@ impl Mempool {
         self.insert_known(transaction.id(), transaction, now)
     }
 
-    /// [`Mempool::insert`] with a computed id.
+    /// Adds a transaction like [`Mempool::insert`], with an id that the caller has already
+    /// computed.
     pub(crate) fn insert_known(
         &mut self,
         id: TxId,
@@ -134,7 +137,7 @@ impl Mempool {
         self.by_id.contains_key(id)
     }
 
-    /// An account as it is after the tip.
+    /// Returns an account's balance and nonce in the state after the tip.
     pub(crate) fn account(&self, id: &AccountId) -> Account {
         self.state.get(id).unwrap_or_default()
     }
@@ -144,8 +147,8 @@ impl Mempool {
         self.expired.contains(&id.0)
     }
 
-    /// The transactions that have left since the last call although nothing else has taken their
-    /// nonces.
+    /// Returns and clears the ids of the transactions that were evicted or expired since the last
+    /// call. Those whose nonce was mined or taken by a replacement don't count.
     pub(crate) fn take_evicted(&mut self) -> Vec<TxId> {
         std::mem::take(&mut self.evicted)
     }
@@ -155,7 +158,7 @@ impl Mempool {
         self.entries().map(|(_, transaction)| transaction)
     }
 
-    /// The same with their ids.
+    /// Returns all pending transactions with their ids, by account and nonce.
     pub fn entries(&self) -> impl Iterator<Item = (TxId, &Transaction)> {
         self.queues
             .values()
@@ -172,7 +175,7 @@ impl Mempool {
             .map(|pending| &pending.shared.transaction)
     }
 
-    /// Number of transactions.
+    /// Returns the number of transactions in the mempool.
     pub fn len(&self) -> usize {
         self.by_id.len()
     }
@@ -201,12 +204,14 @@ impl Mempool {
         self.best_by(count, |pending| pending.shared.transaction)
     }
 
-    /// The ids of [`Mempool::best`].
+    /// Returns the ids of up to `count` transactions for the next block, as [`Mempool::best`]
+    /// chooses them.
     pub fn best_ids(&mut self, count: usize) -> Vec<TxId> {
         self.best_by(count, |pending| pending.shared.id)
     }
 
-    /// The length of [`Mempool::best`], without the cost of choosing.
+    /// Returns how many transactions [`Mempool::best`] would choose for the next block, without the
+    /// cost of choosing.
     pub(crate) fn best_len(&self, count: usize) -> usize {
         self.minable.min(count)
     }

@@ -10,19 +10,20 @@ use std::sync::Arc;
 
 pub(super) struct Pending {
     pub(super) shared: Arc<Identified>,
-    /// Unix milliseconds.
+    /// When the transaction entered the mempool, in Unix milliseconds.
     pub(super) added: u64,
     /// Number of the transaction in the order of arrival.
     pub(super) arrival: u64,
 }
 
-/// The balance covers all transactions, and the nonces are less than [`POOL_ACCOUNT_CHAIN`] ahead
-/// of the account.
+/// The pending transactions of one account. Its balance covers them all, and their nonces are less
+/// than [`POOL_ACCOUNT_CHAIN`] ahead of its own.
 pub(super) struct Queue {
     pub(super) account: Account,
-    /// Sorted by nonce. Most accounts have one or two, so a list takes far less memory than a tree.
+    /// The account's pending transactions, sorted by nonce. Most accounts have one or two, so a
+    /// list takes far less memory than a tree.
     pub(super) transactions: Vec<Pending>,
-    /// Total cost of all transactions.
+    /// The sum of the amounts and fees of all queued transactions.
     pub(super) cost: u128,
     lowest: LowestFee,
 }
@@ -46,20 +47,21 @@ impl LowestFee {
     }
 }
 
-/// Amount and fee.
+/// Returns a transfer's amount plus its fee.
 pub(super) fn cost(transfer: &Transfer) -> u128 {
     u128::from(transfer.amount) + u128::from(transfer.fee)
 }
 
-/// Value of the last transaction with this transfer in the queue; see [`Queue::last`].
+/// Returns the eviction value that an account's queue would have with this transfer added; see
+/// [`Queue::last`].
 pub(super) fn value_with(queue: Option<&Queue>, account_nonce: u64, transfer: &Transfer) -> u64 {
     let Some(queue) = queue else { return value(transfer.fee, transfer.nonce - account_nonce, 1) };
     let last = queue.last_nonce().unwrap_or_default().max(transfer.nonce);
     value(queue.lowest.with(transfer.fee).fee, last - account_nonce, queue.transactions.len() + 1)
 }
 
-/// The lowest fee of `count` transactions, or 0 if a nonce is missing. The last one is `ahead` of
-/// its account.
+/// Returns the eviction value of a queue of `count` transactions: their lowest fee, or 0 if a nonce
+/// is missing. `ahead` is how far the last nonce is ahead of the account's.
 fn value(lowest_fee: u64, ahead: u64, count: usize) -> u64 {
     if ahead < count as u64 { lowest_fee } else { 0 }
 }
@@ -124,13 +126,15 @@ impl Queue {
         (self.next_nonce(self.account.nonce) - self.account.nonce) as usize
     }
 
-    /// Fee and arrival of the transaction that can be mined now.
+    /// Returns the fee and arrival number of the account's transaction that can be mined next, if
+    /// there is one.
     pub(super) fn first(&self) -> Option<(u64, u64)> {
         self.get(self.account.nonce).map(|first| (first.transfer().fee, first.arrival))
     }
 
-    /// Value and arrival of the last transaction. The value is the lowest fee in the queue, since
-    /// the last transaction can only be mined after all others, or 0 if a nonce is missing.
+    /// Returns the eviction value and arrival number of the account's last transaction. The value
+    /// is the lowest fee in the queue, since the last transaction can only be mined after all
+    /// others, or 0 if a nonce is missing.
     pub(super) fn last(&self) -> Option<(u64, u64)> {
         let last = self.transactions.last()?;
         Some((
@@ -198,8 +202,8 @@ impl Queue {
         removed
     }
 
-    /// How many transactions can stay if `transfer` is added, and only later ones make room for it.
-    /// `None` if it's unaffordable even without them.
+    /// Returns how many queued transactions can stay if `transfer` is added and only those with
+    /// later nonces make room for it, or `None` if it's unaffordable even without them.
     pub(super) fn len_with_room_for(&self, transfer: &Transfer) -> Option<usize> {
         if cost(transfer) > u128::from(self.account.balance) {
             return None;
@@ -211,8 +215,8 @@ impl Queue {
         self.affordable_len(self.cost - replaced + cost(transfer), first_later)
     }
 
-    /// The length at which the balance covers `total`, less the cost of the transactions beyond
-    /// that length. `None` if it's below `min_len`.
+    /// Returns how many transactions can stay if the last ones are dropped until the balance covers
+    /// what is left of `total`, or `None` if that is fewer than `min_len`.
     fn affordable_len(&self, mut total: u128, min_len: usize) -> Option<usize> {
         let mut len = self.transactions.len();
         while total > u128::from(self.account.balance) {
@@ -234,9 +238,11 @@ impl Queue {
     }
 }
 
-/// The first transaction of an account: fee (highest first) and arrival.
+/// The sort key of an account's first transaction, in mining order: highest fee first, then
+/// earliest arrival.
 pub(super) type First = (Reverse<u64>, u64, AccountId);
-/// The last transaction of an account: value (lowest first) and arrival (latest first).
+/// The sort key of an account's last transaction, in eviction order: lowest value first, then
+/// latest arrival.
 pub(super) type Last = (u64, Reverse<u64>, AccountId);
 
 fn first(id: &AccountId, queue: &Queue) -> Option<First> {
@@ -247,8 +253,8 @@ fn last(id: &AccountId, queue: &Queue) -> Option<Last> {
     queue.last().map(|(value, arrival)| (value, Reverse(arrival), *id))
 }
 
-/// Indexes over the queues. Each is built when it is first needed: nodes that do not mine never
-/// need the first one, and pools that are never full do not need the second one.
+/// The mempool's indexes for mining and for eviction. Each is built when it is first needed, since
+/// some nodes never mine and some pools are never full.
 #[derive(Default)]
 pub(super) struct Indexes {
     first: Option<BTreeSet<First>>,
@@ -256,21 +262,21 @@ pub(super) struct Indexes {
 }
 
 impl Indexes {
-    /// The first transactions of all accounts that can be mined now.
+    /// Returns each account's next minable transaction, highest fee first.
     pub(super) fn next_to_mine(&mut self, queues: &BTreeMap<AccountId, Queue>) -> &BTreeSet<First> {
         self.first.get_or_insert_with(|| {
             queues.iter().filter_map(|(id, queue)| first(id, queue)).collect()
         })
     }
 
-    /// The last transactions of all accounts.
+    /// Returns each account's last transaction, in the order of eviction.
     pub(super) fn next_to_evict(&mut self, queues: &BTreeMap<AccountId, Queue>) -> &BTreeSet<Last> {
         self.last.get_or_insert_with(|| {
             queues.iter().filter_map(|(id, queue)| last(id, queue)).collect()
         })
     }
 
-    /// Removes a queue. Must be called before the queue changes.
+    /// Removes an account's queue from the indexes. Must be called before the queue changes.
     pub(super) fn remove(&mut self, id: &AccountId, queue: &Queue) {
         if let (Some(index), Some(first)) = (&mut self.first, first(id, queue)) {
             index.remove(&first);
@@ -280,7 +286,7 @@ impl Indexes {
         }
     }
 
-    /// Adds a queue after it has changed.
+    /// Adds an account's queue to the indexes after it has changed.
     pub(super) fn insert(&mut self, id: &AccountId, queue: &Queue) {
         if let Some(index) = &mut self.first {
             index.extend(first(id, queue));

@@ -15,7 +15,7 @@ use node::{Keyed, Node};
 pub use partial::{PartialState, Prefix, StatePart};
 use std::fmt;
 
-/// An account.
+/// The state of an account: its balance and nonce.
 #[derive(
     Clone,
     Copy,
@@ -31,7 +31,7 @@ use std::fmt;
 pub struct Account {
     /// Balance in the smallest unit.
     pub balance: u64,
-    /// Number of transfers that it has made.
+    /// The number of transfers that the account has made, which is the nonce of its next one.
     pub nonce: u64,
 }
 
@@ -93,7 +93,7 @@ impl State {
     }
 }
 
-/// Adds keys and sorts by them.
+/// Pairs each account with its key in the state tree, and sorts them by key.
 fn keyed(accounts: &[(AccountId, Account)]) -> Vec<Keyed> {
     let mut keyed: Vec<_> =
         accounts.iter().map(|(id, account)| (node::key(id), *id, *account)).collect();

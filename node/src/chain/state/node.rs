@@ -1,9 +1,9 @@
-//! Nodes of the state tree.
+//! Nodes of the state tree, and the input of SHA-256 for each kind:
 //!
-//! | Node | Input of SHA-256 |
-//! |---|---|
-//! | bucket | `rumormill/bucket/1`, number of accounts u32, then for each account in order: id, balance u64, nonce u64 |
-//! | branch | `rumormill/branch/1`, hashes of the 16 children; zeros for missing ones |
+//! - A **bucket**: `rumormill/bucket/1`, the number of accounts u32, then for each account in
+//!   order: id, balance u64, nonce u64.
+//! - A **branch**: `rumormill/branch/1`, and the hashes of the 16 children, with zeros for missing
+//!   ones.
 
 use crate::chain::limits::BUCKET_ACCOUNTS;
 use crate::chain::{Account, AccountId};
@@ -14,9 +14,10 @@ const KEY_TAG: &[u8; 23] = b"rumormill/account-key/1";
 const BUCKET_TAG: &[u8] = b"rumormill/bucket/1";
 const BRANCH_TAG: &[u8] = b"rumormill/branch/1";
 
-/// Children of a branch, one for each hexadecimal digit.
+/// The number of children of a branch in the state tree, one for each hexadecimal digit.
 pub(super) const FANOUT: usize = 16;
-/// Hexadecimal digits of a key.
+/// The number of hexadecimal digits in an account's key, and so the maximum depth of the state
+/// tree.
 pub(super) const DIGITS: usize = 64;
 
 /// Position of an account in the tree: a hash of its id.
@@ -24,27 +25,27 @@ pub(super) type Key = [u8; 32];
 /// An account with its key.
 pub(super) type Keyed = (Key, AccountId, Account);
 
-/// A subtree. Clones share memory.
+/// A node of the state's Merkle tree, with its subtree. Clones share memory.
 #[derive(Clone)]
 pub(super) enum Node {
-    /// At most [`BUCKET_ACCOUNTS`] accounts.
+    /// A leaf that holds at most [`BUCKET_ACCOUNTS`] accounts.
     Bucket(Arc<Bucket>),
-    /// More.
+    /// An inner node with up to 16 children, for a subtree with too many accounts for a bucket.
     Branch(Arc<Branch>),
 }
 
 pub(super) struct Bucket {
     hash: [u8; 32],
-    /// The sum of all nonces.
+    /// The number of transfers that the bucket's accounts have made: the sum of their nonces.
     transfers: u64,
-    /// Sorted by id.
+    /// The bucket's accounts, sorted by id.
     pub(super) accounts: Box<[(AccountId, Account)]>,
 }
 
 pub(super) struct Branch {
     hash: [u8; 32],
     count: usize,
-    /// The sum of all nonces.
+    /// The number of transfers that the subtree's accounts have made: the sum of their nonces.
     transfers: u64,
     pub(super) children: [Option<Node>; FANOUT],
 }
@@ -128,7 +129,8 @@ impl Node {
         }
     }
 
-    /// The sum of all nonces.
+    /// Returns the number of transfers that the subtree's accounts have made: the sum of their
+    /// nonces.
     pub(super) fn transfers(&self) -> u64 {
         match self {
             Self::Bucket(bucket) => bucket.transfers,
@@ -236,7 +238,8 @@ fn find(accounts: &[(AccountId, Account)], id: &AccountId) -> Option<Account> {
 }
 
 impl Bucket {
-    /// Returns `None` if nothing changes.
+    /// Returns the subtree that results from applying `changes` to the bucket, or `None` if nothing
+    /// changes.
     fn with(&self, depth: usize, changes: &[Keyed]) -> Option<Node> {
         let mut accounts = self.accounts.to_vec();
         for (_, id, account) in changes {

@@ -12,14 +12,14 @@ use std::collections::BTreeMap;
     Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, bincode::Encode, bincode::Decode,
 )]
 pub struct Prefix {
-    /// Number of hexadecimal digits.
+    /// The length of the prefix in hexadecimal digits.
     pub digits: u8,
-    /// The digits, followed by zeros.
+    /// The prefix's digits, padded with zeros to a full key.
     pub key: Hash256,
 }
 
 impl Prefix {
-    /// The prefix with another digit.
+    /// Returns this prefix extended by one digit.
     fn child(&self, digit: u8) -> Self {
         let mut key = self.key;
         key.0[usize::from(self.digits) / 2] |=
@@ -28,17 +28,18 @@ impl Prefix {
     }
 }
 
-/// A subtree of a state.
+/// A subtree of the state, as it is sent to a peer that downloads a snapshot.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum StatePart {
-    /// All its accounts, at most [`PART_ACCOUNTS`].
+    /// All accounts of a small subtree: at most [`PART_ACCOUNTS`].
     Accounts(Vec<(AccountId, Account)>),
-    /// The hashes of its 16 subtrees; zeros for those without accounts.
+    /// The hashes of a large subtree's 16 children, with zeros for those without accounts.
     Children(Vec<Hash256>),
 }
 
 impl State {
-    /// A subtree; `None` if no account has this prefix.
+    /// Returns the subtree with this prefix as a part to send to a peer, or `None` if no account
+    /// has the prefix.
     pub fn part(&self, prefix: &Prefix) -> Option<StatePart> {
         let subtree = self.root.subtree(&prefix.key.0, usize::from(prefix.digits))?;
         Some(match subtree {
@@ -53,7 +54,7 @@ impl State {
     }
 }
 
-/// A state of which some parts are missing.
+/// A state that is being downloaded, and of which some parts are still missing.
 pub struct PartialState {
     /// The hashes of missing subtrees.
     missing: BTreeMap<Prefix, Hash256>,
@@ -63,7 +64,7 @@ pub struct PartialState {
 }
 
 impl PartialState {
-    /// Nothing is known but the root.
+    /// Starts the download of a state of which only the root hash is known.
     pub fn new(root: Hash256) -> Self {
         let missing = BTreeMap::from([(Prefix::default(), root)]);
         Self { missing, subtrees: BTreeMap::new(), branches: Vec::new() }
@@ -78,7 +79,8 @@ impl PartialState {
         self.missing.contains_key(prefix)
     }
 
-    /// The known part of the state in millionths. Accounts are spread evenly over the prefixes.
+    /// Returns how much of the state has been downloaded, in millionths. Accounts are spread evenly
+    /// over the prefixes.
     pub fn millionths(&self) -> u32 {
         let share = |prefix: &Prefix| 1_000_000u64 >> (4 * u32::from(prefix.digits)).min(63);
         1_000_000u32.saturating_sub(self.missing.keys().map(share).sum::<u64>() as u32)
@@ -113,7 +115,7 @@ impl PartialState {
         true
     }
 
-    /// The state, if nothing is missing.
+    /// Assembles the downloaded state, or returns `None` if parts are still missing.
     pub fn finish(mut self) -> Option<State> {
         if !self.missing.is_empty() {
             return None;

@@ -22,11 +22,12 @@ pub(super) struct Loaded {
     pub(super) keys: KeyPair,
     pub(super) saved: SavedState,
     pub(super) storage: Storage,
-    /// What the user should know about the files.
+    /// Warnings for the user about the loaded files, such as a damaged address book.
     pub(super) warnings: Vec<String>,
 }
 
-/// What the state machine continues from.
+/// The data from an earlier run that a node resumes from: its ledger, address book, payments and
+/// protocol data.
 pub(super) struct SavedState {
     pub(super) ledger: Ledger,
     pub(super) addresses: Option<SavedAddresses>,
@@ -35,7 +36,7 @@ pub(super) struct SavedState {
 }
 
 impl StorageOptions {
-    /// Loads on a thread that may block.
+    /// Loads the node's keys, chain and address book, on a thread that may block.
     pub(super) async fn load(self, spec: Arc<ChainSpec>) -> Result<Loaded, StartError> {
         let loading = tokio::task::spawn_blocking(move || self.load_blocking(spec));
         loading

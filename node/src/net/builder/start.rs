@@ -58,8 +58,8 @@ impl NodeBuilder {
         Ok(node_handle(id, address, &shared, request_sender, task))
     }
 
-    /// Binds the port, if the node listens. How it is bound depends on how the node traverses
-    /// routers, so this settles that too.
+    /// Binds the node's port, if it listens. How the port is bound depends on the mode of NAT
+    /// traversal, so this settles that mode too.
     fn take_port(&mut self) -> Result<Option<Listener>, StartError> {
         self.config.traversal =
             possible_traversal(self.config.traversal, self.transport, self.listen);
@@ -68,7 +68,8 @@ impl NodeBuilder {
             .transpose()
     }
 
-    /// Prepares the handshakes with the node's keys, for dials and for the connections to its port.
+    /// Sets up the transport with the node's keys, for the handshakes of both outbound and inbound
+    /// connections.
     fn secure_transport(
         &mut self,
         keys: &KeyPair,
@@ -86,7 +87,7 @@ impl NodeBuilder {
         Ok((carrier, acceptor))
     }
 
-    /// Gathers what the driver and its tasks work with, and fills in the defaults.
+    /// Builds the context that the driver shares with its tasks, and fills in the defaults.
     fn share_with_tasks(
         &mut self,
         id: NodeId,
@@ -129,8 +130,8 @@ impl NodeBuilder {
         })
     }
 
-    /// Creates the state machine where the last run has left it, with its protocols and its
-    /// wrapper.
+    /// Creates the state machine from the saved state, with its custom protocols and the behavior
+    /// that wraps it, if any.
     fn into_state_machine(
         self,
         keys: KeyPair,
@@ -155,6 +156,9 @@ impl NodeBuilder {
     }
 }
 
+/// Returns the wanted mode of NAT traversal, or falls back to reachability checks if hole punching
+/// is impossible.
+///
 /// Punching needs a TCP port that dials share, and that other machines reach. Windows allows the
 /// sharing only if any other program may take the port too.
 fn possible_traversal(

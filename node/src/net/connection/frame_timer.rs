@@ -56,8 +56,8 @@ impl FrameTimer {
         }
     }
 
-    /// The earliest deadline. Each frame gets `timeout`, plus the time that its bytes take on the
-    /// slowest accepted link.
+    /// Returns the earliest deadline by which the peer must finish a frame that it has begun. Each
+    /// frame gets `timeout`, plus the time that its bytes take on the slowest accepted link.
     pub(super) fn deadline(&self, decoder: &Decoder, timeout: Duration) -> Option<Instant> {
         let partial = self
             .partial_since

@@ -44,7 +44,8 @@ pub struct Connection<S> {
     pub socket: S,
     pub handle: Arc<ConnectionHandle>,
     pub inbox: Inbox,
-    /// Of an inbound connection, until the handshake is complete.
+    /// The slot that an inbound connection holds among the pending handshakes, until its own is
+    /// complete.
     pub pending_slot: Option<PendingSlot>,
     pub timing: Timing,
     /// Longest payload of a block on this chain, in bytes.
@@ -64,8 +65,8 @@ pub trait Socket: AsyncRead + AsyncWrite + Unpin {
     /// Otherwise it tries for some minutes.
     fn set_send_timeout(&self, _: Duration) {}
 
-    /// Ends the connection as a changed record does, if the stream is encrypted below the records.
-    /// Returns whether it did.
+    /// Simulates corruption by ending the connection as a tampered record would, if the stream does
+    /// its own encryption below the record layer. Returns whether it did.
     fn corrupt(&self) -> bool {
         false
     }
@@ -146,17 +147,19 @@ impl<S: Socket> Connection<S> {
     }
 }
 
-/// The connection is closing: it sends what is queued, and discards incoming data.
+/// The state of a connection during a graceful close, in which it sends what is queued and discards
+/// incoming data.
 struct Closing {
     reason: DisconnectReason,
     deadline: Instant,
-    /// Everything is sent, and the peer has until the deadline to close as well. Closing with
-    /// unread data would reset the connection and discard what the peer has not read yet (RFC 1122,
-    /// section 4.2.2.13).
+    /// Whether everything is sent. The peer then has until the deadline to close as well: closing
+    /// with unread data would reset the connection and discard what the peer has not read yet (RFC
+    /// 1122, section 4.2.2.13).
     flushed: bool,
 }
 
-/// What became ready in one round of polling.
+/// The results of one round of polling a connection: a read, a write and room in the inbox, as far
+/// as they were ready.
 #[derive(Default)]
 struct Round {
     read: Option<io::Result<usize>>,
@@ -168,7 +171,8 @@ struct Task<S: Socket> {
     conn: Connection<S>,
     closing: Option<Closing>,
     timer: Pin<Box<Sleep>>,
-    /// The peer does not read. Closing the socket then discards unsent data.
+    /// Whether the connection ended because the peer doesn't read. Closing the socket then discards
+    /// unsent data.
     is_unread: bool,
 
     // Receiving: bytes, the opened record, frames.
@@ -193,7 +197,8 @@ struct Task<S: Socket> {
     outgoing: BytesMut,
     /// When the peer last accepted data, or when there was none to send.
     stalled_since: Instant,
-    /// `None` until link conditions are set for the first time.
+    /// The queue in which link conditions delay outgoing frames, or `None` until conditions are
+    /// first set.
     transit: Option<Box<DelayQueue>>,
     /// When link conditions or limited bandwidth last delayed frames. The peer is not responsible
     /// for that time.
@@ -448,7 +453,7 @@ impl<S: Socket> Drop for Task<S> {
     }
 }
 
-/// How long a transfer takes over the slowest accepted link.
+/// Returns how long this many bytes take over the slowest link that a node tolerates.
 fn slowest_transfer(bytes: u64) -> Duration {
     Duration::from_millis(bytes.saturating_mul(1_000) / MIN_RATE)
 }

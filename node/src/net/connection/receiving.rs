@@ -16,7 +16,8 @@ use std::sync::Arc;
 use tokio::time::Instant;
 
 impl<S: Socket> Task<S> {
-    /// Adapts the read size: it grows while reads fill it, and shrinks while they do not.
+    /// Records a read of `count` bytes, and adapts the read size: it grows while reads fill it, and
+    /// shrinks while they do not.
     pub(super) fn on_read(&mut self, count: usize) {
         self.frame_timer.on_read(count);
         self.unreported += count;
@@ -87,7 +88,7 @@ impl<S: Socket> Task<S> {
         self.deliver(Input::ReceivedChunk { connection: self.conn.id }, 0)
     }
 
-    /// Opens the next record. Returns false if it is incomplete.
+    /// Decrypts the next record. Returns false if it hasn't fully arrived yet.
     fn open_record(&mut self) -> Result<bool, DisconnectReason> {
         let Some(length) = self.conn.channel.next(&self.incoming)? else { return Ok(false) };
         self.conn.channel.open(&self.incoming[..length], &mut self.plain)?;
@@ -134,8 +135,8 @@ impl<S: Socket> Task<S> {
         )
     }
 
-    /// A message of this size is complete. Returns the bytes that the link has carried for it,
-    /// which are fewer if it was compressed.
+    /// Records that a message of this size is complete. Returns the bytes that the link has carried
+    /// for it, which are fewer if it was compressed.
     fn end_message(&mut self, size: usize) -> usize {
         let bytes = size.min(self.undelivered);
         self.undelivered -= bytes;
@@ -143,7 +144,8 @@ impl<S: Socket> Task<S> {
         bytes
     }
 
-    /// `bytes` is the room that the input takes in the inbox.
+    /// Passes an input to the node's inbox, where it takes up `bytes`, or holds it back if the
+    /// inbox is full.
     fn deliver(&mut self, input: Input, bytes: usize) -> Result<(), DisconnectReason> {
         self.blocked = self.conn.inbox.try_send(input, bytes)?;
         Ok(())

@@ -26,7 +26,8 @@ impl<S: Socket> Task<S> {
         self.transit.as_ref().is_some_and(|transit| transit.is_cut())
     }
 
-    /// Slow writes begin after the handshake.
+    /// Returns whether the connection writes one byte at a time, to simulate a stalling peer. That
+    /// only begins after the handshake.
     pub(super) fn has_slow_writes(&self) -> bool {
         self.conn.handle.pause.has_slow_writes() && self.conn.handle.limits.is_established()
     }
@@ -46,7 +47,7 @@ impl<S: Socket> Task<S> {
         }
     }
 
-    /// Moves frames from the outbox into transit, while the link has conditions.
+    /// Moves frames from the outbox into the delay queue, while the link has conditions.
     fn fill_transit(&mut self, now: Instant) {
         let Some(transit) = self.transit.as_mut().filter(|transit| !transit.is_idle()) else {
             return;
@@ -71,8 +72,8 @@ impl<S: Socket> Task<S> {
         }
     }
 
-    /// Moves the next frames to `batch`. Returns whether the link corrupts them; then there is only
-    /// one.
+    /// Moves the next frames to send into `batch`. Returns whether the link corrupts them, in which
+    /// case there is only one.
     fn fill_batch(&mut self, now: Instant) -> bool {
         match self.transit.as_mut().filter(|transit| !transit.is_idle()) {
             None => {
@@ -83,7 +84,7 @@ impl<S: Socket> Task<S> {
         }
     }
 
-    /// Seals as many frames as fit into one large write, once the previous write is complete.
+    /// Encrypts as many frames as fit into one large write, once the previous write is complete.
     pub(super) fn seal_frames(&mut self, now: Instant) -> Result<(), DisconnectReason> {
         if let Some(conditions) = self.conn.handle.take_conditions() {
             self.update_conditions(conditions, now);

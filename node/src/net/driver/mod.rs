@@ -53,7 +53,8 @@ use tokio::time::{Instant, Sleep, sleep_until};
 pub(super) enum Request {
     Command(Command),
     Order(Order),
-    /// A command that pays or publishes, and who waits for the id.
+    /// A command that pays or publishes, and the channel on which the caller waits for the
+    /// resulting id.
     Originate(Command, oneshot::Sender<Result<Option<Hash256>, SubmitError>>),
     Query(Box<dyn FnOnce(&State) + Send>),
     Subscribe(Subscriber),
@@ -61,8 +62,8 @@ pub(super) enum Request {
     MineBlock(MiningReply),
     ConfirmStored(oneshot::Sender<bool>),
     Block(BlockId, oneshot::Sender<Option<Arc<Block>>>),
-    /// Holds [`Command::Submit`] with the transaction's id, or a command with which the node signs
-    /// one.
+    /// Submits a transaction, and replies with its id. The command is either [`Command::Submit`],
+    /// with the transaction's id, or one that has the node sign a transaction.
     Submit(Command, Option<TxId>, SubmitReply),
     Captured(Query, oneshot::Sender<Option<Vec<Entry>>>),
     Deliver(Box<Delivery>, oneshot::Sender<DeliveryResult>),
@@ -70,7 +71,8 @@ pub(super) enum Request {
 
 pub(super) type SubmitReply = oneshot::Sender<Result<TxId, RequestError>>;
 
-/// What the driver shares with its tasks.
+/// The context that the driver shares with its tasks: the transport, settings, workers and
+/// channels.
 pub(super) struct Shared {
     pub carrier: Carrier,
     pub chain: ChainId,
@@ -86,10 +88,11 @@ pub(super) struct Shared {
     pub pause: Arc<PauseControl>,
     pub capture: Option<SharedCapture>,
     pub inbox: Inbox,
-    /// Results of dials, lookups, workers, the miner, the store and the port mapping.
+    /// The channel that returns the results of dials, lookups, workers, the miner, the store and
+    /// the port mapping to the driver.
     pub results: mpsc::UnboundedSender<Input>,
     pub next_connection: AtomicU64,
-    /// Set to true when the node shuts down.
+    /// A flag that tells all tasks when the node shuts down.
     pub stopping: watch::Sender<bool>,
 }
 
@@ -117,11 +120,11 @@ pub(super) struct Sources {
 
 struct OpenConnection {
     handle: Arc<ConnectionHandle>,
-    /// Its further inputs are ignored.
+    /// Whether the connection is closing, so that its further inputs are ignored.
     closing: bool,
-    /// As last reported.
+    /// The connection's outbox statistics, as last published in an event.
     outbox: OutboxStats,
-    /// As last reported.
+    /// The connection's counts of sent and lost packets, as last published in an event.
     packets: Packets,
 }
 
@@ -131,10 +134,10 @@ struct Pending {
     dials: Arc<AtomicUsize>,
     lookups: usize,
     validations: usize,
-    /// Transactions in signature checks.
+    /// The number of transactions whose signatures are being checked.
     checks: usize,
-    /// The transactions that each request has added to `checks`. Its results can be fewer, because
-    /// they leave out a check that panics.
+    /// The number of transactions that each request has added to `checks`. Its results can be
+    /// fewer, because they leave out a check that panics.
     check_sizes: HashMap<u64, usize>,
 }
 
@@ -151,29 +154,31 @@ pub(super) struct Driver {
     /// Transactions from the handle whose checks are pending. The id is `None` until the node has
     /// signed the transaction.
     submissions: Vec<(Option<TxId>, SubmitReply)>,
-    /// Those that the current input has accepted. They are answered when they are stored.
+    /// The submitted transactions that the node accepted while handling the current input. Their
+    /// callers are answered once they are stored.
     accepted: Vec<(TxId, SubmitReply)>,
-    /// They wait for the blocks that the state machine is collecting.
+    /// The callbacks that wait for a store commit, held back while the state machine is still
+    /// collecting blocks to store.
     confirmations: Vec<Confirmation>,
-    /// In the order of their requests.
+    /// The callers that wait for a block to be mined on demand, in the order of their requests.
     block_callers: VecDeque<BlockCaller>,
     delivery_callers: DeliveryCallers,
-    /// Limits warnings about nodes with another transport, which any host can cause.
+    /// Rate-limits the warnings about nodes with another transport, which any host can cause.
     mismatch_warnings: LogThrottle,
     outputs: Vec<Output>,
-    /// Elapses at the state machine's deadline.
+    /// The timer that fires at the state machine's next deadline.
     timer: Pin<Box<Sleep>>,
-    /// Read once for each batch of inputs.
+    /// The current time, which is read once for each batch of inputs.
     now: Time,
     /// How far the user has shifted the node's clock, in milliseconds.
     skew_millis: i64,
     /// How far the node's clock is ahead of the system clock, because that was set back.
     clock_lead: Duration,
-    /// When the system clock was last compared.
+    /// When the node's clock was last compared with the system clock.
     lead_checked: Time,
-    /// The state machine is shutting down: no new connections or lookups.
+    /// Whether the node is shutting down, so that it starts no new connections or lookups.
     stopping: bool,
-    /// The state machine has stopped.
+    /// Whether the state machine has stopped.
     stopped: bool,
 }
 
@@ -350,8 +355,8 @@ impl Driver {
         self.timer.as_mut().reset(due.max(Instant::now() + Duration::from_millis(1)));
     }
 
-    /// Also corrects the times of blocks if the system clock was set back, which it checks once a
-    /// second.
+    /// Updates the driver's current time. Once a second, it also checks whether the system clock
+    /// was set back, and corrects the times of blocks if so.
     fn read_clock(&mut self) {
         self.now = self.shared.clock.now();
         if self.now.since(self.lead_checked) < CLOCK_CHECK {

@@ -11,14 +11,14 @@ use tokio::sync::oneshot;
 
 pub(in crate::net) type MiningReply = oneshot::Sender<Result<BlockId, MiningError>>;
 
-/// Somebody who waits for a block on request.
+/// A caller that waits for a block to be mined on demand.
 pub(super) struct BlockCaller {
     /// The number that the state machine has given the request.
     request: u64,
     reply: MiningReply,
 }
 
-/// Those who wait for receipts, by the numbers of their requests.
+/// The callers that wait for delivery receipts, by the numbers of their requests.
 #[derive(Default)]
 pub(super) struct DeliveryCallers {
     replies: SmallMap<u64, oneshot::Sender<DeliveryResult>>,
@@ -26,8 +26,8 @@ pub(super) struct DeliveryCallers {
 }
 
 impl DeliveryCallers {
-    /// Returns the number for the caller's request. These count down, away from those that a
-    /// program picks for its own commands.
+    /// Registers a caller, and returns the number for its request. The numbers count down from the
+    /// maximum, away from those that a program picks for its own commands.
     pub(super) fn add(&mut self, reply: oneshot::Sender<DeliveryResult>) -> u64 {
         let request = u64::MAX - self.count;
         self.count += 1;
@@ -89,14 +89,15 @@ impl Driver {
         }));
     }
 
-    /// Calls a function once all changes so far are stored, or with `false` if that has failed.
+    /// Calls `answer` with `true` once all changes so far are stored, or with `false` if that has
+    /// failed.
     pub(super) fn confirm_stored(&mut self, answer: Confirmation) {
         self.confirmations.push(answer);
         self.pass_on_confirmations();
     }
 
-    /// The store thread doesn't know of the changes that the state machine holds back, and may have
-    /// committed all others.
+    /// Hands the waiting commit callbacks to the store thread, unless the state machine is still
+    /// holding changes back. The store thread doesn't know of those, and would confirm too early.
     pub(super) fn pass_on_confirmations(&mut self) {
         let state = self.behavior.state();
         if state.is_collecting_blocks() {

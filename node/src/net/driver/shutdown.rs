@@ -55,8 +55,8 @@ impl Driver {
         }
     }
 
-    /// Sends queued messages, closes connections and commits the store. Each step has its own
-    /// limit.
+    /// Shuts the node down: sends queued messages, closes connections and commits the store. Each
+    /// step has its own timeout.
     pub(super) async fn shut_down(
         mut self,
         inbox: &mut InboxReceiver,

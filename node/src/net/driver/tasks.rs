@@ -74,8 +74,8 @@ impl Driver {
         });
     }
 
-    /// Dials an address, secures the connection and runs it. `from_port` is the role in a dial from
-    /// the listening port.
+    /// Dials an address, secures the connection and runs it. If `from_port` is set, the dial comes
+    /// from the listening port, and the node takes that role in the handshake.
     pub(super) fn dial(&mut self, address: SocketAddr, from_port: Option<Direction>) {
         let (shared, dials) = (Arc::clone(&self.shared), Arc::clone(&self.pending.dials));
         let has_room = dials.fetch_add(1, Ordering::Relaxed) < PENDING_DIALS;
@@ -96,8 +96,8 @@ impl Driver {
         });
     }
 
-    /// Queues the copies of a datagram that its link does not lose. From there on they are messages
-    /// of the connection.
+    /// Sends a datagram, applying the link's loss, delay and duplication. The copies that survive
+    /// are queued as ordinary messages of the connection.
     pub(super) fn send_datagram(
         &mut self,
         to: ConnectionId,
@@ -249,7 +249,8 @@ impl Shared {
         self.apply_link(stream, secured, address, began).await
     }
 
-    /// Gives a dialed connection the conditions of its link.
+    /// Applies the link conditions to a dialed connection, and fails the dial with a timeout if the
+    /// link is cut.
     async fn apply_link(
         &self,
         stream: Stream,

@@ -8,17 +8,18 @@ use std::time::Duration;
 use tokio::sync::Mutex;
 use tokio::time::{Instant, sleep};
 
-/// A larger burst would fill the outboxes, and leave no room for the messages that the node passes
-/// on for others.
+/// The rate limit on a program's published messages. A larger burst would fill the outboxes, and
+/// leave no room for the messages that the node relays for others.
 const RATE: Rate =
     Rate { burst: PUBLISH_BURST / 2, count: PUBLISH_RATE, per: Duration::from_secs(1) };
 
-/// The pace depends only on the protocol's rate limit, so neither a stalled peer nor the lack of
-/// peers can slow it down.
+/// A rate limiter for the messages that a program publishes. It depends only on the protocol's rate
+/// limit, so neither a stalled peer nor the lack of peers can slow it down.
 #[derive(Debug)]
 pub(super) struct PublishPace {
     started: Instant,
-    /// Callers get the lock in the order of their calls, so their messages stay in order.
+    /// The token bucket for published messages. Callers get the lock in the order of their calls,
+    /// so their messages stay in order.
     budget: Mutex<TokenBucket>,
 }
 

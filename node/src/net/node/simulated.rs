@@ -32,7 +32,7 @@ impl SimulatedClients {
     /// Answers the requests that have arrived. Those for a node that does not run fail with
     /// [`RequestError::Stopped`].
     pub fn serve(&mut self, simulation: &mut Simulation) {
-        // Not those that follow, so that busy clients cannot stop the run.
+        // Only the requests that are already queued, so that busy clients cannot stall the run.
         for _ in 0..self.requests.len() {
             let Ok((index, request)) = self.requests.try_recv() else { return };
             let Some(state) = simulation.node(index) else { continue };

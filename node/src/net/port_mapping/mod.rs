@@ -10,7 +10,8 @@ mod task;
 
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 
-/// Where gateways listen for searches (UPnP Device Architecture 1.1, section 1.1).
+/// The multicast address on which UPnP gateways listen for searches (UPnP Device Architecture 1.1,
+/// section 1.1).
 const SEARCH: SocketAddr = SocketAddr::new(IpAddr::V4(Ipv4Addr::new(239, 255, 255, 250)), 1_900);
 
 /// Asks the gateway of the local network by UPnP to forward the node's port. See
@@ -39,7 +40,7 @@ pub enum UpnpError {
     Ipv6(IpAddr),
 }
 
-/// Where to search for a gateway, and the listener's address.
+/// A request to forward a port by UPnP: where to search for a gateway, and the listener's address.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[cfg_attr(not(feature = "upnp"), allow(dead_code, reason = "never created without the feature"))]
 pub(super) struct MappingRequest {

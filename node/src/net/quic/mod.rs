@@ -41,20 +41,22 @@ const OPENING: u8 = b'q';
 pub(crate) struct Endpoints {
     client: ClientConfig,
     server: ServerConfig,
-    /// Those that dial, by their local IP address, and under `None` the one that listens. They are
-    /// separate, because a node that listens on loopback or on IPv4 can dial other addresses too.
+    /// The open QUIC endpoints: those that dial by their local IP address, and the one that listens
+    /// under `None`. They are separate, because a node that listens on loopback or on IPv4 can dial
+    /// other addresses too.
     open: Mutex<SmallMap<Option<IpAddr>, Endpoint>>,
     tasks: Arc<Tasks>,
 }
 
-/// The node's pings decide whether a peer is dead, so this outlasts the longest wait for a pong. It
-/// still ends what the node has forgotten. Both ends use the shorter of their two timeouts, so it
-/// is never less than that of the public profile.
+/// Returns QUIC's idle timeout. The node's pings decide whether a peer is dead, so it outlasts the
+/// longest wait for a pong, but still ends connections that the node has forgotten. Both ends use
+/// the shorter of their two timeouts, so it is never less than that of the public profile.
 fn idle_timeout(pong: Duration) -> Duration {
     pong.max(Timing::PUBLIC.pong).saturating_add(LONGEST_PONG + QUIC_KEEP_ALIVE)
 }
 
-/// `streams` is the number of streams that the peer may open.
+/// Builds QUIC's transport configuration. `streams` is the number of streams that the peer may
+/// open.
 fn transport(streams: u8, pong: Duration) -> Arc<TransportConfig> {
     let mut config = TransportConfig::default();
     config
@@ -68,9 +70,9 @@ fn transport(streams: u8, pong: Duration) -> Arc<TransportConfig> {
     Arc::new(config)
 }
 
-/// The key with which a listener resets the connections of its last run (RFC 9000, 10.3.2).
-/// Endpoints that share one could be made to reset each other's connections (21.11), so it depends
-/// on the address, and those that dial have a random one.
+/// Derives the key for stateless resets, with which a listener ends the connections of its last run
+/// (RFC 9000, 10.3.2). Endpoints that share a key could be made to reset each other's connections
+/// (21.11), so it depends on the address, and dialing endpoints have a random one.
 fn reset_key(keys: &KeyPair, address: SocketAddr) -> hmac::Key {
     let secret = hmac::Key::new(hmac::HMAC_SHA256, &*keys.seed());
     hmac::Key::new(
@@ -80,7 +82,8 @@ fn reset_key(keys: &KeyPair, address: SocketAddr) -> hmac::Key {
 }
 
 impl Endpoints {
-    /// Opens no socket yet. `pong` is the node's timeout of a pong.
+    /// Prepares the QUIC configurations, without opening a socket yet. `pong` is the node's pong
+    /// timeout.
     ///
     /// # Errors
     /// If the identity lacks the cipher that QUIC begins with.
@@ -119,10 +122,10 @@ impl Endpoints {
         Ok(endpoint)
     }
 
-    /// Makes a connection. It has no timeout.
+    /// Dials an address over QUIC and completes the handshake, without a timeout.
     ///
     /// # Errors
-    /// [`SecureError::Full`] if the listener refuses it.
+    /// [`SecureError::Full`] if the listener refuses the connection.
     pub(crate) async fn connect(
         &self,
         address: SocketAddr,

@@ -9,10 +9,10 @@ use std::pin::Pin;
 use std::task::{Context, Poll};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 
-/// What quinn sends when a connection is dropped.
+/// The QUIC close code of an orderly close, which quinn sends when a connection is dropped.
 const CLOSED: VarInt = VarInt::from_u32(0);
 pub(super) const RESET: VarInt = VarInt::from_u32(1);
-/// A simulated link has changed a record.
+/// The QUIC close code which says that a simulated link has corrupted a record.
 const CORRUPTED: VarInt = VarInt::from_u32(2);
 
 /// A QUIC connection with its only stream.
@@ -23,8 +23,8 @@ pub struct QuicStream {
 }
 
 impl QuicStream {
-    /// Replaces an error by the one that TCP would have. An orderly close is none: the result is
-    /// then `closed`.
+    /// Maps a QUIC error to the one that TCP would give. An orderly close is no error, and yields
+    /// `closed` instead.
     fn translate<T>(&self, error: io::Error, closed: T) -> io::Result<T> {
         match self.connection.close_reason() {
             Some(ConnectionError::ApplicationClosed(close)) if close.error_code == CLOSED => {

@@ -22,18 +22,18 @@ use rustls::{
     SignatureScheme,
 };
 
-/// Prefix of what the node id signs.
+/// The domain tag that precedes a TLS key when the node signs it.
 pub(super) const DOMAIN: &[u8] = b"rumormill/tls-key/1";
-/// Prefix of the URI. The proof follows in hexadecimal.
+/// The scheme of the certificate's URI that carries the node's proof, which follows in hexadecimal.
 const SCHEME: &str = "rumormill:";
 
-/// The signatures that certificates and handshakes may have.
+/// The signature algorithms that certificates and handshakes may use: only Ed25519.
 pub(super) const SIGNATURES: WebPkiSupportedAlgorithms = WebPkiSupportedAlgorithms {
     all: &[webpki::ring::ED25519],
     mapping: &[(SignatureScheme::ED25519, &[webpki::ring::ED25519])],
 };
 
-/// Creates a key and its certificate.
+/// Creates a new TLS key, and a certificate that binds it to the node with these keys.
 pub(super) fn generate(
     keys: &KeyPair,
 ) -> Result<(CertificateDer<'static>, PrivateKeyDer<'static>), SecureError> {
@@ -53,7 +53,7 @@ pub(super) fn issue(
     Ok(params.self_signed(key)?.into())
 }
 
-/// Returns the node id whose proof for the certificate's key is in it.
+/// Verifies the proof in a certificate, and returns the node id that owns the certificate's key.
 pub(super) fn verify(certificate: &CertificateDer<'_>) -> Result<NodeId, Error> {
     if certificate.len() > MAX_CERTIFICATE {
         return Err(CertificateError::BadEncoding.into());

@@ -10,19 +10,19 @@ use bytes::{BufMut, BytesMut};
 use snow::TransportState;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWriteExt};
 
-/// Turns frames into records and back. After an error the two sides are out of step, and the
-/// connection must end.
+/// The record layer of a connection, which encrypts frames into records and decrypts them. After an
+/// error the two sides are out of step, and the connection must end.
 pub enum Channel {
-    /// Encrypted and authenticated by Noise.
+    /// Records that Noise encrypts and authenticates.
     Noise(Box<TransportState>),
-    /// Encrypted and authenticated by TLS 1.3.
+    /// Records that TLS 1.3 encrypts and authenticates.
     Tls(Box<Session>),
-    /// The frames themselves.
+    /// No record layer: the frames are sent as they are.
     Plain,
 }
 
 impl Channel {
-    /// Bytes before the content of a record.
+    /// Returns the size of a record's header in bytes.
     pub fn header(&self) -> usize {
         match self {
             Self::Noise(_) | Self::Plain => RECORD_HEADER,
@@ -30,8 +30,8 @@ impl Channel {
         }
     }
 
-    /// Seals at most [`MAX_RECORD_PLAIN`](crate::net::limits::MAX_RECORD_PLAIN) bytes, and appends
-    /// the record to `out`.
+    /// Encrypts at most [`MAX_RECORD_PLAIN`](crate::net::limits::MAX_RECORD_PLAIN) bytes, and
+    /// appends the record to `out`.
     ///
     /// # Errors
     /// Fails if the keys are used up.
@@ -74,7 +74,7 @@ impl Channel {
         }
     }
 
-    /// Opens a record of the length that [`Self::next`] returned. Its content replaces that of
+    /// Decrypts a record of the length that [`Self::next`] returned. Its content replaces that of
     /// `plain`.
     ///
     /// # Errors
@@ -96,7 +96,7 @@ impl Channel {
 }
 
 const MAGIC: &[u8; 17] = b"rumormill/plain/1";
-/// Bytes of a greeting.
+/// The size in bytes of the plain transport's greeting: its magic string and a node id.
 const GREETING: usize = MAGIC.len() + 32;
 
 /// The handshake without security: each side names its node id, and nothing proves it.

@@ -35,12 +35,13 @@ use tokio::time::sleep;
 #[cfg(not(feature = "tls"))]
 use without_tls as tls;
 
-/// A connection before its handshake.
+/// A byte stream on which a transport's handshake can run.
 pub trait ByteStream: AsyncRead + AsyncWrite + Unpin {}
 
 impl<S: AsyncRead + AsyncWrite + Unpin> ByteStream for S {}
 
-/// How connections are secured. Both ends must use the same transport.
+/// The protocol that carries and secures connections: Noise, TLS, QUIC or plaintext. Both ends must
+/// use the same transport.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, serde::Deserialize, serde::Serialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Transport {
@@ -83,7 +84,7 @@ impl fmt::Display for Transport {
     }
 }
 
-/// The name is not that of a [`Transport`].
+/// The error for a name that is not that of a [`Transport`].
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("unknown transport \"{0}\"; use noise, tls, quic or plain")]
 pub struct UnknownTransport(pub String);
@@ -121,7 +122,7 @@ pub enum SecureError {
     /// The first bytes belong to no transport.
     #[error("not a Rumormill node: it began with {0:#04x} {1:#04x}")]
     UnknownProtocol(u8, u8),
-    /// A handshake message or record of a length that the protocol does not have.
+    /// A handshake message or record has a length that the protocol doesn't allow.
     #[error("not a Rumormill node: a handshake message of {0} bytes")]
     Length(usize),
     /// Noise failed: another protocol, a replay, a low-order point or a changed record.
@@ -145,7 +146,7 @@ pub enum SecureError {
     /// The peer did not prove the node id that it claims.
     #[error("the peer does not prove the node id that it claims")]
     Identity,
-    /// An empty record, or too many records without content.
+    /// The peer sent an empty record, or too many records without content.
     #[error("an encrypted record without content")]
     EmptyRecord,
     /// The operating system provides no randomness.
@@ -157,26 +158,26 @@ pub enum SecureError {
          transport"
     )]
     WithoutQuic,
-    /// Both nodes use QUIC, so that nothing follows on their TCP connection.
+    /// Both nodes use QUIC, but could only reach each other over TCP, so UDP may be blocked.
     #[error("it uses QUIC too, but answers only over TCP: check that firewalls let UDP through")]
     OnlyTcp,
-    /// A simulated link has changed a record of QUIC.
+    /// A simulated link has corrupted a record of a QUIC connection.
     #[error("the encryption failed: a record was changed")]
     Changed,
-    /// The answer is that of a web server.
+    /// The peer answered with HTTP, so it is a web server or a node's RPC port.
     #[error("it answers with HTTP: this may be a node's RPC port, rather than its port for peers")]
     Http,
 }
 
-/// What a node secures its connections with.
+/// The key or certificate with which a node secures its connections, for one transport.
 pub enum Credentials {
-    /// For [`Transport::Noise`].
+    /// The node's Noise key and its proof of ownership, for [`Transport::Noise`].
     Noise(Box<noise::Identity>),
-    /// For [`Transport::Tls`].
+    /// The node's certificate, for [`Transport::Tls`].
     Tls(tls::Identity),
-    /// For [`Transport::Plain`].
+    /// The node's bare id, for [`Transport::Plain`], which proves nothing.
     Plain(NodeId),
-    /// For [`Transport::Quic`].
+    /// The node's TLS certificate, for [`Transport::Quic`].
     Quic(tls::Identity),
 }
 
@@ -195,7 +196,7 @@ impl Credentials {
         })
     }
 
-    /// The transport that they are for.
+    /// Returns the transport that these credentials are for.
     pub fn transport(&self) -> Transport {
         match self {
             Self::Noise(_) => Transport::Noise,
@@ -206,7 +207,8 @@ impl Credentials {
     }
 }
 
-/// Bytes of a proof.
+/// The size in bytes of the proof that a transport's key belongs to a node: a node id and a
+/// signature.
 const PROOF: usize = 32 + 64;
 
 /// Proves that a transport's key belongs to a node: the node id, and its signature over the key
@@ -226,11 +228,12 @@ fn verify_proof(proof: &[u8; PROOF], domain: &[u8], key: &[u8]) -> Option<NodeId
     signature.verify(&node.account(), &[domain, key].concat()).then_some(node)
 }
 
-/// A secured connection.
+/// The result of a transport's handshake: the peer's id, and the channel that encrypts the
+/// connection.
 pub struct Secured {
     /// The peer's node id: authenticated, except over [`Transport::Plain`].
     pub peer: NodeId,
-    /// Seals and opens records.
+    /// The channel that encrypts and decrypts the connection's records.
     pub channel: Channel,
 }
 
@@ -246,7 +249,8 @@ pub async fn secure(
     secure_until(stream, credentials, direction, sleep(HANDSHAKE_TIMEOUT)).await
 }
 
-/// Like [`secure`], but fails when `timeout` is ready.
+/// Performs the transport's handshake like [`secure`], but fails as soon as the `timeout` future is
+/// ready.
 pub async fn secure_until(
     stream: &mut impl ByteStream,
     credentials: &Credentials,

@@ -11,15 +11,15 @@ use crate::proto::Direction;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWriteExt};
 use tokio::time::timeout;
 
-/// Bytes of a refusal.
+/// The size in bytes of the message with which a listener refuses a connection.
 pub const REFUSAL: usize = 10;
 
 /// Why a listener refuses a connection before any cryptography.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Refusal {
-    /// It uses this transport.
+    /// The listener uses this transport, and the dialer another one.
     Transport(Transport),
-    /// It has no free slot.
+    /// The listener has no free inbound slot.
     Full,
 }
 
@@ -28,7 +28,7 @@ impl Refusal {
         Transport::VARIANTS.iter().copied().map(Self::Transport).chain([Self::Full])
     }
 
-    /// What the listener sends.
+    /// Returns the bytes that the listener sends for this refusal.
     pub const fn bytes(self) -> [u8; REFUSAL] {
         *match self {
             Self::Transport(Transport::Noise) => b"refused:n\n",
@@ -43,7 +43,7 @@ impl Refusal {
         Self::all().find(|refusal| refusal.bytes() == *bytes)
     }
 
-    /// The error of a dialer that uses `ours`.
+    /// Returns the error that this refusal means for a dialer that uses the transport `ours`.
     fn error(self, ours: Transport) -> SecureError {
         match self {
             Self::Transport(theirs) => SecureError::Incompatible { theirs, ours },
@@ -52,7 +52,7 @@ impl Refusal {
     }
 }
 
-/// The first two bytes of a dialer.
+/// Returns the first two bytes that a dialer with this transport sends.
 const fn first_bytes(transport: Transport) -> [u8; 2] {
     match transport {
         // The length of the first message.
@@ -123,8 +123,8 @@ pub(super) async fn write_first(
     }
 }
 
-/// All that a node with QUIC does on a TCP connection: it finds out which transport the other end
-/// has, and names its own.
+/// Exchanges transport names over TCP for a node that uses QUIC, and returns the error that
+/// explains the outcome. Such a node does nothing else on a TCP connection.
 pub(super) async fn compare_with_quic(
     stream: &mut impl ByteStream,
     direction: Direction,

@@ -25,20 +25,22 @@ use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 const PROTOCOL: &[u8] = b"rumormill/1";
 /// Maximum number of bytes of content in a record (RFC 8446, section 5.1).
 const MAX_CONTENT: usize = 1 << 14;
-/// Maximum number of bytes that encryption adds to it (section 5.2).
+/// Maximum number of bytes that encryption adds to a TLS record (RFC 8446, section 5.2).
 const MAX_EXPANSION: usize = 256;
 
-/// A node's certificate, for both directions.
+/// A node's TLS identity: its client and server configurations, which share one certificate.
 pub struct Identity {
     pub(crate) client: Arc<ClientConfig>,
     pub(crate) server: Arc<ServerConfig>,
 }
 
 impl Identity {
-    /// The certificate identifies the server, not its name.
+    /// The placeholder server name that all nodes use. The certificate identifies the server, not
+    /// its name.
     pub(crate) const SERVER_NAME: &str = "rumormill.invalid";
 
-    /// The node that has presented a certificate. `Verifier` has verified it before.
+    /// Returns the id of the node that presented a certificate, which `Verifier` has already
+    /// checked.
     pub(crate) fn owner(certificate: Option<&CertificateDer<'_>>) -> Result<NodeId, SecureError> {
         Ok(certificate::verify(certificate.ok_or(SecureError::Identity)?)?)
     }
@@ -73,7 +75,8 @@ impl Identity {
     }
 }
 
-/// X25519 and Ed25519 only: no node uses other algorithms.
+/// Returns the TLS crypto provider, limited to X25519 and Ed25519, since no node uses other
+/// algorithms.
 #[allow(
     deprecated,
     reason = "ring lacks post-quantum key exchange, which protocol version 1 does not use"
@@ -171,7 +174,7 @@ fn process(connection: &mut Connection, mut record: &[u8]) -> Result<usize, Secu
 /// An established TLS connection.
 pub struct Session {
     connection: Connection,
-    /// Consecutive records without content, such as key updates.
+    /// The number of consecutive records without content, such as key updates.
     empty_records: usize,
 }
 
@@ -195,7 +198,8 @@ impl Session {
         }
     }
 
-    /// An answer to a key update may precede the record.
+    /// Encrypts `plain` and appends the records to `out`. An answer to a key update may precede
+    /// them.
     pub(super) fn seal(&mut self, plain: &[u8], out: &mut BytesMut) -> Result<(), SecureError> {
         self.connection.writer().write_all(plain)?;
         while self.connection.wants_write() {

@@ -21,9 +21,10 @@ const DESCRIPTION: &str = "rumormill";
 /// Longest error message: a gateway may send a megabyte.
 const MAX_MESSAGE: usize = 120;
 
-/// Errors of gateways that do not support what a request contains, often its lease time (UPnP
-/// Device Architecture, section 3.2.2).
+/// The UPnP error code "Invalid Args", from gateways that don't support something in a request,
+/// often its lease time (UPnP Device Architecture, section 3.2.2).
 const INVALID_ARGUMENTS: u16 = 402;
+/// The UPnP error code "Action Failed", which some gateways also use for unsupported requests.
 const ACTION_FAILED: u16 = 501;
 
 /// The gateway of the local network.
@@ -41,7 +42,8 @@ impl UpnpGateway {
         Self { search, listener, found: None }
     }
 
-    /// The gateway, and the address it forwards to.
+    /// Returns the discovered gateway, and the local address with this port that it should forward
+    /// to.
     fn gateway(&self, port: u16) -> Result<(&IgdGateway<Tokio>, SocketAddr), MapError> {
         let (gateway, address) = self.found.as_ref().ok_or(MapError::NoGateway)?;
         Ok((gateway, SocketAddr::new(*address, port)))

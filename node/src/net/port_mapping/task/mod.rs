@@ -80,7 +80,8 @@ pub(super) struct MappingTask<G, R> {
     /// The node's port.
     port: u16,
     lease: Duration,
-    /// The gateway's port that is or may be mapped to this node: its answer may have been lost.
+    /// The gateway's port that is mapped to this node, or may be, since the gateway's answer may
+    /// have been lost.
     mapped: Option<u16>,
     /// When the reported mapping expires, unless it is renewed.
     expires: Option<Instant>,
@@ -92,7 +93,8 @@ impl<G: Gateway, R: Fn(Input) + Send> MappingTask<G, R> {
         Self { gateway, port, lease: MAPPING_LEASE, mapped: None, expires: None, report }
     }
 
-    /// Runs forever. Repeated results are reported once.
+    /// Keeps the port mapped forever, renewing and retrying as needed. Repeated results are
+    /// reported once.
     pub(super) async fn run(&mut self) {
         let mut retry = MAPPING_RETRY.0;
         let mut found = false;
@@ -166,7 +168,8 @@ impl<G: Gateway, R: Fn(Input) + Send> MappingTask<G, R> {
         Ok(SocketAddr::new(external, port?))
     }
 
-    /// Maps the same port as before, or the node's own; any other one if it is taken.
+    /// Maps the same external port as before, or else the node's own port number. Falls back to any
+    /// free port if that one is taken.
     async fn map(&mut self) -> Result<u16, MapError> {
         let port = *self.mapped.get_or_insert(self.port);
         match limited(GATEWAY_REQUEST, self.gateway.map(port, self.port, self.lease)).await {

@@ -28,11 +28,12 @@ use zeroize::Zeroizing;
 
 const PATTERN: &str = "Noise_XX_25519_AESGCM_SHA256";
 const PROLOGUE: &[u8] = b"rumormill/1";
-/// Prefix of what the node id signs.
+/// The domain tag that precedes a Noise static key when the node signs it.
 const DOMAIN: &[u8] = b"rumormill/noise-static/1";
 /// Bytes of a public or secret key.
 const KEY: usize = 32;
-/// Bytes of the three messages: `e`; `e, ee, s, es` and a proof; `s, se` and a proof.
+/// The sizes in bytes of the three Noise XX handshake messages: `e`; `e, ee, s, es` and a proof;
+/// `s, se` and a proof.
 const MESSAGES: [usize; 3] =
     [KEY, KEY + KEY + RECORD_TAG + PROOF + RECORD_TAG, KEY + RECORD_TAG + PROOF + RECORD_TAG];
 
@@ -109,7 +110,8 @@ async fn exchange(
     Ok(Secured { peer, channel: Channel::Noise(Box::new(state.into_transport_mode()?)) })
 }
 
-/// Returns the next message, `length` bytes long, after its header.
+/// Builds the next handshake message, which is `length` bytes long, and returns it with its length
+/// prefix.
 fn write_message(
     state: &mut HandshakeState,
     proof: &[u8],
@@ -140,8 +142,9 @@ async fn read_message(
     payload.first_chunk().copied().ok_or(SecureError::Identity)
 }
 
-/// Cipher and hash come from ring, or in a browser from snow. Ring has no static X25519 keys, and
-/// snow's own X25519 accepts low-order points.
+/// Supplies snow with its cryptographic primitives. Cipher and hash come from ring, or in a browser
+/// from snow. X25519 comes from neither: ring has no static keys, and snow's own accepts low-order
+/// points.
 struct Resolver;
 
 /// The randomness of the system, or of the browser.
@@ -214,8 +217,8 @@ impl Dh for X25519 {
         &*self.secret
     }
 
-    /// Rejects low-order points, with which the shared secret is always zero (RFC 7748, section
-    /// 6.1).
+    /// Computes the Diffie-Hellman shared secret. Rejects low-order points, with which it is always
+    /// zero (RFC 7748, section 6.1).
     fn dh(&self, pubkey: &[u8], out: &mut [u8]) -> Result<(), snow::Error> {
         let theirs: [u8; KEY] = *pubkey.first_chunk().ok_or(snow::Error::Dh)?;
         let shared = StaticSecret::from(*self.secret).diffie_hellman(&PublicKey::from(theirs));
