@@ -122,7 +122,7 @@ impl<K: Ord, V> SmallMap<K, V> {
         self.position(key).is_some()
     }
 
-    /// Returns the value that the key had before.
+    /// Inserts an entry, and returns the value that the key had before.
     pub fn insert(&mut self, key: K, value: V) -> Option<V> {
         match self.place(&key) {
             Ok(place) => Some(std::mem::replace(&mut self.values[place], value)),
@@ -175,7 +175,8 @@ impl<K: Ord, V> SmallMap<K, V> {
     }
 }
 
-/// Takes `O(n log n)` time. Of entries with the same key, the last one stays.
+/// Builds a map from unsorted entries in `O(n log n)` time. Of entries with the same key, the last
+/// one stays.
 impl<K: Ord, V> From<Vec<(K, V)>> for SmallMap<K, V> {
     fn from(mut entries: Vec<(K, V)>) -> Self {
         entries.shared_sort_by(|first, second| first.0.cmp(&second.0));

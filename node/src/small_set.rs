@@ -25,14 +25,14 @@ impl<T: Ord> SmallSet<T> {
         !self.iter().any(|item| other.contains(item))
     }
 
-    /// Returns whether the item is new.
+    /// Adds an item to the set, and returns whether it is new.
     pub fn insert(&mut self, item: T) -> bool {
         let Err(place) = self.0.binary_search(&item) else { return false };
         self.0.insert(place, item);
         true
     }
 
-    /// Returns whether the set had the item.
+    /// Removes an item from the set, and returns whether it was there.
     pub fn remove(&mut self, item: &T) -> bool {
         let Ok(place) = self.0.binary_search(item) else { return false };
         self.0.remove(place);
@@ -50,7 +50,7 @@ impl<T> Default for SmallSet<T> {
     }
 }
 
-/// The items in ascending order.
+/// Gives access to the set's items as a slice, in ascending order.
 impl<T> Deref for SmallSet<T> {
     type Target = [T];
 

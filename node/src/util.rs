@@ -12,26 +12,26 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-/// For hashes that are stored or compared between runs. Rust does not promise to keep the algorithm
-/// of its `DefaultHasher`.
+/// A hasher with a fixed algorithm, for hashes that are stored or compared between runs. Rust does
+/// not promise to keep the algorithm of its `DefaultHasher`.
 pub type FixedHasher = siphasher::sip::SipHasher13;
 
 /// Capacity and refill rate of a [`TokenBucket`]: `count` tokens in each `per`.
 #[derive(Clone, Copy, Debug)]
 pub struct Rate {
-    /// Capacity.
+    /// The capacity of the token bucket, which is the largest burst that it allows.
     pub burst: u64,
-    /// Tokens added in each `per`.
+    /// The number of tokens that are added to the bucket in each period.
     pub count: u64,
-    /// See `count`.
+    /// The period in which `count` tokens are added to the bucket.
     pub per: Duration,
 }
 
-/// Limits a rate. A new bucket is full.
+/// A token bucket, which limits a rate. A new bucket is full.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct TokenBucket {
     used: u64,
-    /// Tokens earned until this time are subtracted from `used`.
+    /// The time up to which earned tokens have been subtracted from `used`.
     refilled: Time,
 }
 
@@ -55,7 +55,7 @@ impl TokenBucket {
         }
     }
 
-    /// Returns tokens that were taken.
+    /// Puts tokens that were taken back into the bucket.
     pub(crate) fn give_back(&mut self, count: u64) {
         self.used = self.used.saturating_sub(count);
     }
@@ -70,7 +70,7 @@ impl TokenBucket {
         enough
     }
 
-    /// Tokens that are missing in a full bucket.
+    /// Returns how many tokens the bucket lacks to be full.
     pub fn used(mut self, rate: &Rate, now: Time) -> u64 {
         self.refill(rate, now);
         self.used.min(rate.burst)
@@ -118,11 +118,11 @@ impl<K: Hash + Eq + Copy, V> RecentMap<K, V> {
     }
 }
 
-/// Ids in a generation of [`RecentIds`].
+/// The number of ids in each of the two generations of [`RecentIds`].
 const GENERATION: usize = 32_768;
 
-/// The latest ids: at least the last 32,768. When the young generation is full, the old one is
-/// forgotten. Stores 8 bytes of each id.
+/// A bounded set of recently seen ids, which remembers at least the last 32,768. When its young
+/// generation is full, the old one is forgotten. It stores 8 bytes of each id.
 #[derive(Clone, Default)]
 #[allow(clippy::disallowed_types, reason = "never iterated")]
 pub struct RecentIds {
@@ -137,7 +137,7 @@ impl RecentIds {
         self.young.contains(&key) || self.old.contains(&key)
     }
 
-    /// Returns whether the id is new.
+    /// Adds an id to the set, and returns whether it is new.
     pub fn insert(&mut self, id: &[u8; 32]) -> bool {
         let key = id_prefix(id);
         if self.old.contains(&key) || !self.young.insert(key) {
@@ -155,7 +155,8 @@ pub fn id_prefix(id: &[u8; 32]) -> u64 {
     id.first_chunk().map_or(0, |first| u64::from_le_bytes(*first))
 }
 
-/// The same for the id of a block, whose first bytes are zero because of its proof of work.
+/// Returns the last eight bytes of an id as a number. It suits block ids, whose first bytes are
+/// zero because of their proof of work.
 pub(crate) fn id_suffix(id: &[u8; 32]) -> u64 {
     id.last_chunk().map_or(0, |last| u64::from_le_bytes(*last))
 }
@@ -171,8 +172,8 @@ pub(crate) struct LogThrottle {
 }
 
 impl LogThrottle {
-    /// Returns `None` if the warning is to be suppressed now, else a suffix with the number of
-    /// suppressed ones.
+    /// Counts an occurrence of the warning. Returns `None` if it should be suppressed, and
+    /// otherwise a suffix for its text that says how many were.
     pub(crate) fn check(&mut self, now: Time) -> Option<String> {
         if self.last.is_some_and(|last| now.since(last) < WARNING_INTERVAL) {
             self.suppressed = self.suppressed.saturating_add(1);
@@ -214,7 +215,8 @@ pub fn sanitize(text: &str) -> String {
     }
 }
 
-/// Nearly all texts are, and their bytes are checked much faster than their characters.
+/// Returns whether a text is all printable ASCII. Nearly all texts are, and their bytes are checked
+/// much faster than their characters.
 fn is_printable_ascii(text: &str) -> bool {
     text.bytes().all(|byte| matches!(byte, b' '..=b'~'))
 }
@@ -240,8 +242,8 @@ thread_local! {
     static CATCHING: Cell<bool> = const { Cell::new(false) };
 }
 
-/// Whether [`catch_panic`] catches a panic of this thread. A panic hook that ends the process must
-/// ignore such panics.
+/// Returns whether this thread is inside [`catch_panic`], so that a panic would be caught. A panic
+/// hook that ends the process must ignore such panics.
 pub fn is_panic_caught() -> bool {
     CATCHING.get()
 }

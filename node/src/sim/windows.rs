@@ -16,29 +16,31 @@ use std::sync::mpsc::{Receiver, Sender, channel};
 use std::thread::{self, Scope};
 use std::time::Duration;
 
-/// Events in a window from which several threads are used. With fewer, waking the threads and
-/// moving nodes between the caches of their cores costs more than it saves.
+/// The number of events per window from which on the simulation uses several threads. With fewer,
+/// waking the threads and moving nodes between the caches of their cores costs more than it saves.
 const MIN_THREADED: u64 = 200;
 
-/// Partitions for each thread. A thread that is done early runs one more.
+/// The number of partitions of nodes for each thread, so that a thread that is done early can take
+/// another.
 const PARTITIONS: usize = 4;
 
-/// Maximum length of a window times the number of nodes. Such a window takes about 20 ms of
-/// processor time.
+/// The limit on the length of a simulation window multiplied by the number of nodes. Such a window
+/// takes about 20 ms of processor time.
 const MAX_WINDOW: Duration = Duration::from_secs(200);
 
-/// How busy the last windows were. A block keeps a quiet network busy for only a few windows, so
-/// this has to follow quickly.
+/// An estimate of how busy the simulation's last windows were, which decides whether to use several
+/// threads. A block keeps a quiet network busy for only a few windows, so it has to follow quickly.
 #[derive(Default)]
 pub(super) struct Load {
-    /// A moving average of the events in a window.
+    /// A moving average of the number of events per window.
     events: u64,
-    /// Whether several threads pay off.
+    /// Whether the load is high enough for several threads to pay off.
     is_high: bool,
 }
 
 impl Load {
-    /// Adds a window. Returns whether the number of threads should change.
+    /// Records the number of events in a window. Returns whether the number of threads should
+    /// change.
     fn add(&mut self, events: u64) -> bool {
         self.events = (self.events * 3 + events) / 4;
         // Starting the threads takes time too, so they outlast a short lull.
@@ -48,7 +50,7 @@ impl Load {
     }
 }
 
-/// Some of the nodes, which run on one thread at a time.
+/// A subset of the simulated nodes, which runs on one thread at a time.
 struct Partition<'a> {
     index: usize,
     /// When the next event of each node is due. Most nodes have none in a window, and their memory
@@ -56,14 +58,15 @@ struct Partition<'a> {
     next: Vec<Time>,
     hosts: Vec<&'a mut Host>,
     mailbox: &'a mut Mailbox,
-    /// When the first event of all is due, except for the received ones.
+    /// When the partition's earliest event is due, not counting those that still wait in its
+    /// mailbox.
     first: Time,
     /// Number of events in the last window.
     events: u64,
 }
 
 impl<'a> Partition<'a> {
-    /// One of `count` partitions, without hosts.
+    /// Creates the partition `index` of `count`, without any hosts yet.
     fn new(index: usize, count: usize, mailbox: &'a mut Mailbox) -> Self {
         mailbox.set_partitions(count);
         Self { index, next: Vec::new(), hosts: Vec::new(), mailbox, first: Time::MAX, events: 0 }
@@ -99,7 +102,8 @@ impl<'a> Partition<'a> {
 /// The partitions that no thread has run yet in the current window.
 type Waiting<'a> = Mutex<VecDeque<Partition<'a>>>;
 
-/// A thread that runs waiting partitions up to a time, and returns them.
+/// The channels to a simulation thread: one sends it the end of a window, and the other returns the
+/// partitions that it has run.
 type Thread<'a> = (Sender<Time>, Receiver<Vec<Partition<'a>>>);
 
 fn spawn<'scope, 'a: 'scope>(
@@ -151,8 +155,8 @@ fn exchange(partitions: &mut [Partition<'_>]) -> Time {
 }
 
 impl Simulation {
-    /// Processes all events up to `end`. Calls `proceed` every few milliseconds, while other
-    /// threads continue, and stops if it returns false. Returns false if that stopped it.
+    /// Runs the simulation up to `end`. Calls `proceed` every few milliseconds, while other threads
+    /// continue, and stops early if it returns false. Returns whether the run reached `end`.
     pub fn run_to(&mut self, end: Time, mut proceed: impl FnMut() -> bool) -> bool {
         let window = self
             .world
@@ -175,8 +179,8 @@ impl Simulation {
         proceeds
     }
 
-    /// Processes events on this thread until the load changes. A node without events takes no time.
-    /// Returns false if `proceed` did.
+    /// Processes events up to `end` on this thread alone, until the load changes. A node without
+    /// events takes no time. Returns false if `proceed` stopped it.
     fn run_alone(
         &mut self,
         end: Time,
@@ -208,7 +212,8 @@ impl Simulation {
         proceeds
     }
 
-    /// The same on this number of threads.
+    /// Processes events up to `end` on this many threads, until the load changes. Returns false if
+    /// `proceed` stopped it.
     fn run_threads(
         &mut self,
         end: Time,

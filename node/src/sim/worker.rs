@@ -9,9 +9,10 @@ use crate::util::RecentMap;
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-/// Number of remembered verdicts. Blocks of nodes that are further behind are validated again.
+/// How many block verdicts a simulation thread caches. Blocks of nodes that are further behind are
+/// validated again.
 const VERDICTS: usize = 4_096;
-/// Number of remembered signature checks.
+/// How many results of signature checks a simulation thread caches.
 const CHECKS: usize = 16_384;
 
 pub(super) struct Worker {
@@ -19,12 +20,13 @@ pub(super) struct Worker {
     pub(super) outputs: Vec<Output>,
     /// Results of the node's own outputs, which are its next inputs.
     pub(super) answers: VecDeque<Input>,
-    /// An encoded message. The buffer is reused.
+    /// A reusable buffer for the message that is being encoded.
     pub(super) encoded: Vec<u8>,
     /// The result of the last transaction that was submitted to a node.
     pub(super) submission: Option<(TxId, Result<(), SubmitError>)>,
     verdicts: RecentMap<BlockId, Arc<Verdict>>,
-    /// By signature, because computing an id takes longer.
+    /// The cached results of transaction checks. The key is the signature, because computing an id
+    /// takes longer.
     checks: RecentMap<[u8; 64], (Transaction, Result<(), TransactionError>)>,
 }
 
@@ -42,7 +44,7 @@ impl Default for Worker {
 }
 
 impl Worker {
-    /// Validates a block, or returns the verdict of an equal one.
+    /// Validates a block, or returns the cached verdict of an identical one.
     pub(super) fn validate(&mut self, job: &ValidationJob) -> Arc<Verdict> {
         // The id covers only the header. A mutated body must not get the verdict of the valid one,
         // and must not replace it.
@@ -58,7 +60,8 @@ impl Worker {
         verdict
     }
 
-    /// Checks the signatures of transactions, each once.
+    /// Checks the signatures of transactions, using cached results for those that were checked
+    /// before.
     pub(super) fn check(
         &mut self,
         chain: ChainId,

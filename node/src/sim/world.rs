@@ -15,15 +15,17 @@ use std::time::Duration;
 
 /// The port that every node listens on. Each node has its own IP address.
 pub(super) const PORT: u16 = 8080;
-/// Node `n` has the address 10.0.0.1 + n, unless [`World::set_network`] changes it.
+/// The IPv4 address of the first simulated node. Node `n` has 10.0.0.1 + n, unless
+/// [`World::set_network`] changes it.
 const FIRST_ADDRESS: u32 = 0x0a00_0001;
-/// The first of the public networks, each a /16, and their number: 20.0.0.0 to 97.255.0.0.
+/// The base address of the first simulated public network, 20.0.0.0. Each network is a /16.
 const FIRST_NETWORK: u32 = 0x1400_0000;
+/// The number of simulated public networks, which range from 20.0.0.0 to 97.255.0.0.
 const NETWORKS: u32 = 78 << 8;
 /// Least latency of every link: about that between two processes on one machine.
 pub(super) const LOOPBACK: Duration = Duration::from_micros(50);
-/// Limit of remembered verified node records: as many as a simulation has nodes. One takes about
-/// 200 bytes.
+/// The maximum number of verified node records that are cached: as many as a simulation has nodes.
+/// One takes about 200 bytes.
 const VERIFIED_RECORDS: usize = 20_000;
 /// Timeout of a dial.
 pub(super) const DIAL_TIMEOUT: Duration = Duration::from_secs(1);
@@ -45,30 +47,30 @@ impl Genesis {
 pub(super) struct World {
     pub(super) genesis: Genesis,
     pub(super) seed: u64,
-    /// The receiver of all events.
+    /// The sink that receives the events of all nodes, if any.
     pub(super) events: Option<EventSink>,
-    /// Decides which ones it gets.
+    /// The filter that decides which of the nodes' events reach the sink.
     pub(super) filter: Option<EventFilter>,
     /// The ids of all nodes, by index.
     pub(super) ids: Vec<NodeId>,
-    /// Nodes with public addresses.
+    /// The index of the node at each public address.
     public: BTreeMap<SocketAddr, usize>,
-    /// Their addresses.
+    /// The public address of each node that has one, by index.
     addresses: SmallMap<usize, SocketAddr>,
-    /// The routers that nodes are behind.
+    /// The NAT router of each node that is behind one, by index.
     pub(super) routers: SmallMap<usize, Router>,
     /// Verified node records, shared by all nodes.
     pub(super) records: Arc<VerifiedRecords>,
-    /// DNS names.
+    /// The simulated DNS: the IP addresses of each host name.
     pub(super) names: SmallMap<String, Vec<IpAddr>>,
     /// How long a node takes to validate a block.
     pub(super) validation_time: Duration,
-    /// Bytes that each block takes on links in addition to its own.
+    /// The extra bytes that each block takes on links, to simulate larger blocks.
     pub(super) block_padding: usize,
     /// Conditions of links without their own conditions.
     default_conditions: LinkConditions,
     conditions: BTreeMap<(usize, usize), LinkConditions>,
-    /// The result of [`World::lookahead`], if nothing has changed since.
+    /// The cached result of [`World::lookahead`], until a node is added or a link changes.
     lookahead: Option<Duration>,
 }
 
@@ -98,8 +100,8 @@ impl World {
         self.lookahead = None;
     }
 
-    /// Gives a node the id and the address of one outside of the simulation. An earlier one at this
-    /// address is gone.
+    /// Makes a node stand in for one outside of the simulation, with its id and address. It
+    /// replaces any earlier node at this address.
     pub(super) fn set_outside(&mut self, index: usize, id: NodeId, address: SocketAddr) {
         if let Some(own) = self.ids.get_mut(index) {
             *own = id;
@@ -108,7 +110,8 @@ impl World {
         self.public.insert(address, index);
     }
 
-    /// Bytes that a message takes in addition to its own.
+    /// Returns the extra bytes that a message takes on links: the block padding, if it carries a
+    /// whole block.
     pub(super) fn padding(&self, message: &Message) -> usize {
         if message.has_whole_block() { self.block_padding } else { 0 }
     }
@@ -138,7 +141,8 @@ impl World {
         self.public.insert(address, index);
     }
 
-    /// Both nodes have an address from [`Self::set_network`].
+    /// Swaps the addresses of two nodes, which must both have got theirs from
+    /// [`Self::set_network`].
     #[cfg(test)]
     pub(super) fn swap_addresses(&mut self, one: usize, other: usize) {
         for (index, address) in [(one, self.address_of(other)), (other, self.address_of(one))] {

@@ -16,12 +16,13 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 
-/// The place of a saved address book. Clones refer to the same place.
+/// A handle to a saved address book, in a file or in memory. Clones refer to the same book.
 #[derive(Clone, Debug)]
 pub struct AddressFile {
     place: Place,
     disk: DiskSwitch,
-    /// The last [`AddressFile::load`] could not read the file, which may be valid.
+    /// Whether the last [`AddressFile::load`] failed to read the file, which may be valid and so
+    /// must not be overwritten.
     unreadable: Arc<AtomicBool>,
 }
 
@@ -32,13 +33,14 @@ enum Place {
 }
 
 impl AddressFile {
-    /// A file in a data directory. The directory must exist and should be locked by a
-    /// [`DataDirectory`](super::DataDirectory).
+    /// Returns the address file of a data directory. The directory must exist and should be locked
+    /// by a [`DataDirectory`](super::DataDirectory).
     pub fn in_directory(directory: &Path) -> Self {
         Self::new(Place::File(directory.join(ADDRESSES_FILE)))
     }
 
-    /// In memory, for nodes that do not outlive the process.
+    /// Creates an address file that exists only in memory, for nodes that do not outlive the
+    /// process.
     pub fn in_memory() -> Self {
         Self::new(Place::Memory(Arc::default()))
     }
@@ -47,7 +49,7 @@ impl AddressFile {
         Self { place, disk: DiskSwitch::default(), unreadable: Arc::default() }
     }
 
-    /// Simulates a disk that can be filled.
+    /// Puts the address file on a simulated disk, so that saving fails while that is full.
     #[must_use]
     pub fn with_disk(self, disk: DiskSwitch) -> Self {
         Self { disk, ..self }
@@ -111,7 +113,7 @@ impl AddressFile {
     }
 }
 
-/// Returns `None` if the file does not exist.
+/// Reads and parses an address book, or returns `None` if the file does not exist.
 fn read(path: &Path) -> Result<Option<SavedAddresses>, Error> {
     let invalid = |reason: String| Err(Error::new(ErrorKind::InvalidData, reason));
     let file = match File::open(path) {
@@ -127,7 +129,7 @@ fn read(path: &Path) -> Result<Option<SavedAddresses>, Error> {
         return invalid(format!("it is longer than {ADDRESSES_BYTES} bytes"));
     }
     let text = text_of(file, ADDRESSES_BYTES)?;
-    /// The part that all formats have in common.
+    /// The version field, which all formats of the address file have in common.
     #[derive(serde::Deserialize)]
     struct Version {
         version: u32,

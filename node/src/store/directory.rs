@@ -60,7 +60,7 @@ impl DataDirectory {
         Err(last_error)
     }
 
-    /// Path of the directory.
+    /// Returns the path of the data directory.
     pub fn path(&self) -> &Path {
         &self.path
     }
@@ -108,7 +108,8 @@ pub fn default_paths(chain: &str, port: u16) -> Result<Vec<PathBuf>, StoreError>
     ))
 }
 
-/// Earlier versions used only the first directories. What exists there is used further.
+/// Chooses each directory from `paths` if it exists, and otherwise from `local`. Earlier releases
+/// used only `paths`, and their data stays in use.
 fn existing_or_local(paths: Vec<PathBuf>, local: Option<Vec<PathBuf>>) -> Vec<PathBuf> {
     let Some(local) = local else { return paths };
     paths
@@ -156,8 +157,8 @@ fn create_and_sync(
     Ok(())
 }
 
-/// Writes a file that only its owner can read. It gets its name when it is complete, so a crash
-/// leaves no partial file.
+/// Atomically writes a file that only its owner can read. It gets its name when it is complete, so
+/// a crash leaves no partial file.
 pub fn replace_file(path: &Path, bytes: &[u8]) -> std::io::Result<()> {
     let mut temporary = path.to_owned().into_os_string();
     temporary.push(".new");

@@ -19,23 +19,23 @@ pub enum StoreError {
     /// The directory or a file in it cannot be created or written.
     #[error("cannot write to {}: {reason}. Make it writable, or choose another --data-dir", path.display())]
     NotWritable {
-        /// The directory or file.
+        /// The directory or file that cannot be written.
         path: PathBuf,
-        /// The reason.
+        /// Why the directory or file cannot be written.
         reason: String,
     },
     /// A file is in the place of the directory.
     #[error("{} is a file, not a directory. Choose another --data-dir", path.display())]
     NotADirectory {
-        /// The file.
+        /// The file that is in the place of the data directory.
         path: PathBuf,
     },
     /// Another process uses the directory.
     #[error("{} is in use by another process{}. Stop it, or choose another --data-dir", path.display(), in_brackets(*pid))]
     Locked {
-        /// The directory.
+        /// The data directory that another process has locked.
         path: PathBuf,
-        /// Id of the process, if known.
+        /// The id of the process that holds the lock, if known.
         pid: Option<u32>,
     },
     /// The directory contains another chain.
@@ -44,11 +44,11 @@ pub enum StoreError {
         path.display()
     )]
     OtherChain {
-        /// The directory.
+        /// The data directory that contains another chain.
         path: PathBuf,
-        /// The stored chain.
+        /// The chain that the data directory contains.
         found: ChainMark,
-        /// The node's chain.
+        /// The chain that the node is configured for.
         expected: ChainMark,
     },
     /// A newer version wrote the files.
@@ -58,9 +58,9 @@ pub enum StoreError {
         path.display()
     )]
     NewerFormat {
-        /// The directory.
+        /// The data directory that a newer version has written.
         path: PathBuf,
-        /// The stored format.
+        /// The format version of the stored files.
         found: u32,
         /// The latest format that this version reads.
         known: u32,
@@ -68,7 +68,7 @@ pub enum StoreError {
     /// The disk is full.
     #[error("no space left for {}. Free some: stored data is intact", path.display())]
     Full {
-        /// The directory.
+        /// The directory or file for which there is no space.
         path: PathBuf,
     },
     /// A batch is inconsistent. Nothing was stored.
@@ -79,7 +79,7 @@ pub enum StoreError {
     /// Other users can read the key file.
     #[error("other users can read the key in {path}. Run: chmod 600 '{path}'", path = path.display())]
     KeyExposed {
-        /// The key file.
+        /// The key file that other users can read.
         path: PathBuf,
     },
     /// The key file contains no valid key.
@@ -88,9 +88,9 @@ pub enum StoreError {
         path.display()
     )]
     KeyDamaged {
-        /// The key file.
+        /// The key file that contains no valid key.
         path: PathBuf,
-        /// The reason, without the file's content.
+        /// Why the key is invalid. It never quotes the file's content.
         reason: String,
     },
     /// The platform has no data directory.
@@ -103,7 +103,7 @@ pub enum StoreError {
 pub struct ChainMark {
     /// The chain's number.
     pub chain: ChainId,
-    /// Id of the first block.
+    /// The id of the chain's genesis block.
     pub genesis: BlockId,
 }
 

@@ -2,13 +2,16 @@
 //!
 //! | Table | Key | Value |
 //! |---|---|---|
-//! | `meta` | `format`, `chain`, `genesis`, `tip`, `first-block`, `snapshot`, `final` | u32, u32, 32 bytes, 32 bytes, u64, 32 bytes, 32 bytes |
+//! | `meta` | a name from the list below | a number or a block id |
 //! | `headers` | height (big-endian, so that parents come first), id | header |
-//! | `blocks` | id | first 8 bytes of the block's SHA-256, block |
+//! | `blocks` | id | checksum, block |
 //! | `accounts` | id | balance u64, nonce u64 |
-//! | `snapshot-accounts` | the same after the block `snapshot` | |
-//! | `payments` | id, or no bytes for the mempool | first 8 bytes of the value's SHA-256, payment or list of transactions |
-//! | `protocols` | name of a custom protocol, key | first 8 bytes of the value's SHA-256, value |
+//! | `snapshot-accounts` | id | balance u64 and nonce u64 after the block `snapshot` |
+//! | `payments` | id, or no bytes for the mempool | checksum, payment or list of transactions |
+//! | `protocols` | name of a custom protocol, key | checksum, value |
+//!
+//! In `meta`, `format` and `chain` are u32, `first-block` is u64, and `genesis`, `tip`, `snapshot`
+//! and `final` have 32 bytes. A checksum is the first 8 bytes of the SHA-256 of what follows it.
 //!
 //! Format 1 has no `first-block` and no snapshot. The tables `payments` and `protocols` and the key
 //! `final` are optional in both formats, and versions without them leave them alone. In

@@ -14,7 +14,7 @@ use std::sync::{Arc, Mutex};
 #[derive(Default)]
 pub struct MemoryStore {
     blocks: BTreeMap<BlockId, Arc<Block>>,
-    /// Headers without blocks.
+    /// The headers whose blocks are not stored.
     headers: BTreeMap<BlockId, Header>,
     tip: Option<(BlockId, State)>,
     first_block: u64,
@@ -108,7 +108,7 @@ impl Store for MemoryStore {
 pub struct DiskSwitch(Arc<AtomicBool>);
 
 impl DiskSwitch {
-    /// Fills or frees the disk.
+    /// Sets whether the simulated disk is full.
     pub fn set_full(&self, full: bool) {
         self.0.store(full, Ordering::Relaxed);
     }
@@ -129,7 +129,7 @@ pub struct SharedStore {
 }
 
 impl SharedStore {
-    /// Wraps a store.
+    /// Wraps a store so that it can be shared and outlive its node.
     pub fn new(store: Box<dyn Store>) -> Self {
         Self {
             store: Arc::new(Mutex::new(store)),
@@ -138,7 +138,8 @@ impl SharedStore {
         }
     }
 
-    /// Simulates a disk that can be filled. Errors name `path` as the full directory.
+    /// Puts the store on a simulated disk, so that commits fail while that is full. Errors name
+    /// `path` as the full directory.
     #[must_use]
     pub fn with_disk(self, disk: DiskSwitch, path: PathBuf) -> Self {
         Self { disk, path, ..self }
@@ -146,10 +147,10 @@ impl SharedStore {
 }
 
 impl SharedStore {
-    /// Copies everything that is stored; `None` if nothing is.
+    /// Copies everything that is stored into one batch, or returns `None` if the store is empty.
     ///
     /// # Errors
-    /// Those of the store.
+    /// Fails if the store cannot be read.
     pub fn copy(&self) -> Result<Option<Batch>, StoreError> {
         let mut store = lock(&self.store);
         let Some(Stored {

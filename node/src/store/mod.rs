@@ -53,7 +53,7 @@ pub(crate) mod disk_fixture;
 #[cfg(test)]
 pub(crate) mod fixture;
 
-/// Blocks and a state to store in one transaction.
+/// Blocks, a state and related changes that a store commits in one transaction.
 #[derive(Clone)]
 pub struct Batch {
     /// Headers of validated blocks that come without their bodies, parents first. The store may
@@ -65,10 +65,10 @@ pub struct Batch {
     pub tip: BlockId,
     /// The state after the tip. The store writes the difference to the last batch.
     pub state: State,
-    /// All blocks of the main chain from this height on are stored. The store removes earlier ones
-    /// if it was lower before.
+    /// The height from which on the store keeps all blocks of the main chain. If it has risen, the
+    /// store removes the earlier ones.
     pub first_block: u64,
-    /// The newest snapshot.
+    /// The newest snapshot of the state, or `None` to keep the stored one.
     pub snapshot: Option<Snapshot>,
     /// Changes to the payments. They belong to the same transaction, so that the status of a
     /// payment always agrees with the tip.
@@ -84,7 +84,7 @@ pub struct Batch {
 pub type ProtocolChanges = BTreeMap<(String, String), Option<Vec<u8>>>;
 
 impl Batch {
-    /// Blocks of a chain without gaps.
+    /// Creates a batch of blocks for a chain that has all its blocks, without any other changes.
     pub fn new(blocks: Vec<Arc<Block>>, tip: BlockId, state: State) -> Self {
         Self {
             headers: Vec::new(),
@@ -100,15 +100,16 @@ impl Batch {
     }
 }
 
-/// Stores one chain. Called by a writer thread, not by the state machine.
+/// Persistent storage for one chain. It is called by a writer thread, not by the state machine.
 pub trait Store: Send {
     /// Loads everything but the transactions of blocks. Returns `None` if the store is new.
     fn load(&mut self) -> Result<Option<Stored>, StoreError>;
-    /// The same without headers, for a caller that has them. A store can answer it faster.
+    /// Loads what [`Store::load`] does except for the headers, for a caller that already has them.
+    /// A store may answer this faster.
     fn load_without_headers(&mut self) -> Result<Option<Stored>, StoreError> {
         Ok(self.load()?.map(|stored| Stored { headers: Vec::new(), ..stored }))
     }
-    /// Loads a block.
+    /// Loads the block with this id, or returns `None` if it isn't stored.
     fn block(&self, id: &BlockId) -> Result<Option<Arc<Block>>, StoreError>;
     /// The blocks from a height on of which the store has only the headers. A node fetches those of
     /// its main chain again.

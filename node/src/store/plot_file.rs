@@ -15,16 +15,17 @@ use std::sync::Mutex;
 const MAGIC: &[u8; 16] = b"rumormill plot 1";
 const HEADER_BYTES: u64 = 48;
 const ENTRY_BYTES: u64 = 16;
-/// Entries of a run. It takes about a second to compute and 1 MiB.
+/// The number of entries in one sorted run of a plot file. A run takes 1 MiB, and about a second to
+/// compute.
 const RUN_ENTRIES: u64 = 1 << 16;
-/// Size of a run in bytes: plots grow by this much.
+/// The size in bytes of one sorted run of a plot file, which is the step by which plots grow.
 pub const RUN_BYTES: u64 = RUN_ENTRIES * ENTRY_BYTES;
 
-/// Entries that are checked when a plot is opened, at equal distances: a few seconds on a hard
-/// disk.
+/// How many evenly spaced entries are checked when a plot is opened. That takes a few seconds on a
+/// hard disk.
 const SAMPLES: u64 = 256;
 
-/// A plot on disk. Its entries are read when they are needed.
+/// A proof-of-space plot on disk. Its entries are read when they are needed.
 pub struct PlotFile {
     miner: AccountId,
     file: Mutex<File>,
@@ -86,12 +87,12 @@ impl PlotFile {
         Ok(Self { miner: AccountId(id), file: Mutex::new(file), runs })
     }
 
-    /// Number of entries in complete runs.
+    /// Returns the number of entries in the plot's complete runs.
     pub fn entries(&self) -> u64 {
         self.runs() * RUN_ENTRIES
     }
 
-    /// Number of complete runs.
+    /// Returns the number of complete sorted runs in the plot file.
     pub fn runs(&self) -> u64 {
         self.runs
     }
@@ -115,7 +116,7 @@ impl PlotFile {
     }
 }
 
-/// Computes the entries of a run.
+/// Computes the entries of one sorted run of a miner's plot file.
 pub fn compute_run(miner: AccountId, run: u64) -> Plot {
     Plot::new(miner, run * RUN_ENTRIES..(run + 1) * RUN_ENTRIES)
 }
@@ -189,7 +190,7 @@ fn with_path(path: &Path, error: &io::Error) -> io::Error {
     io::Error::new(error.kind(), format!("{}: {error}", path.display()))
 }
 
-/// The plot in a data directory.
+/// Returns the path of the plot file in a data directory.
 pub fn default_path(directory: &Path) -> PathBuf {
     directory.join("plot")
 }

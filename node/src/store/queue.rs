@@ -1,34 +1,36 @@
-//! What waits for a commit. Both drivers write through this queue.
+//! The write queue: changes that wait for a commit. Both drivers write through it.
 
 use super::{Batch, StoreError};
 use crate::chain::{Block, BlockId};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-/// Joins batches into one, and keeps that through a failed commit: the node sends changes only
-/// once, and the blocks that it sends before it learns of the failure build on those of the failed
-/// batch.
+/// A queue of changes for the store, which merges batches into one and keeps that through a failed
+/// commit. The node sends changes only once, and the blocks that it sends before it learns of the
+/// failure build on those of the failed batch.
 #[derive(Default)]
 pub(crate) struct WriteQueue {
     queued: Option<Box<Queued>>,
-    /// That of the last batch that was committed; 0 before the first.
+    /// The height of the first kept block in the last batch that was committed, or 0 before the
+    /// first.
     first_block: u64,
 }
 
 struct Queued {
     batch: Batch,
-    /// Those of the blocks in `batch`, in their order.
+    /// The ids of the queued blocks, in their order.
     ids: Vec<BlockId>,
-    /// The same as a set, once a second batch has joined. The node sends unconfirmed blocks again;
-    /// each is queued once.
+    /// The ids of the queued blocks as a set, filled once a second batch is merged. The node sends
+    /// unconfirmed blocks again, and each is queued only once.
     known: BTreeSet<BlockId>,
-    /// Blocks below the first one that have joined since that last rose. A commit that raises it
-    /// would remove them too.
+    /// The old blocks below `first_block` that were queued since it last rose. A commit that raises
+    /// it would remove them too, so they are written again afterwards.
     history: BTreeMap<BlockId, Arc<Block>>,
 }
 
 impl Queued {
-    /// Appends the batch's new blocks. The last tip and state count.
+    /// Merges a later batch into the queued one: appends its new blocks, and takes over its tip and
+    /// state.
     fn join(&mut self, later: Batch) {
         let Batch {
             headers,

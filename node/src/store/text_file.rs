@@ -5,11 +5,11 @@ use std::fs::File;
 use std::io::{self, BufReader, Chain, Cursor, ErrorKind, Read};
 use std::path::Path;
 
-/// How far the first line end is searched.
+/// How many bytes are searched for the first line ending, to detect files that use CR alone.
 const FIRST_LINE: usize = 1 << 16;
 
-/// Capacity of a text before its length is known. A key file is not longer, so no copies of it
-/// remain in memory.
+/// The initial capacity of the buffer for a text file, in bytes. A key file is not longer, so no
+/// reallocation leaves copies of it in memory.
 const CAPACITY: u64 = super::limits::KEY_FILE_BYTES;
 
 /// Reads a text file of at most `limit` bytes.
@@ -20,7 +20,7 @@ pub fn read_text(path: &Path, limit: u64) -> io::Result<String> {
     text_of(File::open(path)?, limit)
 }
 
-/// The same for a file that is open.
+/// Reads a text of at most `limit` bytes from an open file or another reader, like [`read_text`].
 ///
 /// # Errors
 /// See [`read_text`].
@@ -40,25 +40,26 @@ pub fn text_of(input: impl Read, limit: u64) -> io::Result<String> {
     })
 }
 
-/// Reads a code unit of UTF-16 from its two bytes.
+/// A function that reads a UTF-16 code unit from its two bytes, in one byte order.
 type Unit = fn([u8; 2]) -> u16;
 
 /// Reads a text as UTF-8 without a byte-order mark and without CR as the end of lines, however it
 /// was saved. CRLF remains.
 pub struct TextReader<R> {
     input: BufReader<Chain<Cursor<Vec<u8>>, R>>,
-    /// Reads a code unit of UTF-16; `None` if the input is UTF-8.
+    /// The function that decodes a UTF-16 code unit, or `None` if the input is UTF-8.
     utf16: Option<Unit>,
-    /// Lines end with CR alone.
+    /// Whether the input's lines end with CR alone.
     ends_with_cr: bool,
     /// Converted bytes that did not fit into the last buffer.
     rest: Vec<u8>,
-    /// The input differs from the text.
+    /// Whether the reader changes the input, because that is UTF-16, has a byte-order mark, or ends
+    /// its lines with CR.
     pub is_converted: bool,
 }
 
 impl<R: Read> TextReader<R> {
-    /// Determines the encoding.
+    /// Creates a reader, and detects the input's encoding and line endings from its first bytes.
     ///
     /// # Errors
     /// If the input cannot be read.

@@ -24,22 +24,25 @@ use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-/// Opens the database. Called again after an error, since redb does not continue with an open one.
+/// A function that opens the database. It is called again after an error, since redb does not
+/// continue with an open one.
 pub(super) type Opener = Box<dyn FnMut() -> Result<Database, DatabaseError> + Send>;
 
 /// A store on disk. Uses less than 2 MiB of memory.
 pub struct DiskStore {
-    /// The database is `None` after an error and reopened when it is needed, also by
-    /// [`Store::block`]. That needs the cell.
+    /// The function that opens the database, and the open database. That is `None` after an error,
+    /// and is reopened when needed, also by [`Store::block`], hence the cell.
     database: RefCell<(Opener, Option<Database>)>,
     path: PathBuf,
     mark: ChainMark,
-    /// `None` if only the file tells which chain it has.
+    /// The state root of the genesis block, or `None` if the store was opened without knowing its
+    /// chain.
     genesis_root: Option<Hash256>,
-    /// What the file contains, to which the next batch is written as the difference. `None` if it
-    /// must be read first: it was not loaded yet, or a commit failed and may have been written.
+    /// The state that the file contains, against which the next batch is written as a difference.
+    /// `None` if it must be read first: it was not loaded yet, or a commit failed and may have been
+    /// written.
     committed: Option<Committed>,
-    /// The format in which an earlier version wrote the file.
+    /// The file's format version, if an earlier release wrote it.
     upgraded_from: Cell<Option<u32>>,
 }
 
@@ -48,10 +51,10 @@ pub struct DiskStore {
 pub struct Checked {
     /// Height of the main chain.
     pub height: u64,
-    /// Intact blocks.
+    /// The number of stored blocks that are intact.
     pub blocks: u64,
-    /// Blocks that are not stored, because the node started from a snapshot or keeps only the last
-    /// ones.
+    /// The number of blocks that are not stored, because the node started from a snapshot or keeps
+    /// only the last ones.
     pub missing: u64,
     /// Whether the database had damage that it could repair.
     pub was_repaired: bool,
@@ -98,7 +101,8 @@ impl DiskStore {
         Ok(store)
     }
 
-    /// What the user should know if an earlier version wrote the file.
+    /// Returns a warning that the file's format is about to be upgraded, if an earlier release
+    /// wrote it.
     pub fn upgrade_notice(&self) -> Option<String> {
         let from = self.upgraded_from.get()?;
         Some(format!(
@@ -128,8 +132,8 @@ impl DiskStore {
         }
     }
 
-    /// [`DiskStore::check`], except that it counts the blocks that the main chain has lost, which
-    /// the node can fetch again.
+    /// Verifies everything that is stored like [`DiskStore::check`], but counts the blocks that the
+    /// main chain has lost instead of failing, since the node can fetch them again.
     ///
     /// # Errors
     /// [`StoreError::Damaged`] with the first other mistake.
@@ -177,7 +181,7 @@ impl DiskStore {
     /// if there was one.
     ///
     /// # Errors
-    /// Those of the disk.
+    /// Fails if the database cannot be read or written.
     pub fn clear_finality(&mut self) -> Result<Option<BlockId>, StoreError> {
         self.run(|_, database| {
             let id = read_id(&database.begin_read()?.open_table(META)?, "final")?;
@@ -188,11 +192,11 @@ impl DiskStore {
         })
     }
 
-    /// Returns unused space to the file system. Returns the size of the file in bytes before and
-    /// after.
+    /// Returns unused space to the file system, and reports the size of the file in bytes before
+    /// and after.
     ///
     /// # Errors
-    /// Those of the disk. The chain stays intact.
+    /// Fails if the database cannot be read or written. The chain stays intact.
     pub fn compact(&mut self) -> Result<(u64, u64), StoreError> {
         let file = self.path.join(CHAIN_FILE);
         let size = || std::fs::metadata(&file).map_or(0, |metadata| metadata.len());
@@ -214,7 +218,8 @@ impl DiskStore {
         }
     }
 
-    /// Uses the database of `opener`. `path` appears in errors.
+    /// Creates a store on the database that `opener` opens, and checks that it holds this chain.
+    /// `path` appears in errors.
     pub(super) fn with_opener(
         opener: Opener,
         path: &Path,
@@ -265,7 +270,8 @@ impl DiskStore {
         Err(error)
     }
 
-    /// Checks that the file contains this chain. Writes the mark to a new file.
+    /// Checks that the file contains this chain. In a new file, it records the chain's id and
+    /// genesis instead.
     fn check_mark(&self, database: &Database) -> Result<(), DatabaseFailure> {
         match self.read_mark(database)? {
             None => self.write_mark(database),
@@ -277,7 +283,8 @@ impl DiskStore {
         }
     }
 
-    /// `None` for a new file. Fails if this version can't read its format.
+    /// Reads which chain the file contains, or returns `None` for a new file. Fails if this version
+    /// can't read its format.
     fn read_mark(&self, database: &Database) -> Result<Option<ChainMark>, DatabaseFailure> {
         let read = database.begin_read()?;
         let meta = match read.open_table(META) {
