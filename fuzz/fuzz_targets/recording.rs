@@ -10,8 +10,11 @@ fuzz_target!(|data: &[u8]| {
     let mut file = tempfile::Builder::new().tempfile_in("/dev/shm").unwrap();
     // With the header, more inputs are recordings.
     if !data.starts_with(b"{") {
-        file.write_all(b"{\"rumormill\":\"recording\",\"version\":3,\"title\":\"x\",\"start\":1,\"nodes\":[\"a\",\"b\"]}\n")
-            .unwrap();
+        let header = concat!(
+            r#"{"rumormill":"recording","version":3,"title":"x","start":1,"nodes":["a","b"]}"#,
+            "\n",
+        );
+        file.write_all(header.as_bytes()).unwrap();
     }
     file.write_all(data).unwrap();
     let Ok(mut player) = Player::open(file.path(), Default::default()) else { return };

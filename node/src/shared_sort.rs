@@ -75,7 +75,9 @@ mod tests {
 
     proptest! {
         #[test]
-        fn order_is_that_of_the_standard_stable_sort(items in proptest::collection::vec((0u8..8, any::<u8>()), 0..100)) {
+        fn order_is_that_of_the_standard_stable_sort(
+            items in proptest::collection::vec((0u8..8, any::<u8>()), 0..100),
+        ) {
             let mut expected = items.clone();
             expected.sort_by_key(|(key, _)| *key);
 

@@ -278,14 +278,19 @@ mod tests {
 
     proptest! {
         #[test]
-        fn behaves_like_a_btree_map(entries in any::<Vec<(u8, u8)>>(), changes in any::<Vec<(u8, Option<u8>)>>()) {
+        fn behaves_like_a_btree_map(
+            entries in any::<Vec<(u8, u8)>>(),
+            changes in any::<Vec<(u8, Option<u8>)>>(),
+        ) {
             let mut map: SmallMap<u8, u8> = entries.iter().copied().collect();
             let mut expected: BTreeMap<u8, u8> = entries.into_iter().collect();
 
             for (key, value) in changes {
                 prop_assert_eq!(map.get(&key), expected.get(&key));
                 match value {
-                    Some(value) => prop_assert_eq!(map.insert(key, value), expected.insert(key, value)),
+                    Some(value) => {
+                        prop_assert_eq!(map.insert(key, value), expected.insert(key, value));
+                    }
                     None => prop_assert_eq!(map.remove(&key), expected.remove(&key)),
                 }
             }

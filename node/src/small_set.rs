@@ -102,7 +102,10 @@ mod tests {
 
     proptest! {
         #[test]
-        fn behaves_like_a_btree_set(items in any::<Vec<u8>>(), changes in any::<Vec<(u8, bool)>>()) {
+        fn behaves_like_a_btree_set(
+            items in any::<Vec<u8>>(),
+            changes in any::<Vec<(u8, bool)>>(),
+        ) {
             let mut set: SmallSet<u8> = items.iter().copied().collect();
             let mut expected: BTreeSet<u8> = items.into_iter().collect();
 

@@ -199,9 +199,15 @@ pub const fn derived_seed(seed: u64, number: u64) -> u64 {
 ///
 /// The joiners U+200C and U+200D are printable, because some scripts and emoji need them.
 pub fn is_unprintable(character: char) -> bool {
-    let changes_direction = matches!(character, '\u{61c}' | '\u{200e}' | '\u{200f}' | '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}');
+    let changes_direction = matches!(
+        character,
+        '\u{61c}' | '\u{200e}' | '\u{200f}' | '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}'
+    );
     let breaks_line = matches!(character, '\u{2028}' | '\u{2029}');
-    let is_invisible = matches!(character, '\u{200b}' | '\u{2060}'..='\u{2065}' | '\u{206a}'..='\u{206f}' | '\u{feff}');
+    let is_invisible = matches!(
+        character,
+        '\u{200b}' | '\u{2060}'..='\u{2065}' | '\u{206a}'..='\u{206f}' | '\u{feff}'
+    );
     character.is_control() || changes_direction || breaks_line || is_invisible
 }
 

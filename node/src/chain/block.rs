@@ -211,12 +211,17 @@ mod tests {
 
     proptest! {
         #[test]
-        fn transaction_root_follows_its_definition(bytes in prop::collection::vec(any::<u8>(), 0..70)) {
+        fn transaction_root_follows_its_definition(
+            bytes in prop::collection::vec(any::<u8>(), 0..70),
+        ) {
             prop_assert_eq!(transaction_root(&ids(&bytes)).0, by_definition(&ids(&bytes)));
         }
 
         #[test]
-        fn different_lists_have_different_transaction_roots(a in prop::collection::vec(0u8..3, 0..9), b in prop::collection::vec(0u8..3, 0..9)) {
+        fn different_lists_have_different_transaction_roots(
+            a in prop::collection::vec(0u8..3, 0..9),
+            b in prop::collection::vec(0u8..3, 0..9),
+        ) {
             prop_assert_eq!(a == b, transaction_root(&ids(&a)) == transaction_root(&ids(&b)));
         }
     }

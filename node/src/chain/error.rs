@@ -60,7 +60,8 @@ pub enum HeaderError {
     InvalidParent,
     /// The header's time is too far ahead of the local clock. The header may be accepted later.
     #[error(
-        "the block's time is {} ahead of this node's clock; at most {} are allowed. Check the clocks of this machine and its peers",
+        "the block's time is {} ahead of this node's clock; at most {} are allowed. \
+         Check the clocks of this machine and its peers",
         whole_seconds(time.saturating_sub(*now)),
         whole_seconds(*allowed)
     )]

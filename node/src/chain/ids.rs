@@ -20,7 +20,9 @@ macro_rules! id {
             /// Orders by bytes. Compares the first eight as a number, since most ids differ there.
             #[inline]
             fn cmp(&self, other: &Self) -> std::cmp::Ordering {
-                first_eight(&self.0).cmp(&first_eight(&other.0)).then_with(|| self.0[8..].cmp(&other.0[8..]))
+                first_eight(&self.0)
+                    .cmp(&first_eight(&other.0))
+                    .then_with(|| self.0[8..].cmp(&other.0[8..]))
             }
         }
 
@@ -158,7 +160,11 @@ mod tests {
 
     proptest! {
         #[test]
-        fn ids_are_ordered_by_bytes(left in any::<[u8; 32]>(), right in any::<[u8; 32]>(), same in 0..32usize) {
+        fn ids_are_ordered_by_bytes(
+            left in any::<[u8; 32]>(),
+            right in any::<[u8; 32]>(),
+            same in 0..32usize,
+        ) {
             let mut similar = left;
             similar[same..].copy_from_slice(&right[same..]);
             prop_assert_eq!(TxId(left).cmp(&TxId(similar)), left.cmp(&similar));

@@ -27,7 +27,8 @@ thread_local! {
     /// The thread's cache of recently shared transactions. It stays empty until the first one is
     /// shared.
     static RECENT: RefCell<Vec<Option<Arc<Identified>>>> = const { RefCell::new(Vec::new()) };
-    static HEADERS: RefCell<[Option<(Header, BlockId)>; HEADER_SLOTS]> = const { RefCell::new([None; HEADER_SLOTS]) };
+    static HEADERS: RefCell<[Option<(Header, BlockId)>; HEADER_SLOTS]> =
+        const { RefCell::new([None; HEADER_SLOTS]) };
     static LAST_ROOT: RefCell<Option<(Vec<TxId>, Hash256)>> = const { RefCell::new(None) };
 }
 

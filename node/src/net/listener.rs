@@ -94,9 +94,10 @@ pub(super) async fn accept_connections<S: Source>(
             recovers = None;
             report(None);
         }
+        let recovery = sleep_until(recovers.unwrap_or_else(Instant::now));
         let result = tokio::select! {
             result = source.accept() => result,
-            () = sleep_until(recovers.unwrap_or_else(Instant::now)), if recovers.is_some() => continue,
+            () = recovery, if recovers.is_some() => continue,
         };
         match result {
             Ok((stream, address)) => {

@@ -68,8 +68,9 @@ mod tests {
         assert_eq!(other.accept().await.unwrap().1, listening);
         assert!(connect(listening, address).await.is_none(), "these ports are connected already");
         let second = listener::bind(listening);
-        assert!(
-            matches!(second, Err(StartError::Listen { source, .. }) if source.kind() == io::ErrorKind::AddrInUse)
-        );
+        assert!(matches!(
+            second,
+            Err(StartError::Listen { source, .. }) if source.kind() == io::ErrorKind::AddrInUse
+        ));
     }
 }

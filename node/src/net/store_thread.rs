@@ -347,9 +347,10 @@ mod tests {
         log.lock().unwrap().failures = 1;
         let blocks = blocks(2);
         thread.request(StoreRequest::Store(batch(&blocks[0]).into()));
-        assert!(
-            matches!(results.recv_timeout(TIMEOUT), Ok(Input::StoreFailed(reason)) if reason.contains("no space"))
-        );
+        assert!(matches!(
+            results.recv_timeout(TIMEOUT),
+            Ok(Input::StoreFailed(reason)) if reason.contains("no space")
+        ));
         thread.request(StoreRequest::Store(batch(&blocks[1]).into()));
         let Ok(Input::Stored(ids)) = results.recv_timeout(TIMEOUT) else { panic!("not stored") };
         assert_eq!(ids, [blocks[0].id(), blocks[1].id()]);
@@ -372,16 +373,18 @@ mod tests {
         disk.lock().full_at = Some(0);
         for _ in 0..60 {
             thread.request(StoreRequest::Store(all.clone().into()));
-            assert!(
-                matches!(results.recv_timeout(TIMEOUT), Ok(Input::StoreFailed(reason)) if reason.contains("no space"))
-            );
+            assert!(matches!(
+                results.recv_timeout(TIMEOUT),
+                Ok(Input::StoreFailed(reason)) if reason.contains("no space")
+            ));
             // A load does not repeat the commit. It fails too, because reopening the file takes
             // room.
             thread.request(StoreRequest::Load(1, vec![all.tip]));
             assert!(matches!(results.recv_timeout(TIMEOUT), Ok(Input::ReadFailed(_))));
-            assert!(
-                matches!(results.recv_timeout(TIMEOUT), Ok(Input::Loaded { blocks, .. }) if blocks[0].1.is_none())
-            );
+            assert!(matches!(
+                results.recv_timeout(TIMEOUT),
+                Ok(Input::Loaded { blocks, .. }) if blocks[0].1.is_none()
+            ));
             let next = chain.batch();
             all = Batch { blocks: all.blocks.into_iter().chain(next.blocks).collect(), ..next };
         }

@@ -462,7 +462,10 @@ mod tests {
         #![proptest_config(ProptestConfig::with_cases(64))]
 
         #[test]
-        fn bytes_arrive_unchanged(parts in prop::collection::vec((0usize..70_000, any::<bool>()), 1..5), piece in 1usize..9_000) {
+        fn bytes_arrive_unchanged(
+            parts in prop::collection::vec((0usize..70_000, any::<bool>()), 1..5),
+            piece in 1usize..9_000,
+        ) {
             let runtime = tokio::runtime::Builder::new_current_thread().build().unwrap();
             runtime.block_on(async {
                 let (mut socket, mut client) = open().await;

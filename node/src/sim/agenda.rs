@@ -71,13 +71,16 @@ mod tests {
 
     proptest! {
         #[test]
-        fn agenda_agrees_with_a_list(changes in proptest::collection::vec((0usize..40, 0u64..30, 0u64..30), 1..200)) {
+        fn agenda_agrees_with_a_list(
+            changes in proptest::collection::vec((0usize..40, 0u64..30, 0u64..30), 1..200),
+        ) {
             let (mut agenda, mut list) = (Agenda::default(), [Time::MAX; 40]);
             for (index, time, end) in changes {
                 list[index] = Time(time);
                 agenda.set(index, Time(time));
                 prop_assert_eq!(Some(agenda.first()), list.iter().copied().min());
-                prop_assert_eq!(agenda.before(Time(end)), list.iter().position(|time| *time < Time(end)));
+                let expected = list.iter().position(|time| *time < Time(end));
+                prop_assert_eq!(agenda.before(Time(end)), expected);
             }
         }
     }

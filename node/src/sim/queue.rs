@@ -125,18 +125,22 @@ mod tests {
             let (mut queue, mut plain, mut now) = (Queue::default(), Vec::new(), 0);
             for (number_in, (delay, own, take)) in steps.into_iter().enumerate() {
                 let time = now + DELAYS.get(delay).copied().unwrap_or(own * 7);
-                queue.push((Time(time), number_in as u64), SimEvent::LinkFree(ConnectionId(number_in as u64)));
+                let event = SimEvent::LinkFree(ConnectionId(number_in as u64));
+                queue.push((Time(time), number_in as u64), event);
                 plain.push((time, number_in));
                 if take {
                     plain.sort_unstable();
                     prop_assert_eq!(queue.next(), Time(plain[0].0));
-                    let (time, out) = queue.pop(Time::MAX).map(|(time, out)| (time.0, number(out))).unwrap();
+                    let (time, out) =
+                        queue.pop(Time::MAX).map(|(time, out)| (time.0, number(out))).unwrap();
                     prop_assert_eq!((time, out), plain.remove(0));
                     now = time;
                 }
             }
             plain.sort_unstable();
-            let rest: Vec<_> = std::iter::from_fn(|| queue.pop(Time::MAX)).map(|(time, out)| (time.0, number(out))).collect();
+            let rest: Vec<_> = std::iter::from_fn(|| queue.pop(Time::MAX))
+                .map(|(time, out)| (time.0, number(out)))
+                .collect();
             prop_assert_eq!(rest, plain);
             prop_assert_eq!(queue.next(), Time::MAX);
         }

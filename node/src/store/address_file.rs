@@ -219,7 +219,8 @@ mod tests {
     #[test]
     fn format_1_is_loaded() {
         let directory = tempfile::tempdir().unwrap();
-        let text = r#"{"version":1,"anchors":["8.8.8.8:1"],"addresses":[{"address":"8.8.8.8:1","node":null,"teller":{"ipv4":[8,8]},
+        let text = r#"{"version":1,"anchors":["8.8.8.8:1"],
+        "addresses":[{"address":"8.8.8.8:1","node":null,"teller":{"ipv4":[8,8]},
         "seen":5,"since":1,"tried":true,"attempts":2,"successes":1}]}"#;
         let path = directory.path().join("addresses.json");
         fs::write(&path, format!("\u{feff}{text}")).unwrap();

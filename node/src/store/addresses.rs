@@ -73,7 +73,7 @@ pub enum Banned {
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, serde::Serialize, serde::Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum AddressSource {
-    /// The node learned the address by itself, not from a peer or a seed.
+    /// The node knew the address itself, for example from its configuration.
     Own,
     /// The address came from peers in an IPv4 network, identified by the first two bytes of their
     /// addresses.

@@ -251,7 +251,10 @@ mod tests {
         let error = DataDirectory::open(&path).unwrap_err();
         let holder = cfg!(unix).then(std::process::id);
         assert!(
-            matches!(&error, StoreError::Locked { path: locked, pid } if *locked == path && *pid == holder),
+            matches!(
+                &error,
+                StoreError::Locked { path: locked, pid } if *locked == path && *pid == holder
+            ),
             "{error}"
         );
         drop(locked);
@@ -264,9 +267,10 @@ mod tests {
         let file = directory.path().join("file");
         std::fs::write(&file, "x").unwrap();
         for path in [&file, &file.join("data")] {
-            assert!(
-                matches!(DataDirectory::open(path), Err(StoreError::NotADirectory { path }) if path == file)
-            );
+            assert!(matches!(
+                DataDirectory::open(path),
+                Err(StoreError::NotADirectory { path }) if path == file
+            ));
         }
     }
 

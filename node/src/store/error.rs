@@ -17,7 +17,10 @@ pub enum StoreError {
     )]
     Damaged(String),
     /// The directory or a file in it cannot be created or written.
-    #[error("cannot write to {}: {reason}. Make it writable, or choose another --data-dir", path.display())]
+    #[error(
+        "cannot write to {}: {reason}. Make it writable, or choose another --data-dir",
+        path.display()
+    )]
     NotWritable {
         /// The directory or file that cannot be written.
         path: PathBuf,
@@ -31,7 +34,11 @@ pub enum StoreError {
         path: PathBuf,
     },
     /// Another process uses the directory.
-    #[error("{} is in use by another process{}. Stop it, or choose another --data-dir", path.display(), in_brackets(*pid))]
+    #[error(
+        "{} is in use by another process{}. Stop it, or choose another --data-dir",
+        path.display(),
+        in_brackets(*pid)
+    )]
     Locked {
         /// The data directory that another process has locked.
         path: PathBuf,
@@ -40,7 +47,8 @@ pub enum StoreError {
     },
     /// The directory contains another chain.
     #[error(
-        "{} contains another chain: {found} instead of {expected}. Use the --chain or --cluster with which it was created, or another --data-dir",
+        "{} contains another chain: {found} instead of {expected}. \
+         Use the --chain or --cluster with which it was created, or another --data-dir",
         path.display()
     )]
     OtherChain {
@@ -53,7 +61,8 @@ pub enum StoreError {
     },
     /// A newer version wrote the files.
     #[error(
-        "{} was written by a newer version of rumormill (format {found}; this version reads format {known}). \
+        "{} was written by a newer version of rumormill \
+         (format {found}; this version reads format {known}). \
          Upgrade, or choose another --data-dir",
         path.display()
     )]
@@ -77,14 +86,18 @@ pub enum StoreError {
     )]
     InvalidBatch(String),
     /// Other users can read the key file.
-    #[error("other users can read the key in {path}. Run: chmod 600 '{path}'", path = path.display())]
+    #[error(
+        "other users can read the key in {path}. Run: chmod 600 '{path}'",
+        path = path.display()
+    )]
     KeyExposed {
         /// The key file that other users can read.
         path: PathBuf,
     },
     /// The key file contains no valid key.
     #[error(
-        "{} contains no valid key: {reason}. Restore it from a backup, or move it away to start with a new identity and account",
+        "{} contains no valid key: {reason}. \
+         Restore it from a backup, or move it away to start with a new identity and account",
         path.display()
     )]
     KeyDamaged {

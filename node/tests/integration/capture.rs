@@ -111,7 +111,12 @@ async fn captured_frames_are_those_that_the_connection_has_carried() {
         for (node, events) in [(&alice, &bob_events), (&bob, &alice_events)] {
             let known = events.count();
             node.publish("test", kind, data.clone());
-            let is_it = |event: &Event| matches!(event, Event::Published { kind: got, from: Some(_), .. } if got == kind);
+            let is_it = |event: &Event| {
+                matches!(
+                    event,
+                    Event::Published { kind: got, from: Some(_), .. } if got == kind
+                )
+            };
             events.wait_for_after(known, kind, is_it).await;
         }
     }

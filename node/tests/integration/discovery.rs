@@ -221,7 +221,10 @@ async fn damaged_address_book_is_reported_and_replaced() {
         .wait_until("they are connected", |nodes_under_test| nodes_under_test.peers(1) == 1)
         .await;
     assert!(
-        matches!(&nodes_under_test.warnings()[..], [text] if text.contains("addresses.json.broken-1")),
+        matches!(
+            &nodes_under_test.warnings()[..],
+            [text] if text.contains("addresses.json.broken-1")
+        ),
         "{:?}",
         nodes_under_test.warnings()
     );

@@ -132,7 +132,12 @@ async fn different_transports_are_reported_by_both_nodes() {
                 "later than after other failures: in {retry_in:?}"
             );
             let mismatch = format!("uses {dials}, this node uses {listens}");
-            let warning = |event: &Event| matches!(event, Event::Warning { text } if text.contains(&mismatch));
+            let warning = |event: &Event| {
+                matches!(
+                    event,
+                    Event::Warning { text } if text.contains(&mismatch)
+                )
+            };
             listener_events.wait_for("a warning", warning).await;
             dialer.stop().await.unwrap();
             listener.stop().await.unwrap();

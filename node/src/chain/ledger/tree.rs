@@ -437,7 +437,9 @@ mod tests {
 
     proptest! {
         #[test]
-        fn headers_are_found_whichever_were_pruned(rounds in prop::collection::vec(prop::collection::vec(any::<bool>(), 0..9), 1..6)) {
+        fn headers_are_found_whichever_were_pruned(
+            rounds in prop::collection::vec(prop::collection::vec(any::<bool>(), 0..9), 1..6),
+        ) {
             let genesis = easy_spec().genesis().0.header;
             let mut tree = Tree::new(genesis, true);
             let mut kept = BTreeMap::new();
@@ -446,14 +448,22 @@ mod tests {
                 for is_kept in round {
                     let header = Header { height: 1, time: tree.next as u64, ..genesis };
                     let index = tree.insert(header.id(), header, GENESIS);
-                    if is_kept { kept.extend([(index, header.id())]) } else { pruned.push(header.id()) }
+                    if is_kept {
+                        kept.insert(index, header.id());
+                    } else {
+                        pruned.push(header.id());
+                    }
                 }
                 tree.prune(&kept.keys().copied().collect());
-                prop_assert!(kept.iter().all(|(index, id)| tree.find(id) == Some(*index) && tree.get(*index).id == *id));
+                for (index, id) in &kept {
+                    prop_assert_eq!(tree.find(id), Some(*index));
+                    prop_assert_eq!(tree.get(*index).id, *id);
+                }
                 prop_assert!(kept.keys().all(|index| tree.last_of_stream(*index, 0) == *index));
                 prop_assert!(pruned.iter().all(|id| tree.find(id).is_none()));
                 for index in GENESIS..tree.next {
-                    prop_assert_eq!(tree.after(index), Vec::from_iter(kept.range(index + 1..).map(|(index, _)| *index)));
+                    let later = Vec::from_iter(kept.range(index + 1..).map(|(index, _)| *index));
+                    prop_assert_eq!(tree.after(index), later);
                 }
             }
         }

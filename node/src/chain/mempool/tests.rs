@@ -320,7 +320,8 @@ enum Step {
 
 fn steps() -> impl Strategy<Value = Vec<Step>> {
     let step = prop_oneof![
-        8 => (0u8..5, 0u64..6, 0u64..60, 0u64..40).prop_map(|(from, ahead, amount, fee)| Step::Insert { from, ahead, amount, fee }),
+        8 => (0u8..5, 0u64..6, 0u64..60, 0u64..40)
+            .prop_map(|(from, ahead, amount, fee)| Step::Insert { from, ahead, amount, fee }),
         1 => (0usize..6).prop_map(Step::Mine),
         1 => Just(Step::Undo),
         1 => (0..HOUR / 4).prop_map(Step::Expire),
@@ -358,12 +359,15 @@ proptest! {
                     let nonce = state.get(&AccountId([from; 32])).unwrap().nonce + ahead - 1;
                     let transaction = unsigned(from, nonce, amount, fee);
                     let admitted = pool.insert(transaction, now);
-                    prop_assert_eq!(admitted.is_ok(), model.insert(transaction, &state, now, capacity), "{:?}", admitted);
+                    let expected = model.insert(transaction, &state, now, capacity);
+                    prop_assert_eq!(admitted.is_ok(), expected, "{:?}", admitted);
                 }
                 Step::Mine(count) => {
                     let mined = pool.best(count);
                     let mut execution = crate::chain::validate::Execution::new(&state);
-                    mined.iter().for_each(|transaction| execution.apply(&transaction.transfer).unwrap());
+                    for transaction in &mined {
+                        execution.apply(&transaction.transfer).unwrap();
+                    }
                     let next = execution.finish(&AccountId([8; 32]), 1).unwrap();
                     history.push((std::mem::replace(&mut state, next), mined.clone()));
                     pool.tip_changed(&[], &state, now);
@@ -374,8 +378,12 @@ proptest! {
                     pool.tip_changed(&returned, &state, now);
                     // The model adopts the result, and the checks below verify it.
                     model.pending.retain(|(transaction, _, _)| pool.contains(&transaction.id()));
-                    for transaction in returned.iter().filter(|transaction| pool.contains(&transaction.id())) {
-                        let pending = &pool.queues[&transaction.transfer.from].get(transaction.transfer.nonce).unwrap();
+                    for transaction in &returned {
+                        if !pool.contains(&transaction.id()) {
+                            continue;
+                        }
+                        let Transfer { from, nonce, .. } = transaction.transfer;
+                        let pending = pool.queues[&from].get(nonce).unwrap();
                         model.pending.push((*transaction, pending.added, pending.arrival));
                     }
                 },
@@ -388,7 +396,9 @@ proptest! {
             model.arrivals = pool.arrivals;
             prop_assert_eq!(pool.len(), model.pending.len());
             prop_assert!(pool.len() <= capacity);
-            prop_assert!(model.pending.iter().all(|(transaction, _, _)| pool.get(&transaction.id()) == Some(transaction)));
+            for (transaction, _, _) in &model.pending {
+                prop_assert_eq!(pool.get(&transaction.id()), Some(transaction));
+            }
             let best = pool.best(usize::MAX);
             prop_assert_eq!(&best, &model.best(&state));
             prop_assert_eq!(pool.best_len(usize::MAX), best.len());
@@ -400,13 +410,17 @@ proptest! {
             }
             for n in 0..5 {
                 let from = AccountId([n; 32]);
-                prop_assert!(Model::cost(&model.of(from)) <= u128::from(state.get(&from).unwrap().balance));
+                let balance = state.get(&from).unwrap().balance;
+                prop_assert!(Model::cost(&model.of(from)) <= u128::from(balance));
                 let next = pool.next_nonce(&from);
-                prop_assert!(model.of(from).iter().all(|(transaction, _, _)| transaction.transfer.nonce != next));
+                for (transaction, _, _) in model.of(from).iter() {
+                    prop_assert_ne!(transaction.transfer.nonce, next);
+                }
             }
             let mut new = Indexes::default();
-            prop_assert_eq!(pool.indexes.next_to_mine(&pool.queues), new.next_to_mine(&pool.queues));
-            prop_assert_eq!(pool.indexes.next_to_evict(&pool.queues), new.next_to_evict(&pool.queues));
+            let queues = &pool.queues;
+            prop_assert_eq!(pool.indexes.next_to_mine(queues), new.next_to_mine(queues));
+            prop_assert_eq!(pool.indexes.next_to_evict(queues), new.next_to_evict(queues));
         }
     }
 }

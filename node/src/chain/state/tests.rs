@@ -37,11 +37,14 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(64))]
 
     #[test]
-    fn root_does_not_depend_on_the_order_of_changes(steps in prop::collection::vec(some_accounts(), 0..5)) {
+    fn root_does_not_depend_on_the_order_of_changes(
+        steps in prop::collection::vec(some_accounts(), 0..5),
+    ) {
         let mut all = Accounts::new();
         let mut version = State::from_accounts([]);
         for step in &steps {
-            version = version.with(&step.iter().map(|(id, account)| (*id, *account)).collect::<Vec<_>>());
+            let changes: Vec<_> = step.iter().map(|(id, account)| (*id, *account)).collect();
+            version = version.with(&changes);
             all.extend(step);
             prop_assert_eq!(version.root(), state(&all).root());
             prop_assert_eq!(version.len(), all.len());
@@ -82,9 +85,10 @@ fn accounts_missing_in_the_new_state_are_removed() {
 fn versions_share_unchanged_subtrees() {
     let old = state(&accounts(0..20_000));
     let same = old.with(&accounts(0..500).into_iter().collect::<Vec<_>>());
-    assert!(
-        matches!((&old.root, &same.root), (Node::Branch(a), Node::Branch(b)) if std::sync::Arc::ptr_eq(a, b))
-    );
+    assert!(matches!(
+        (&old.root, &same.root),
+        (Node::Branch(a), Node::Branch(b)) if std::sync::Arc::ptr_eq(a, b)
+    ));
     let new = old.with(&[(id(7), Account::default())]);
     assert_eq!(new.changes_since(&old), [(id(7), Some(Account::default()))]);
     let (Node::Branch(a), Node::Branch(b)) = (&old.root, &new.root) else {

@@ -119,7 +119,7 @@ impl Driver {
     }
 
     /// Encodes a message once and queues it for all receivers.
-    fn send(&mut self, to: &[ConnectionId], message: &Arc<Message>, priority: Priority) {
+    pub(super) fn send(&mut self, to: &[ConnectionId], message: &Arc<Message>, priority: Priority) {
         if to.is_empty() {
             return;
         }

@@ -211,7 +211,9 @@ impl Shared {
         let deadline = self.pause.deadline(connect_timeout(&self.timing, address));
         let mut stream = tokio::select! {
             biased;
-            connected = self.carrier.connect(address, from_port) => connected.map_err(|error| dial_error(&error))?,
+            connected = self.carrier.connect(address, from_port) => {
+                connected.map_err(|error| dial_error(&error))?
+            }
             () = deadline.passed() => return Err(DialError::TimedOut),
         };
         let (deadline, direction) = (

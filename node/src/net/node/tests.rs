@@ -57,8 +57,11 @@ async fn builder_calls_have_no_order() {
     ] {
         let node = builder.spawn().await.unwrap();
         let met = async {
-            while !matches!(events.next().await.unwrap(), Event::NewPeer { agent, .. } if agent == expected)
-            {
+            loop {
+                let event = events.next().await.unwrap();
+                if matches!(event, Event::NewPeer { agent, .. } if agent == expected) {
+                    break;
+                }
             }
         };
         timeout(TIMEOUT, met).await.expect("the node does not connect");

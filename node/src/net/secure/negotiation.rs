@@ -193,9 +193,11 @@ mod tests {
         for theirs in Transport::OVER_TCP {
             let refusal = Refusal::Transport(theirs).bytes();
             let read = read(&refusal, Transport::Noise).await;
-            assert!(
-                matches!(read, Err(SecureError::Incompatible { theirs: parsed, ours: Transport::Noise }) if parsed == theirs)
-            );
+            assert!(matches!(
+                read,
+                Err(SecureError::Incompatible { theirs: parsed, ours: Transport::Noise })
+                    if parsed == theirs
+            ));
         }
         assert!(matches!(read(b"refused:f\n", Transport::Tls).await, Err(SecureError::Full)));
         for similar in [b"refused:x\n", b"refused:\x1b\n", b"refused:ff", b"reference\n"] {
@@ -259,7 +261,9 @@ mod tests {
                 std::future::pending::<()>().await;
             };
             tokio::select! {
-                result = read_dialer(&mut near, Transport::Noise) => assert!(matches!(result, Err(SecureError::Incompatible { .. }))),
+                result = read_dialer(&mut near, Transport::Noise) => {
+                    assert!(matches!(result, Err(SecureError::Incompatible { .. })));
+                }
                 () = sending => unreachable!(),
             }
             assert!(began.elapsed() <= REFUSAL_DRAIN_TIMEOUT);

@@ -73,7 +73,13 @@ async fn different_transports_are_reported_to_both_sides() {
                 );
                 continue;
             }
-            let is_reported = |error, theirs, ours| matches!(error, Some(SecureError::Incompatible { theirs: a, ours: b }) if (a, b) == (theirs, ours));
+            let is_reported = |error, theirs, ours| {
+                matches!(
+                    error,
+                    Some(SecureError::Incompatible { theirs: a, ours: b })
+                        if (a, b) == (theirs, ours)
+                )
+            };
             assert!(
                 is_reported(dialer.err(), listens, dials)
                     && is_reported(listener.err(), dials, listens)

@@ -256,7 +256,12 @@ impl Readers {
         let ids: Vec<_> = transactions.iter().map(Transaction::id).collect();
         sessions[0].send(&Message::Transactions { transactions }).await;
         for id in &ids {
-            let accepted = |event: &Event| matches!(event, Event::TransactionAccepted { id: other, .. } if other == id);
+            let accepted = |event: &Event| {
+                matches!(
+                    event,
+                    Event::TransactionAccepted { id: other, .. } if other == id
+                )
+            };
             fixture.events.wait_for("a transaction", accepted).await;
         }
         // The answer to each request has 9 KiB.
@@ -315,7 +320,13 @@ async fn peers_that_do_not_read_do_not_delay_blocks_to_others() {
         !fixture.events.contains(0, disconnected),
         "the readers were disconnected before the blocks arrived"
     );
-    let is_exceeded = |event: &Event| matches!(event, Event::Outbox { stats, .. } if stats.messages > OUTBOX_MESSAGES || stats.bytes > OUTBOX_BYTES);
+    let is_exceeded = |event: &Event| {
+        matches!(
+            event,
+            Event::Outbox { stats, .. }
+                if stats.messages > OUTBOX_MESSAGES || stats.bytes > OUTBOX_BYTES
+        )
+    };
     assert!(!fixture.events.contains(0, is_exceeded), "an outbox exceeds its limits");
     follower.stop().await.unwrap();
     drop(readers);

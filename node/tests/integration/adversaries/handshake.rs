@@ -87,7 +87,12 @@ async fn wrong_chain_or_version_is_refused_with_the_reason() {
         let hello = change(session.hello(spec));
         session.send(&Message::Handshake { hello }).await;
         let received = session.receive_all().await;
-        let is_expected = |message: &Message| matches!(message, Message::Error { code, text } if *code == expected && !text.is_empty());
+        let is_expected = |message: &Message| {
+            matches!(
+                message,
+                Message::Error { code, text } if *code == expected && !text.is_empty()
+            )
+        };
         assert!(received.len() == 1 && is_expected(&received[0]), "{received:?}");
         fixture.disconnect_reason(session.id()).await;
         assert!(fixture.reputation_change(session.id()) == 0 && !fixture.is_banned(session.id()));

@@ -39,7 +39,12 @@ fn guide_and_follower() -> [usize; 2] {
 }
 
 fn times_synced(net: &Net, heights: std::ops::Range<u64>) -> usize {
-    net.count(|event| matches!(event, Event::Sync { phase: SyncPhase::Synced, height, .. } if heights.contains(height)))
+    net.count(|event| {
+        matches!(
+            event,
+            Event::Sync { phase: SyncPhase::Synced, height, .. } if heights.contains(height)
+        )
+    })
 }
 
 fn has_chain(sim: &Simulation, node: usize) -> bool {
@@ -113,7 +118,9 @@ fn guide_that_stops_is_replaced() {
         join(&mut net, UPLINK);
         join(&mut net, UPLINK);
         net.sim.run_for(10 * SECOND);
-        let from_guide = net.count(|event| matches!(event, Event::BlockReceived { peer, .. } if *peer == keys(guide).node_id()));
+        let from_guide = net.count(|event| {
+            matches!(event, Event::BlockReceived { peer, .. } if *peer == keys(guide).node_id())
+        });
         assert!(from_guide > 100, "{from_guide} blocks");
 
         stop(&mut net.sim, guide);

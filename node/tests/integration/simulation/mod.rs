@@ -338,7 +338,9 @@ fn own_address_is_dialed_once() {
     net.add(config(&[0, 1], false));
     net.add(config(&[], false));
     net.sim.run_for(30 * SECOND);
-    let dials = net.count(|event| matches!(event, Event::Connecting { address } if *address == Simulation::address(0)));
+    let dials = net.count(|event| {
+        matches!(event, Event::Connecting { address } if *address == Simulation::address(0))
+    });
     assert_eq!(dials, 1);
     assert_eq!(net.sim.node(0).unwrap().ready_peers(), vec![keys(1).node_id()]);
 }
@@ -547,7 +549,12 @@ fn full_disk_is_reported_and_blocks_are_stored_later() {
         net.count(|event| matches!(event, Event::Warning { text } if text.contains("not stored")))
             > 0
     );
-    let recovered = |event: &Event| matches!(event, Event::Warning { text } if text.contains("the store works again"));
+    let recovered = |event: &Event| {
+        matches!(
+            event,
+            Event::Warning { text } if text.contains("the store works again")
+        )
+    };
     assert_eq!(net.count(recovered), 0);
     net.sim.set_disk_full(1, false);
     net.sim.run_for(20 * SECOND);

@@ -114,7 +114,12 @@ fn kept_payment_is_announced_again_at_growing_intervals() {
     run(&mut net, 1, Command::Submit(Box::new(payment)));
     assert_eq!((mempool(&net, 0), mempool(&net, 1)), (0, 1));
     net.sim.run_for(300 * SECOND);
-    let is_announcement = |event: &&NodeEvent| matches!(event.event, Event::Relayed { id, .. } if id.0 == payment.id().0);
+    let is_announcement = |event: &&NodeEvent| {
+        matches!(
+            event.event,
+            Event::Relayed { id, .. } if id.0 == payment.id().0
+        )
+    };
     let times: Vec<_> =
         net.events.lock().unwrap().iter().filter(is_announcement).map(|event| event.at).collect();
     let gaps: Vec<_> = times.windows(2).map(|pair| pair[1].since(pair[0]).as_secs()).collect();

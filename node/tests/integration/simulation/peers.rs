@@ -118,8 +118,12 @@ fn flood_of_connections_does_not_evict_useful_peers() {
     }
     net.sim.run_for(180 * SECOND);
     let events = net.events_of(0);
-    let lost =
-        events.iter().filter(|event| matches!(event, Event::Disconnected { connection, .. } if links.contains(connection)));
+    let lost = events.iter().filter(|event| {
+        matches!(
+            event,
+            Event::Disconnected { connection, .. } if links.contains(connection)
+        )
+    });
     assert_eq!(lost.count(), 0);
     assert_eq!(net.ready(0).len(), 32, "every slot is taken");
     assert!(net.counted(0, "peers evicted") > 5, "and the flood evicts its own connections");
@@ -150,7 +154,10 @@ fn slow_peer_has_lower_health_and_gets_fewer_requests() {
     let events = net.events_of(joiner);
     let asked = |peer| {
         let link = net.connection(joiner, peer);
-        events.iter().filter(|event| matches!(event, Event::RequestSent { connection, .. } if *connection == link)).count()
+        let requests = events.iter().filter(
+            |event| matches!(event, Event::RequestSent { connection, .. } if *connection == link),
+        );
+        requests.count()
     };
     let score = |peer| {
         let link = net.connection(joiner, peer);
@@ -206,7 +213,11 @@ fn peer_that_never_reads_is_disconnected_without_delaying_others() {
         }
         assert_eq!(net.sim.node(0).unwrap().exceeded_limit(), None);
         let gone = net.events_of(0).iter().any(|event| {
-            matches!(event, Event::Disconnected { peer, reason: DisconnectReason::PingTimeout(_), .. } if *peer == keys(1).node_id())
+            matches!(
+                event,
+                Event::Disconnected { peer, reason: DisconnectReason::PingTimeout(_), .. }
+                    if *peer == keys(1).node_id()
+            )
         });
         assert_eq!(gone, stalled);
         let mut times: Vec<_> = net

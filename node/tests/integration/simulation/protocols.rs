@@ -209,9 +209,12 @@ fn traces_account_for_each_message_and_change_nothing() {
     assert!(plain == traced && none.is_empty());
     let count =
         |is_wanted: fn(&MessageStep) -> bool| steps.iter().filter(|step| is_wanted(step)).count();
-    let sent = count(
-        |step| matches!(step, MessageStep::Sent { cause: Some(MessageCause::Timer(name)), .. } if name == "0"),
-    );
+    let sent = count(|step| {
+        matches!(
+            step,
+            MessageStep::Sent { cause: Some(MessageCause::Timer(name)), .. } if name == "0"
+        )
+    });
     let (lost, copies) = (
         count(|step| matches!(step, MessageStep::Lost { .. })),
         count(|step| matches!(step, MessageStep::Duplicated { .. })),

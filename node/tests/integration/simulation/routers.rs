@@ -124,7 +124,12 @@ fn nodes_without_traversal_get_none_of_its_messages() {
     settle(&mut net);
     assert!(net.sim.nodes().all(|node| node.reachability() == Reachability::Unknown));
     let is_new = |kind: &str| kind.contains("address") || kind.contains("introduc");
-    let has_new = |event: &Event| matches!(event, Event::TrafficStats { messages, .. } if messages.iter().any(|count| is_new(&count.kind)));
+    let has_new = |event: &Event| {
+        matches!(
+            event,
+            Event::TrafficStats { messages, .. } if messages.iter().any(|count| is_new(&count.kind))
+        )
+    };
     assert!(net.count(|event| matches!(event, Event::TrafficStats { .. })) > 0);
     assert_eq!(net.count(has_new), 0);
 }

@@ -115,7 +115,13 @@ fn without_snapshots_all_blocks_are_downloaded() {
     let node = net.add(joining(&[0, 1]));
     assert!(net.sim.run_until(60 * SECOND, SECOND, Simulation::agrees));
     assert_eq!(net.sim.node(node).unwrap().ledger().first_block(), 1);
-    assert_eq!(net.count(|event| matches!(event, Event::Warning { text } if text.contains("no peer offers a snapshot"))), 1);
+    let is_warning = |event: &Event| {
+        matches!(
+            event,
+            Event::Warning { text } if text.contains("no peer offers a snapshot")
+        )
+    };
+    assert_eq!(net.count(is_warning), 1);
     net.assert_no_penalties();
 }
 
@@ -139,8 +145,11 @@ impl NodeBehavior for WithoutState {
     }
 
     fn handle(&mut self, now: Time, input: Input, out: &mut Vec<Output>) {
-        if !matches!(&input, Input::Received { message, .. } if matches!(**message, Message::GetStatePart { .. }))
-        {
+        let asks_for_part = matches!(
+            &input,
+            Input::Received { message, .. } if matches!(**message, Message::GetStatePart { .. })
+        );
+        if !asks_for_part {
             self.0.handle(now, input, out);
         }
     }
@@ -176,7 +185,8 @@ impl NodeBehavior for Boaster {
     }
 
     fn handle(&mut self, now: Time, input: Input, out: &mut Vec<Output>) {
-        if matches!(&input, Input::Received { message, .. } if matches!(**message, Message::GetHeaders { .. }))
+        if let Input::Received { message, .. } = &input
+            && matches!(**message, Message::GetHeaders { .. })
         {
             return;
         }

@@ -99,8 +99,11 @@ fn miner_waits_until_the_clock_reaches_the_chain() {
     assert!(net.count(|event| matches!(event, Event::ChainStalled { ahead: Some(_), .. })) > 0);
     net.sim.run_for(300 * SECOND);
     assert!(height(&net) > before + 5);
-    assert_eq!(net.count(|event| matches!(event, Event::Warning { text } if text.starts_with("the clock is behind"))), 1);
-    assert_eq!(net.count(|event| matches!(event, Event::Warning { text } if text.starts_with("resolved: the clock"))), 1);
+    let warnings_that_begin = |start: &str| {
+        net.count(|event| matches!(event, Event::Warning { text } if text.starts_with(start)))
+    };
+    assert_eq!(warnings_that_begin("the clock is behind"), 1);
+    assert_eq!(warnings_that_begin("resolved: the clock"), 1);
     assert_eq!(net.count(|event| matches!(event, Event::Warning { .. })), 2);
 }
 
@@ -128,7 +131,9 @@ fn chain_goes_on_after_requests_to(asked: Option<Mining>) {
     }
     let height = |net: &Net| net.sim.node(1).unwrap().ledger().tip().height;
     let warnings = |net: &Net| {
-        net.count(|event| matches!(event, Event::Warning { text } if text.contains("raised the difficulty")))
+        net.count(|event| {
+            matches!(event, Event::Warning { text } if text.contains("raised the difficulty"))
+        })
     };
     assert!(height(&net) >= 100);
     assert_eq!(warnings(&net), 1);

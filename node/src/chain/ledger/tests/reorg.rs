@@ -247,7 +247,8 @@ mod random {
             }
             let mut node = Node::new(easy_spec());
             node.ledger.bodies.set_limits(room, usize::MAX);
-            let mut blocks: Vec<Arc<Block>> = chains.iter().flat_map(|chain| chain.blocks[1..].to_vec()).collect();
+            let mut blocks: Vec<Arc<Block>> =
+                chains.iter().flat_map(|chain| chain.blocks[1..].to_vec()).collect();
             for (at, index) in order.iter().enumerate() {
                 let (a, b) = (at % blocks.len(), index.index(blocks.len()));
                 blocks.swap(a, b);

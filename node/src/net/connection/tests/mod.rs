@@ -325,7 +325,12 @@ async fn pending_slot_is_freed_as_soon_as_the_handshake_is_complete() {
 async fn large_blocks_are_skipped_unless_requested() {
     let (mut end, mut raw) = end_and_raw(2 << 20, Direction::Inbound).await;
     end.establish();
-    let is_skipped = |input: Input| matches!(input, Input::Unknown { code: 0x23, bytes, .. } if bytes == encode(&block(10_000)).len());
+    let is_skipped = |input: Input| {
+        matches!(
+            input,
+            Input::Unknown { code: 0x23, bytes, .. } if bytes == encode(&block(10_000)).len()
+        )
+    };
     raw.write(&encode(&block(10_000))).await.unwrap();
     assert!(is_skipped(end.after_chunks().await));
     end.request_blocks(1);
@@ -532,12 +537,16 @@ async fn peer_may_read_a_large_block_at_the_minimum_rate() {
                 assert!(!stays && reason == DisconnectReason::ReadsTooSlowly, "{rate}: {reason}");
                 // What the peer read extends its time, at the minimum rate.
                 let most = Timing::LAB.stalled * 2 + Duration::from_secs(1);
-                assert!(began.elapsed() > Timing::LAB.stalled && began.elapsed() <= most, "{:?}", began.elapsed());
+                assert!(began.elapsed() > Timing::LAB.stalled, "{:?}", began.elapsed());
+                assert!(began.elapsed() <= most, "{:?}", began.elapsed());
             }
             _ = reading => unreachable!("the connection stays open until it is disconnected"),
             () = sleep(Duration::from_secs(bytes as u64 / rate + 60)) => {
                 assert!(stays && end.handle.outbox().messages == 0, "{rate}");
-                assert!(began.elapsed() > Timing::LAB.stalled * 2, "the block is too small for this test");
+                assert!(
+                    began.elapsed() > Timing::LAB.stalled * 2,
+                    "the block is too small for this test"
+                );
             }
         }
     }

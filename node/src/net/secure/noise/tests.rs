@@ -234,7 +234,10 @@ proptest! {
     ) {
         let frames: Vec<_> = sizes
             .iter()
-            .map(|size| encode(&Message::Announce { ids: vec![crate::chain::TxId([*size as u8; 32]); *size] }))
+            .map(|size| {
+                let ids = vec![crate::chain::TxId([*size as u8; 32]); *size];
+                encode(&Message::Announce { ids })
+            })
             .collect();
         let stream = frames.concat();
         let (mut sender, mut receiver) = channels();
@@ -271,6 +274,8 @@ proptest! {
             }
         }
         prop_assert_eq!(payloads.len(), frames.len());
-        prop_assert!(payloads.iter().zip(&frames).all(|(payload, frame)| payload[..] == frame[5..]));
+        for (payload, frame) in payloads.iter().zip(&frames) {
+            prop_assert_eq!(&payload[..], &frame[5..]);
+        }
     }
 }

@@ -225,7 +225,10 @@ fn newer_format_is_rejected() {
     drop(database);
     let error = DiskStore::open(directory.path(), &spec()).err().unwrap();
     assert!(
-        matches!(error, StoreError::NewerFormat { found, known: FORMAT, .. } if found == FORMAT + 1),
+        matches!(
+            error,
+            StoreError::NewerFormat { found, known: FORMAT, .. } if found == FORMAT + 1
+        ),
         "{error}"
     );
 }
