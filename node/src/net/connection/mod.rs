@@ -167,6 +167,10 @@ struct Round {
     permit: Option<Result<Permit, AcquireError>>,
 }
 
+/// A deadline, and the reason with which the connection ends if it passes.
+type Timeout = (Instant, DisconnectReason);
+
+/// The state of the task that runs one connection in both directions.
 struct Task<S: Socket> {
     conn: Connection<S>,
     closing: Option<Closing>,
@@ -393,52 +397,87 @@ impl<S: Socket> Task<S> {
 
     /// Ends the connection if a deadline has passed. Otherwise returns the next one.
     fn check_deadlines(&self, now: Instant) -> Result<Instant, DisconnectReason> {
-        let mut next = now + MAX_TIMER;
-        let mut check = |due: Instant, reason: DisconnectReason| {
-            next = next.min(due);
-            if due <= now { Err(reason) } else { Ok(()) }
+        let timeouts = match &self.closing {
+            Some(closing) => [Some((closing.deadline, closing.reason.clone())), None, None, None],
+            None => [
+                self.handshake_timeout(),
+                self.receive_timeout(),
+                self.write_timeout(),
+                self.urgent_message_timeout(),
+            ],
         };
-        match &self.closing {
-            Some(closing) => check(closing.deadline, closing.reason.clone())?,
-            None => {
-                let timing = &self.conn.timing;
-                if let Some(slot) = &self.conn.pending_slot
-                    && !self.conn.handle.limits.is_established()
-                {
-                    check(slot.deadline.due(), DisconnectReason::HandshakeTimeout)?;
-                }
-                if let Some(since) = self.malformed_since {
-                    check(
-                        since + MALFORMED_TIMEOUT,
-                        DisconnectReason::Misbehavior(Misbehavior::MalformedFrame),
-                    )?;
-                } else if self.blocked.is_none()
-                    && let Some(due) = self.frame_timer.deadline(&self.decoder, timing.frame)
-                {
-                    check(due, DisconnectReason::FrameTimeout)?;
-                }
-                // The peer is not responsible for frames that this node holds back.
-                if !self.outgoing.is_empty() && !self.is_cut() {
-                    check(self.stalled_since + timing.stalled, DisconnectReason::NotReading)?;
-                    let delays = self.transit.as_ref().is_some_and(|transit| !transit.is_idle());
-                    if !delays
-                        && !self.has_slow_writes()
-                        && let Some((since, written)) = self.conn.handle.oldest_urgent()
-                    {
-                        // A large frame before them may take a slow link long, which is fine as
-                        // long as the peer reads it.
-                        let due =
-                            since.max(self.delayed) + timing.stalled + slowest_transfer(written);
-                        check(due, DisconnectReason::ReadsTooSlowly)?;
-                    }
-                }
+
+        let mut next = now + MAX_TIMER;
+        for (due, reason) in timeouts.into_iter().flatten() {
+            if due <= now {
+                return Err(reason);
             }
+            next = next.min(due);
         }
+        Ok(self.next_send_attempt(now).map_or(next, |attempt| attempt.min(next)))
+    }
+
+    /// Returns the timeout for an inbound peer to complete its handshake, until it has.
+    fn handshake_timeout(&self) -> Option<Timeout> {
+        let slot = self.conn.pending_slot.as_ref()?;
+        if self.conn.handle.limits.is_established() {
+            return None;
+        }
+        Some((slot.deadline.due(), DisconnectReason::HandshakeTimeout))
+    }
+
+    /// Returns the timeout for the peer to finish the frames that it has begun, or for the node to
+    /// close the connection after a malformed one.
+    fn receive_timeout(&self) -> Option<Timeout> {
+        if let Some(since) = self.malformed_since {
+            let reason = DisconnectReason::Misbehavior(Misbehavior::MalformedFrame);
+            return Some((since + MALFORMED_TIMEOUT, reason));
+        }
+        // While the inbox is full, it is this node that doesn't read.
+        if self.blocked.is_some() {
+            return None;
+        }
+
+        let due = self.frame_timer.deadline(&self.decoder, self.conn.timing.frame)?;
+        Some((due, DisconnectReason::FrameTimeout))
+    }
+
+    /// Returns whether data is ready to be written, and only waits for the peer to read it.
+    fn waits_for_peer(&self) -> bool {
+        !self.outgoing.is_empty() && !self.is_cut()
+    }
+
+    /// Returns the timeout for the peer to accept any of the data that waits for it.
+    fn write_timeout(&self) -> Option<Timeout> {
+        if !self.waits_for_peer() {
+            return None;
+        }
+        Some((self.stalled_since + self.conn.timing.stalled, DisconnectReason::NotReading))
+    }
+
+    /// Returns the timeout for the peer to read up to the oldest urgent message in the outbox.
+    fn urgent_message_timeout(&self) -> Option<Timeout> {
+        // The peer is not responsible for frames that this node holds back.
+        let link_delays = self.transit.as_ref().is_some_and(|transit| !transit.is_idle());
+        if !self.waits_for_peer() || link_delays || self.has_slow_writes() {
+            return None;
+        }
+
+        // A large frame before the message may take a slow link long, which is fine as long as the
+        // peer reads it.
+        let (since, written) = self.conn.handle.oldest_urgent()?;
+        let due = since.max(self.delayed) + self.conn.timing.stalled + slowest_transfer(written);
+        Some((due, DisconnectReason::ReadsTooSlowly))
+    }
+
+    /// Returns when the bandwidth limits, the link conditions or slow writes next let data through.
+    fn next_send_attempt(&self, now: Instant) -> Option<Instant> {
         let bandwidth = self.conn.handle.next_send(now);
         let arrival = self.transit.as_ref().and_then(|transit| transit.next_deadline(now));
-        let byte = Some(self.next_byte)
-            .filter(|at| self.has_slow_writes() && !self.outgoing.is_empty() && *at > now);
-        Ok([arrival, byte, bandwidth].into_iter().flatten().fold(next, Instant::min))
+        let waits_for_byte =
+            self.has_slow_writes() && !self.outgoing.is_empty() && self.next_byte > now;
+        let byte = waits_for_byte.then_some(self.next_byte);
+        [arrival, byte, bandwidth].into_iter().flatten().min()
     }
 }
 

@@ -97,6 +97,7 @@ impl<S: Socket> Task<S> {
         {
             return Ok(());
         }
+
         self.stalled_since = now;
         let corrupted = self.batch.is_empty() && self.fill_batch(now);
         if self.batch.is_empty() {
@@ -104,35 +105,21 @@ impl<S: Socket> Task<S> {
             (self.outgoing, self.staging) = (BytesMut::new(), Vec::new());
             return Ok(());
         }
+
         if self.batch.iter().map(Bytes::len).sum::<usize>() > MAX_RECORD_PLAIN {
             // Otherwise every record would move the ones before it.
             self.outgoing.reserve(WRITE_BATCH + RECORD_HEADER + MAX_RECORD);
         }
-        while self.outgoing.len() < WRITE_BATCH && !self.batch.is_empty() {
-            if let Some(front) = self.batch.front_mut()
-                && front.len() > SEALED_ALONE
-            {
-                // Without a copy.
-                let part = front.split_to(front.len().min(MAX_RECORD_PLAIN));
-                self.conn.channel.seal(&part, &mut self.outgoing)?;
-                if front.is_empty() {
-                    self.batch.pop_front();
-                }
-                continue;
+        while self.outgoing.len() < WRITE_BATCH
+            && let Some(front) = self.batch.front()
+        {
+            if front.len() > SEALED_ALONE {
+                self.seal_long_frame()?;
+            } else {
+                self.seal_short_frames()?;
             }
-            self.staging.clear();
-            while self.staging.len() < MAX_RECORD_PLAIN
-                && let Some(front) =
-                    self.batch.front_mut().filter(|front| front.len() <= SEALED_ALONE)
-            {
-                let count = front.len().min(MAX_RECORD_PLAIN - self.staging.len());
-                self.staging.extend_from_slice(&front.split_to(count));
-                if front.is_empty() {
-                    self.batch.pop_front();
-                }
-            }
-            self.conn.channel.seal(&self.staging, &mut self.outgoing)?;
         }
+
         if corrupted
             && !self.conn.socket.corrupt()
             && let Some(byte) = self.outgoing.get_mut(self.conn.channel.header())
@@ -140,6 +127,34 @@ impl<S: Socket> Task<S> {
             // One bit of the content, as if no checksum had caught it.
             *byte ^= 1;
         }
+        Ok(())
+    }
+
+    /// Encrypts as much of the batch's first frame as fits into one record, without copying it.
+    fn seal_long_frame(&mut self) -> Result<(), DisconnectReason> {
+        let Some(front) = self.batch.front_mut() else { return Ok(()) };
+        let part = front.split_to(front.len().min(MAX_RECORD_PLAIN));
+        self.conn.channel.seal(&part, &mut self.outgoing)?;
+        if front.is_empty() {
+            self.batch.pop_front();
+        }
+        Ok(())
+    }
+
+    /// Copies the short frames at the front of the batch together, and encrypts them as one record.
+    fn seal_short_frames(&mut self) -> Result<(), DisconnectReason> {
+        self.staging.clear();
+        while self.staging.len() < MAX_RECORD_PLAIN
+            && let Some(front) = self.batch.front_mut()
+            && front.len() <= SEALED_ALONE
+        {
+            let count = front.len().min(MAX_RECORD_PLAIN - self.staging.len());
+            self.staging.extend_from_slice(&front.split_to(count));
+            if front.is_empty() {
+                self.batch.pop_front();
+            }
+        }
+        self.conn.channel.seal(&self.staging, &mut self.outgoing)?;
         Ok(())
     }
 }
