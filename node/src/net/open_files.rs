@@ -12,14 +12,21 @@ pub const BESIDE_CONNECTIONS: u64 = 64;
 #[cfg(unix)]
 pub fn raise(needed: u64) -> Option<u64> {
     use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
+
     let Rlimit { current, maximum } = getrlimit(Resource::Nofile);
-    let current = current.filter(|current| *current < needed)?;
-    let wanted = [needed, USUAL].map(|wanted| wanted.min(needed).min(maximum.unwrap_or(u64::MAX)));
-    let is_set = |wanted: &u64| {
-        *wanted > current
-            && setrlimit(Resource::Nofile, Rlimit { current: Some(*wanted), maximum }).is_ok()
-    };
-    Some(wanted.into_iter().find(is_set).unwrap_or(current)).filter(|allowed| *allowed < needed)
+    // `None` stands for no limit.
+    let mut allowed = current?;
+
+    // macOS may refuse the first even below the maximum.
+    for wanted in [needed, USUAL] {
+        let wanted = wanted.min(needed).min(maximum.unwrap_or(u64::MAX));
+        let limit = Rlimit { current: Some(wanted), maximum };
+        if wanted > allowed && setrlimit(Resource::Nofile, limit).is_ok() {
+            allowed = wanted;
+            break;
+        }
+    }
+    (allowed < needed).then_some(allowed)
 }
 
 /// Does nothing, because Windows has no limit on open files that applies to sockets.

@@ -24,60 +24,17 @@ use tokio::time::Instant;
 type SecuredStream = (Stream, Secured, Arc<ConnectionHandle>);
 
 impl Driver {
-    /// Secures an inbound connection and runs it.
+    /// Spawns the task that secures an inbound connection and runs it.
     pub(super) fn accept(&mut self, accepted: Accepted<Incoming>) {
-        let Accepted { stream, address, pending_slot, address_slot } = accepted;
         let shared = Arc::clone(&self.shared);
-        self.tasks.spawn(async move {
-            // Held until the connection has ended.
-            let _address_slot = address_slot;
-            let deadline = shared.pause.deadline(shared.transport_timeout());
-            let securing = async {
-                tokio::select! {
-                    biased;
-                    secured = shared.carrier.accept(stream) => secured,
-                    () = deadline.passed() => Err(SecureError::TimedOut),
-                }
-            };
-            let secured = tokio::select! {
-                biased;
-                secured = shared.until_stopped(securing) => secured,
-                () = pending_slot.evicted() => return,
-                () = pending_slot.deadline.passed() => return,
-            };
-            match secured {
-                None => {}
-                Some(Ok((stream, secured))) => {
-                    // Over a cut link, the connection would never have arrived.
-                    if let Some(handle) = shared.links.connect(secured.peer)
-                        && pending_slot.set_handle(&handle)
-                    {
-                        shared
-                            .run_connection(
-                                (stream, secured, handle),
-                                address,
-                                Direction::Inbound,
-                                Some(pending_slot),
-                            )
-                            .await;
-                    }
-                }
-                Some(Err(error)) => {
-                    tracing::debug!(%address, %error, "cannot secure an inbound connection");
-                    if let SecureError::Incompatible { theirs, .. } = error {
-                        // The driver may have ended.
-                        let _ =
-                            shared.inbox.send(Item::TransportMismatch { address, theirs }, None);
-                    }
-                }
-            }
-        });
+        self.tasks.spawn(async move { shared.run_inbound(accepted).await });
     }
 
     /// Dials an address, secures the connection and runs it. If `from_port` is set, the dial comes
     /// from the listening port, and the node takes that role in the handshake.
     pub(super) fn dial(&mut self, address: SocketAddr, from_port: Option<Direction>) {
-        let (shared, dials) = (Arc::clone(&self.shared), Arc::clone(&self.pending.dials));
+        let shared = Arc::clone(&self.shared);
+        let dials = Arc::clone(&self.pending.dials);
         let has_room = dials.fetch_add(1, Ordering::Relaxed) < PENDING_DIALS;
         let direction = from_port.unwrap_or(Direction::Outbound);
         self.tasks.spawn(async move {
@@ -111,16 +68,19 @@ impl Driver {
         };
         let priority = message.kind().priority();
         let (copies, is_cut) = handle.datagram_copies();
-        MessageStep::of_datagram(traced, copies.iter().flatten().count(), is_cut)
-            .into_iter()
-            .for_each(|event| self.publish(event));
+        let count = copies.iter().flatten().count();
+        if let Some(event) = MessageStep::of_datagram(traced, count, is_cut) {
+            self.publish(event);
+        }
+
         for delay in copies.into_iter().flatten() {
             if delay.is_zero() {
                 self.send(&[to], message, priority);
                 continue;
             }
-            let (shared, handle, frame) =
-                (Arc::clone(&self.shared), Arc::clone(&handle), encode(message));
+            let shared = Arc::clone(&self.shared);
+            let handle = Arc::clone(&handle);
+            let frame = encode(message);
             self.tasks.spawn(async move {
                 if shared.until_stopped(tokio::time::sleep(delay)).await.is_some() {
                     handle.push_delayed_datagram(&frame, priority, Instant::now());
@@ -183,6 +143,47 @@ impl Shared {
         }
     }
 
+    /// Performs the transport's handshake of an inbound connection, and runs it until it ends.
+    async fn run_inbound(&self, accepted: Accepted<Incoming>) {
+        // The address's slot is held until the connection has ended.
+        let Accepted { stream, address, pending_slot, address_slot: _address_slot } = accepted;
+
+        let deadline = self.pause.deadline(self.transport_timeout());
+        let securing = async {
+            tokio::select! {
+                biased;
+                secured = self.carrier.accept(stream) => secured,
+                () = deadline.passed() => Err(SecureError::TimedOut),
+            }
+        };
+        let secured = tokio::select! {
+            biased;
+            secured = self.until_stopped(securing) => secured,
+            () = pending_slot.evicted() => return,
+            () = pending_slot.deadline.passed() => return,
+        };
+        let (stream, secured) = match secured {
+            Some(Ok(secured)) => secured,
+            Some(Err(error)) => return self.report_failed_handshake(address, error),
+            None => return,
+        };
+
+        // Over a cut link, the connection would never have arrived.
+        let Some(handle) = self.links.connect(secured.peer) else { return };
+        if pending_slot.set_handle(&handle) {
+            let stream = (stream, secured, handle);
+            self.run_connection(stream, address, Direction::Inbound, Some(pending_slot)).await;
+        }
+    }
+
+    fn report_failed_handshake(&self, address: SocketAddr, error: SecureError) {
+        tracing::debug!(%address, %error, "cannot secure an inbound connection");
+        if let SecureError::Incompatible { theirs, .. } = error {
+            // The driver may have ended.
+            let _ = self.inbox.send(Item::TransportMismatch { address, theirs }, None);
+        }
+    }
+
     async fn dial(
         &self,
         address: SocketAddr,
@@ -216,10 +217,9 @@ impl Shared {
             }
             () = deadline.passed() => return Err(DialError::TimedOut),
         };
-        let (deadline, direction) = (
-            self.pause.deadline(self.transport_timeout()),
-            from_port.unwrap_or(Direction::Outbound),
-        );
+
+        let deadline = self.pause.deadline(self.transport_timeout());
+        let direction = from_port.unwrap_or(Direction::Outbound);
         let secured =
             secure_until(&mut stream, &self.carrier.credentials, direction, deadline.passed())
                 .await;
