@@ -13,7 +13,8 @@
 //! | `bodies` | bodies in memory, and their limits |
 //! | `validation` | checks headers, creates validation jobs, and moves the tip |
 //! | `rewind` | undoes blocks to find the state at a fork |
-//! | `snapshot` | states of recent blocks, and the start from a downloaded one |
+//! | `states` | the cache of recent states, checkpoints and snapshots |
+//! | `snapshot` | offers snapshots to peers, and starts from a downloaded one |
 //! | `history` | the blocks that may concern an account |
 //! | `requests` | the times of blocks that are mined on request |
 
@@ -26,6 +27,7 @@ mod requests;
 mod restart;
 mod rewind;
 mod snapshot;
+mod states;
 mod tree;
 mod validation;
 
@@ -47,7 +49,7 @@ use branches::Paths;
 use fork_choice::ForkChoice;
 use requests::Requests;
 pub(crate) use snapshot::Jump;
-use snapshot::States;
+use states::States;
 use std::cmp::Reverse;
 use std::collections::{BTreeSet, VecDeque};
 use std::ops::Range;

@@ -57,23 +57,31 @@ impl<'a> Requests<'a> {
         if !self.can_choose_times() || self.step() <= LONGEST_STEP {
             return count;
         }
-        let fits = |_: &u32| {
-            let time = self
-                .next_time(usual, now)
-                .max(median(self.times.iter().copied()).saturating_add(1));
-            if let Some(last) = self.last.replace(time) {
-                self.difficulty =
-                    seal::next_difficulty(self.difficulty, time, last, self.spec.block_time_ms);
-            }
-            self.height = self.height.saturating_add(1);
-            self.times.push_front(time);
-            self.times.truncate(MEDIAN_SPAN);
+
+        for mined in 0..count {
+            let earliest = median(self.times.iter().copied()).saturating_add(1);
+            let time = self.next_time(usual, now).max(earliest);
+            self.add_block(time);
+
             // The regular block is not dated ahead.
-            let regular = now.saturating_add(self.spec.block_time_ms);
-            seal::next_difficulty(self.difficulty, regular, time, self.spec.block_time_ms)
-                <= highest
-        };
-        (0..count).take_while(fits).count() as u32
+            let block_time = self.spec.block_time_ms;
+            let regular = now.saturating_add(block_time);
+            if seal::next_difficulty(self.difficulty, regular, time, block_time) > highest {
+                return mined;
+            }
+        }
+        count
+    }
+
+    /// Advances as if a block of the first stream had been mined with this timestamp.
+    fn add_block(&mut self, time: u64) {
+        if let Some(last) = self.last.replace(time) {
+            self.difficulty =
+                seal::next_difficulty(self.difficulty, time, last, self.spec.block_time_ms);
+        }
+        self.height = self.height.saturating_add(1);
+        self.times.push_front(time);
+        self.times.truncate(MEDIAN_SPAN);
     }
 
     /// Returns the interval in milliseconds between future-dated blocks that keeps the difficulty
@@ -105,36 +113,62 @@ impl<'a> Requests<'a> {
         if !self.can_choose_times() || self.height < MEDIAN_SPAN as u64 / 2 {
             return now;
         }
-        let after = |block_times: u64| self.spec.block_time_ms.saturating_mul(block_times);
-        let times = || self.times.iter().take(MEDIAN_SPAN - 1);
-        let has_gap = times()
-            .zip(times().skip(1))
-            .any(|(time, before)| *time >= before.saturating_add(after(MAX_SOLVE_BLOCK_TIMES - 1)));
+
+        // After a stall, the block takes the longest solve time that counts, which is in the past.
         let last = self.last.unwrap_or(self.spec.genesis_time);
-        let next = last.saturating_add(after(MAX_SOLVE_BLOCK_TIMES));
+        let longest_solve_time = self.block_times(MAX_SOLVE_BLOCK_TIMES);
+        let after_longest = last.saturating_add(longest_solve_time);
         let is_too_high = self.difficulty > self.spec.initial_difficulty;
-        if is_too_high && next <= now {
-            return next;
+        if is_too_high && after_longest <= now {
+            return after_longest;
         }
-        let is_ahead = |time: u64| time > now.saturating_add(after(1));
-        // A run of blocks ahead begins only if it fits as a whole: each step back raises the
-        // difficulty.
-        let ahead_in = |span| times().take(span).filter(|time| is_ahead(**time)).count();
-        let fits = |length| {
-            (0..length).all(|position| ahead_in(MEDIAN_SPAN - 1 - position) + position < RUN)
+
+        // A run of blocks ahead begins only if it fits as a whole, because each step back raises
+        // the difficulty.
+        let dates_ahead = if self.is_ahead(last, now) {
+            self.has_room_ahead(1, now)
+        } else {
+            self.difficulty >= usual && self.has_room_ahead(RUN, now)
         };
-        if !fits(if is_ahead(last) { 1 } else { RUN }) || !is_ahead(last) && self.difficulty < usual
-        {
+        if !dates_ahead {
             return now;
         }
-        let was_stalled = is_too_high && has_gap;
+
+        let was_stalled = is_too_high && self.has_long_gap();
         if self.step() > LONGEST_STEP && !was_stalled {
             return now;
         }
+
         let lowers = was_stalled || self.difficulty > usual.saturating_add(usual / 8);
-        let step = if lowers { after(MAX_SOLVE_BLOCK_TIMES) } else { self.step() };
-        last.max(now)
-            .saturating_add(step.min(LONGEST_STEP))
-            .min(now.saturating_add(REQUESTED_FUTURE_MS))
+        let step = if lowers { longest_solve_time } else { self.step() };
+        let time = last.max(now).saturating_add(step.min(LONGEST_STEP));
+        time.min(now.saturating_add(REQUESTED_FUTURE_MS))
+    }
+
+    /// Converts a number of target block times to milliseconds.
+    fn block_times(&self, count: u64) -> u64 {
+        self.spec.block_time_ms.saturating_mul(count)
+    }
+
+    /// Returns whether a timestamp is more than one block time in the future.
+    fn is_ahead(&self, time: u64, now: u64) -> bool {
+        time > now.saturating_add(self.spec.block_time_ms)
+    }
+
+    /// Returns whether `count` more blocks in a row can be dated ahead without moving the median.
+    fn has_room_ahead(&self, count: usize, now: u64) -> bool {
+        (0..count).all(|added| {
+            let still_in_span = self.times.iter().take(MEDIAN_SPAN - 1 - added);
+            let ahead = still_in_span.filter(|time| self.is_ahead(**time, now)).count();
+            ahead + added < RUN
+        })
+    }
+
+    /// Returns whether one of the recent blocks took nearly the longest solve time that counts.
+    fn has_long_gap(&self) -> bool {
+        let gap = self.block_times(MAX_SOLVE_BLOCK_TIMES - 1);
+        let times = self.times.iter().take(MEDIAN_SPAN - 1);
+        let earlier = times.clone().skip(1);
+        times.zip(earlier).any(|(time, before)| *time >= before.saturating_add(gap))
     }
 }

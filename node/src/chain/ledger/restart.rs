@@ -6,7 +6,7 @@
 
 use super::branches::Paths;
 use super::fork_choice::ForkChoice;
-use super::snapshot::States;
+use super::states::States;
 use super::tree::GENESIS;
 use super::{Ledger, Snapshot, Stored};
 use crate::chain::limits::BODIES_AT_START;
