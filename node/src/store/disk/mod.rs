@@ -3,6 +3,7 @@
 //! The state is written as its difference to that of the last batch. `layout` describes the tables.
 
 mod file;
+mod maintenance;
 mod payments;
 mod protocols;
 
@@ -16,8 +17,8 @@ use crate::chain::{
 use crate::shared_sort::SharedSort;
 use crate::util::catch_panic;
 use redb::{
-    CompactionMode, Database, DatabaseError, ReadableDatabase, ReadableTable,
-    ReadableTableMetadata, Table, TableDefinition, TableError,
+    Database, DatabaseError, ReadableDatabase, ReadableTable, ReadableTableMetadata, Table,
+    TableDefinition, TableError, WriteTransaction,
 };
 use std::cell::{Cell, RefCell};
 use std::io::ErrorKind;
@@ -116,106 +117,6 @@ impl DiskStore {
     /// Whether a directory contains a chain.
     pub fn exists(directory: &Path) -> bool {
         directory.join(CHAIN_FILE).is_file()
-    }
-
-    /// Verifies everything that is stored. `progress` gets the number of checked blocks and of all.
-    ///
-    /// # Errors
-    /// [`StoreError::Damaged`] with the first mistake.
-    pub fn check(&mut self, mut progress: impl FnMut(usize, usize)) -> Result<Checked, StoreError> {
-        match self.check_and_count_holes(&mut progress)? {
-            (checked, 0) => Ok(checked),
-            (_, holes) => Err(StoreError::Damaged(format!(
-                "it is missing {holes} of its blocks, which the node fetches again once it runs \
-                 with a peer that has them"
-            ))),
-        }
-    }
-
-    /// Verifies everything that is stored like [`DiskStore::check`], but counts the blocks that the
-    /// main chain has lost instead of failing, since the node can fetch them again.
-    ///
-    /// # Errors
-    /// [`StoreError::Damaged`] with the first other mistake.
-    #[doc(hidden)]
-    pub fn check_and_count_holes(
-        &mut self,
-        progress: &mut dyn FnMut(usize, usize),
-    ) -> Result<(Checked, u64), StoreError> {
-        // Ordinary reads do not verify the checksums of pages.
-        let was_intact = self.run(|_, database| Ok(database.check_integrity()?))?;
-        let mut checked = Checked { was_repaired: !was_intact, ..Checked::default() };
-
-        // Verifies headers and accounts.
-        let Some(stored) = self.load()? else { return Ok((checked, 0)) };
-        let mut next_on_main = stored.tip;
-        let mut holes = 0;
-        for (position, header) in stored.headers.iter().rev().enumerate() {
-            let id = header.id();
-            let is_on_main = id == next_on_main;
-            if is_on_main {
-                next_on_main = header.parent;
-                checked.height = checked.height.max(header.height);
-            }
-
-            match self.block(&id)? {
-                Some(block) if !block.body_matches() => {
-                    return Err(StoreError::Damaged(format!(
-                        "the transactions of block {} do not match its header",
-                        id.short()
-                    )));
-                }
-                Some(_) => checked.blocks += 1,
-                None if header.height < stored.first_block => checked.missing += 1,
-                // Pruning removes the blocks of all branches, but only the main chain is fetched
-                // again.
-                None if !is_on_main => {}
-                None => holes += 1,
-            }
-            progress(position + 1, stored.headers.len());
-        }
-        Ok((checked, holes))
-    }
-
-    /// Forgets the final block, so that the node may choose any branch again. Returns that block,
-    /// if there was one.
-    ///
-    /// # Errors
-    /// Fails if the database cannot be read or written.
-    pub fn clear_finality(&mut self) -> Result<Option<BlockId>, StoreError> {
-        self.run(|_, database| {
-            let id = read_id(&database.begin_read()?.open_table(META)?, "final")?;
-            let write = database.begin_write()?;
-            write.open_table(META)?.remove("final")?;
-            write.commit()?;
-            Ok(id)
-        })
-    }
-
-    /// Returns unused space to the file system, and reports the size of the file in bytes before
-    /// and after.
-    ///
-    /// # Errors
-    /// Fails if the database cannot be read or written. The chain stays intact.
-    pub fn compact(&mut self) -> Result<(u64, u64), StoreError> {
-        let file = self.path.join(CHAIN_FILE);
-        let size = || std::fs::metadata(&file).map_or(0, |metadata| metadata.len());
-        let before = size();
-        let (opener, database) = self.database.get_mut();
-        let compact = || {
-            let mut opened = database.take().map_or_else(opener, Ok)?;
-            // Each call makes some progress.
-            while opened.compact(CompactionMode::Balanced)? {}
-            Ok::<_, redb::Error>(())
-        };
-        match catch_panic(compact) {
-            Some(Ok(())) => Ok((before, size())),
-            Some(Err(error)) => Err(self.convert_error(error)),
-            None => Err(StoreError::Damaged(format!(
-                "the file in {} cannot be read",
-                self.path.display()
-            ))),
-        }
     }
 
     /// Creates a store on the database that `opener` opens, and checks that it holds this chain.
@@ -346,8 +247,9 @@ impl DiskStore {
         if state.root() != root {
             return Err(damaged(format!("the accounts do not match the tip {}", tip.short())));
         }
-        let (payments, finalized) =
-            (payments::read(&read)?, read_id(&read.open_table(META)?, "final")?);
+
+        let payments = payments::read(&read)?;
+        let finalized = read_id(&read.open_table(META)?, "final")?;
         Ok(Some(Stored {
             headers,
             tip,
@@ -372,59 +274,49 @@ impl DiskStore {
         write.set_two_phase_commit(
             batch.finalized.is_some() || !batch.protocols.is_empty() || !batch.payments.is_empty(),
         );
-        {
-            let mut headers = write.open_table(HEADERS)?;
-            let mut blocks = write.open_table(BLOCKS)?;
-            for header in &batch.headers {
-                self.write_header(&mut headers, &header.id(), header)?;
-            }
-            let mut by_id: Vec<_> = batch.blocks.iter().map(|block| (block.id(), block)).collect();
-            for (id, block) in &by_id {
-                self.write_header(&mut headers, id, &block.header)?;
-            }
-            // The cache is small. In any other order, a page would be written out and read back for
-            // each of its blocks.
-            by_id.shared_sort_by_key(|(id, _)| *id);
-            for (id, block) in by_id {
-                blocks.insert(&id.0, layout::encode_block(block).as_slice())?;
-            }
-            if batch.first_block > committed.first_block {
-                let key = |height| layout::header_key(height, &BlockId::default());
-                for entry in headers.range(&key(committed.first_block)..&key(batch.first_block))? {
-                    let (key, _) = entry?;
-                    if let Some(id) = key.value().last_chunk() {
-                        blocks.remove(id)?;
-                    }
+
+        self.write_blocks(&write, batch, committed.first_block)?;
+        payments::write(&write, &batch.payments)?;
+        protocols::write(&write, &batch.protocols)?;
+        write_states_and_meta(&write, batch, committed)?;
+        Ok(write.commit()?)
+    }
+
+    /// Writes a batch's headers and blocks, and removes the blocks that were pruned since the store
+    /// began at `old_first_block`.
+    fn write_blocks(
+        &self,
+        write: &WriteTransaction,
+        batch: &Batch,
+        old_first_block: u64,
+    ) -> Result<(), DatabaseFailure> {
+        let mut headers = write.open_table(HEADERS)?;
+        let mut blocks = write.open_table(BLOCKS)?;
+        for header in &batch.headers {
+            self.write_header(&mut headers, &header.id(), header)?;
+        }
+        let mut by_id: Vec<_> = batch.blocks.iter().map(|block| (block.id(), block)).collect();
+        for (id, block) in &by_id {
+            self.write_header(&mut headers, id, &block.header)?;
+        }
+
+        // The cache is small. In any other order, a page would be written out and read back for
+        // each of its blocks.
+        by_id.shared_sort_by_key(|(id, _)| *id);
+        for (id, block) in by_id {
+            blocks.insert(&id.0, layout::encode_block(block).as_slice())?;
+        }
+
+        if batch.first_block > old_first_block {
+            let key = |height| layout::header_key(height, &BlockId::default());
+            for entry in headers.range(&key(old_first_block)..&key(batch.first_block))? {
+                let (key, _) = entry?;
+                if let Some(id) = key.value().last_chunk() {
+                    blocks.remove(id)?;
                 }
             }
-            payments::write(&write, &batch.payments)?;
-            protocols::write(&write, &batch.protocols)?;
-            let mut meta = write.open_table(META)?;
-            write_accounts(&mut write.open_table(ACCOUNTS)?, &committed.state, &batch.state)?;
-            if let Some(snapshot) = batch
-                .snapshot
-                .as_ref()
-                .filter(|new| committed.snapshot.as_ref().is_none_or(|old| old.id != new.id))
-            {
-                let before = committed
-                    .snapshot
-                    .as_ref()
-                    .map_or_else(|| State::from_accounts([]), |old| old.state.clone());
-                write_accounts(
-                    &mut write.open_table(SNAPSHOT_ACCOUNTS)?,
-                    &before,
-                    &snapshot.state,
-                )?;
-                meta.insert("snapshot", snapshot.id.0.as_slice())?;
-            }
-            meta.insert("format", FORMAT.to_le_bytes().as_slice())?;
-            meta.insert("first-block", batch.first_block.to_le_bytes().as_slice())?;
-            meta.insert("tip", batch.tip.0.as_slice())?;
-            if let Some(id) = batch.finalized {
-                meta.insert("final", id.0.as_slice())?;
-            }
         }
-        Ok(write.commit()?)
+        Ok(())
     }
 
     fn write_header(
@@ -580,6 +472,33 @@ fn read_committed(database: &Database) -> Result<Committed, DatabaseFailure> {
         first_block: first_block.unwrap_or(1),
         snapshot,
     })
+}
+
+/// Writes the changes to the tip's state and to the snapshot, and the entries of the `meta` table.
+fn write_states_and_meta(
+    write: &WriteTransaction,
+    batch: &Batch,
+    committed: &Committed,
+) -> Result<(), DatabaseFailure> {
+    let mut meta = write.open_table(META)?;
+    write_accounts(&mut write.open_table(ACCOUNTS)?, &committed.state, &batch.state)?;
+
+    let old_snapshot = committed.snapshot.as_ref();
+    if let Some(snapshot) = &batch.snapshot
+        && old_snapshot.is_none_or(|old| old.id != snapshot.id)
+    {
+        let before = old_snapshot.map_or_else(|| State::from_accounts([]), |old| old.state.clone());
+        write_accounts(&mut write.open_table(SNAPSHOT_ACCOUNTS)?, &before, &snapshot.state)?;
+        meta.insert("snapshot", snapshot.id.0.as_slice())?;
+    }
+
+    meta.insert("format", FORMAT.to_le_bytes().as_slice())?;
+    meta.insert("first-block", batch.first_block.to_le_bytes().as_slice())?;
+    meta.insert("tip", batch.tip.0.as_slice())?;
+    if let Some(id) = batch.finalized {
+        meta.insert("final", id.0.as_slice())?;
+    }
+    Ok(())
 }
 
 /// Writes the difference between two states.
