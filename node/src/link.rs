@@ -137,21 +137,20 @@ impl Shaper {
         let start = self.free.max(now);
         let mut delay = self.losses(packets);
         let duplicated = self.happens(conditions.duplicate, packets);
-        let sent = start
-            + transmission_time(
-                bytes.saturating_mul(if duplicated { 2 } else { 1 }),
-                conditions.bandwidth,
-            );
+        let copies = if duplicated { 2 } else { 1 };
+        let sent = start + transmission_time(bytes.saturating_mul(copies), conditions.bandwidth);
+
         delay = delay.saturating_add(self.up_to(conditions.jitter));
         if self.happens(conditions.reorder, packets) {
-            delay = delay.saturating_add(
-                conditions.jitter.max(conditions.latency / 4).max(Duration::from_millis(1)),
-            );
+            let reordering = conditions.jitter.max(conditions.latency / 4);
+            delay = delay.saturating_add(reordering.max(Duration::from_millis(1)));
         }
         let corrupted = self.happens(conditions.corrupt, packets);
+
         let arrives = (sent + conditions.latency + delay).max(self.last_arrival);
-        (self.free, self.last_arrival, self.first_arrival) =
-            (sent, arrives, self.first_arrival.min(arrives));
+        self.free = sent;
+        self.last_arrival = arrives;
+        self.first_arrival = self.first_arrival.min(arrives);
         Transmission { arrives, corrupted }
     }
 
@@ -173,23 +172,29 @@ impl Shaper {
     /// Decides whether a datagram is lost, duplicated or reordered. Returns the additional delay of
     /// each copy that arrives.
     pub(crate) fn datagram_copies(&mut self) -> [Option<Duration>; 2] {
-        let LinkConditions { latency, loss, reorder, duplicate, corrupt, cut, .. } =
-            self.conditions;
+        let LinkConditions { loss, duplicate, corrupt, cut, .. } = self.conditions;
         // The receiver cannot decrypt a corrupted one, and drops it.
         let is_lost = cut || self.happens(loss, 1) || self.happens(corrupt, 1);
         if loss > 0 {
             self.packets.sent += 1;
             self.packets.lost += u64::from(is_lost);
         }
-        [!is_lost, !is_lost && self.happens(duplicate, 1)].map(|arrives| {
-            let is_reordered = arrives && self.happens(reorder, 1);
-            let longest = if is_reordered {
-                DATAGRAM_REORDERING.max(latency.saturating_mul(4))
-            } else {
-                Duration::ZERO
-            };
-            arrives.then(|| self.up_to(longest))
-        })
+        if is_lost {
+            return [None; 2];
+        }
+
+        let is_duplicated = self.happens(duplicate, 1);
+        let first = self.reordering_delay();
+        let second = is_duplicated.then(|| self.reordering_delay());
+        [Some(first), second]
+    }
+
+    /// Draws whether a datagram is reordered, and returns its additional delay: zero if it isn't.
+    fn reordering_delay(&mut self) -> Duration {
+        if !self.happens(self.conditions.reorder, 1) {
+            return Duration::ZERO;
+        }
+        self.up_to(DATAGRAM_REORDERING.max(self.conditions.latency.saturating_mul(4)))
     }
 
     /// Draws a random duration of up to `most`. Uses no random number if `most` is zero.

@@ -9,6 +9,7 @@ use super::world::{DIAL_TIMEOUT, LOOPBACK};
 use crate::proto::{ConnectionId, DialError, Direction, DisconnectReason, Input, Priority};
 use crate::util::derived_seed;
 use std::net::SocketAddr;
+use std::time::Duration;
 
 /// The number of one-way trips until the dialer's end is encrypted: a round trip for TCP, and one
 /// for the first two messages of Noise XX.
@@ -91,30 +92,33 @@ impl Host {
             Some(_) if self.connections.get(&connection).is_some() => return,
             Some(_) => !self.passes_router(syn, cx),
         };
-        let (wait, error) = match cx.world.trip(self.index, from).filter(|_| !is_filtered) {
-            None => (DIAL_TIMEOUT, DialError::TimedOut),
-            Some(back) if self.node.is_none() => (back, DialError::Refused),
+        let trip_back = if is_filtered { None } else { cx.world.trip(self.index, from) };
+
+        let dialer_end = other(connection);
+        let (wait, answer) = match trip_back {
+            None => {
+                let error = DialError::TimedOut;
+                (DIAL_TIMEOUT, SimEvent::DialFailed { connection: dialer_end, error })
+            }
+            Some(trip) if self.node.is_none() => {
+                let error = DialError::Refused;
+                (trip, SimEvent::DialFailed { connection: dialer_end, error })
+            }
             Some(_) => {
                 self.connect(connection, from, Phase::Handshake { port: syn.source_port }, cx);
-                // Half of the messages go each way. The first trip, the dial itself, is already
-                // over.
-                let latencies = cx.world.conditions(from, self.index).latency
-                    + cx.world.conditions(self.index, from).latency;
-                let time = cx.now + (latencies / 2 + LOOPBACK) * (DIALER_TRIPS - 1);
-                return self.send_event(
-                    from,
-                    time,
-                    SimEvent::Accepted { connection: other(connection), by: self.index },
-                    cx,
-                );
+                let accepted = SimEvent::Accepted { connection: dialer_end, by: self.index };
+                (self.remaining_handshake_time(from, cx), accepted)
             }
         };
-        self.send_event(
-            from,
-            cx.now + wait,
-            SimEvent::DialFailed { connection: other(connection), error },
-            cx,
-        );
+        self.send_event(from, cx.now + wait, answer, cx);
+    }
+
+    /// Returns the time from the arrival of a dial until the dialer's end is encrypted.
+    fn remaining_handshake_time(&self, dialer: usize, cx: &Context<'_>) -> Duration {
+        let inbound = cx.world.conditions(dialer, self.index).latency;
+        let outbound = cx.world.conditions(self.index, dialer).latency;
+        // Half of the messages go each way. The first trip, the dial itself, is already over.
+        ((inbound + outbound) / 2 + LOOPBACK) * (DIALER_TRIPS - 1)
     }
 
     /// Returns whether a dial passes this node's NAT router and becomes a connection. That takes a

@@ -173,17 +173,18 @@ impl SimLink {
         now: Time,
         total: Option<&mut Pacer>,
     ) -> [Option<Time>; 2] {
-        let pacers = [Some(&self.pacer), total.as_deref()].into_iter().flatten();
-        let start = pacers
-            .map(|pacer| pacer.ready(Priority::Normal))
-            .fold(now.max(self.shaper.free()), Time::max);
+        let mut start = now.max(self.shaper.free()).max(self.pacer.ready(Priority::Normal));
+        if let Some(total) = &total {
+            start = start.max(total.ready(Priority::Normal));
+        }
         if start.since(now) > DATAGRAM_QUEUE || self.ended {
             return [None; 2];
         }
-        [Some(&mut self.pacer), total]
-            .into_iter()
-            .flatten()
-            .for_each(|pacer| pacer.spend(bytes, now));
+
+        self.pacer.spend(bytes, now);
+        if let Some(total) = total {
+            total.spend(bytes, now);
+        }
         self.shaper.transmit_datagram(start, bytes)
     }
 
