@@ -2,23 +2,22 @@
 //! bytes as a TCP connection would.
 //!
 //! Its messages have no meaning. The handshake, the encryption and the limits are those of other
-//! connections.
+//! connections. This file has the framing, and `upgrade` the HTTP request before it.
+
+mod upgrade;
 
 pub use super::stream::Stream;
 
 use super::connection::Socket;
-use super::limits::UPGRADE_REQUEST;
 use std::io::{self, ErrorKind, IoSlice};
-use std::net::IpAddr;
 use std::pin::Pin;
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
 use tokio::io::{
-    AsyncBufRead, AsyncBufReadExt, AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, BufReader,
-    ReadBuf,
+    AsyncBufRead, AsyncBufReadExt, AsyncRead, AsyncWrite, AsyncWriteExt, BufReader, ReadBuf,
 };
 use tokio::net::TcpStream;
-use tungstenite::handshake::derive_accept_key;
+use upgrade::{answer, read_request};
 
 const CONTINUATION: u8 = 0;
 const TEXT: u8 = 1;
@@ -170,13 +169,8 @@ impl<S: AsyncRead + AsyncWrite + Unpin> WebSocket<S> {
             if missing == 0 {
                 self.incoming = Incoming::new(&self.header).inspect_err(|_| {
                     let is_text = self.header.first().is_some_and(|first| first & 0xf == TEXT);
-                    self.send_reply(
-                        cx,
-                        CLOSE,
-                        if is_text { UNSUPPORTED_DATA } else { PROTOCOL_ERROR }
-                            .to_be_bytes()
-                            .into(),
-                    );
+                    let status = if is_text { UNSUPPORTED_DATA } else { PROTOCOL_ERROR };
+                    self.send_reply(cx, CLOSE, status.to_be_bytes().into());
                 })?;
                 self.header.clear();
                 return Poll::Ready(Ok(true));
@@ -349,78 +343,11 @@ fn append_frame(out: &mut Vec<u8>, opcode: u8, length: usize, content: &[u8]) {
     out.extend_from_slice(content);
 }
 
-/// Reads an HTTP request up to the empty line that ends its headers. Frames may follow it.
-async fn read_request(stream: &mut (impl AsyncBufRead + Unpin)) -> io::Result<Vec<u8>> {
-    let (mut request, mut lines) = (Vec::new(), stream.take(UPGRADE_REQUEST));
-    while !request.ends_with(b"\n\r\n") && !request.ends_with(b"\n\n") {
-        if lines.read_until(b'\n', &mut request).await? == 0 {
-            return Err(io::Error::new(
-                ErrorKind::InvalidData,
-                "incomplete or too long HTTP request",
-            ));
-        }
-    }
-    Ok(request)
-}
-
-/// Returns the HTTP response that upgrades a request to a WebSocket, or else the status and the
-/// reason for refusing it.
-fn answer(request: &[u8], trusted: &[String]) -> Result<String, (&'static str, &'static str)> {
-    const NO_PAGE: (&str, &str) = (
-        "400 Bad Request",
-        "This port is for nodes, and for pages that are nodes. It has no page.",
-    );
-    let mut headers = vec![httparse::EMPTY_HEADER; request.split(|byte| *byte == b'\n').count()];
-    let mut parsed = httparse::Request::new(&mut headers);
-    if !parsed.parse(request).is_ok_and(|status| status.is_complete()) {
-        return Err(NO_PAGE);
-    }
-    let header = |name: &str| {
-        let header =
-            parsed.headers.iter().rfind(|header| header.name.eq_ignore_ascii_case(name))?;
-        Some(String::from_utf8_lossy(header.value))
-    };
-    let [upgrade, version, key, host] =
-        ["upgrade", "sec-websocket-version", "sec-websocket-key", "host"]
-            .map(|name| header(name).unwrap_or_default());
-    if !upgrade.eq_ignore_ascii_case("websocket") || key.is_empty() || version != "13" {
-        return Err(NO_PAGE);
-    }
-    let is_trusted = |origin: &str| {
-        is_same_host(origin, &host) || trusted.iter().any(|own| own.eq_ignore_ascii_case(origin))
-    };
-    if header("origin").is_some_and(|origin| !is_trusted(&origin)) {
-        return Err((
-            "403 Forbidden",
-            "Only a page from the IP address of this node, or from a trusted origin, can connect \
-             to it.",
-        ));
-    }
-    let accept = derive_accept_key(key.as_bytes());
-    Ok(format!(
-        "HTTP/1.1 101 Switching Protocols\r\nUpgrade: websocket\r\nConnection: \
-         Upgrade\r\nSec-WebSocket-Accept: {accept}\r\n\r\n"
-    ))
-}
-
-/// Whether a page comes from the host that it connects to. Any other page that somebody opens could
-/// use their browser to reach nodes in their network. A name does not count, because its owner can
-/// let it point to any address.
-fn is_same_host(origin: &str, host: &str) -> bool {
-    let name =
-        |authority: &str| match authority.strip_prefix('[').and_then(|rest| rest.split_once(']')) {
-            Some((address, _)) => address.to_owned(),
-            None => authority.split(':').next().unwrap_or_default().to_owned(),
-        };
-    let (Some((_, origin)), host) = (origin.split_once("://"), name(host)) else { return false };
-    name(origin) == host && (host == "localhost" || host.parse::<IpAddr>().is_ok())
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
     use proptest::prelude::*;
-    use tokio::io::{DuplexStream, duplex};
+    use tokio::io::{AsyncReadExt, DuplexStream, duplex};
 
     /// The example of RFC 6455, section 1.3.
     const REQUEST: &str = "GET / HTTP/1.1\r\nHost: 127.0.0.1:8080\r\nUpgrade: \
