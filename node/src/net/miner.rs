@@ -201,22 +201,17 @@ impl<R: Fn(Input)> MinerThread<R> {
         };
         let templates =
             assignment.templates.get_or_init(|| job.searches().filter_map(build).collect());
-        let mut turn = None;
-        if self.thread == 0 {
-            let (given, paused) = assignment.given;
-            self.note_pauses(paused);
-            self.planner.start(job, given.since(Time(0)));
-            turn = self.next_turn(job);
-        }
-        // The first threads share the remainder of the division.
-        let all = job.searches().map(|(_, rate)| rate).fold(0, u64::saturating_add);
-        let rate = rate(all / self.threads + u64::from(self.thread < all % self.threads));
+        let mut turn = if self.thread == 0 { self.plan_turn(assignment) } else { None };
+
+        let rate = rate(self.share_of_tries(job));
         if std::mem::replace(&mut self.speed, rate.count) != rate.count {
             // A slow search would take long to earn what a fast one has used, and a full bucket may
             // find a block at once.
             *tries = TokenBucket::empty(&rate, updated);
         }
-        let (mut nonce, slice) = (self.first_nonce, slice(&job.spec));
+
+        let slice = slice(&job.spec);
+        let mut nonce = self.first_nonce;
         let mut pause = Duration::ZERO;
         loop {
             match self.jobs.recv_timeout(pause) {
@@ -228,6 +223,7 @@ impl<R: Fn(Input)> MinerThread<R> {
                 // The next job is on its way, or follows the block that another thread has found.
                 return self.jobs.recv();
             }
+
             let now = self.clock.now();
             let count =
                 if templates.is_empty() { 0 } else { tries.take_up_to(MINING_STRIDE, &rate, now) };
@@ -235,6 +231,7 @@ impl<R: Fn(Input)> MinerThread<R> {
             if self.pause.is_suspended() {
                 continue;
             }
+
             if turn.is_some() && self.note_pauses(self.pause.paused()) {
                 turn = self.next_turn(job);
             }
@@ -246,6 +243,7 @@ impl<R: Fn(Input)> MinerThread<R> {
                 }
                 pause = pause.min(wait);
             }
+
             if count == 0 {
                 continue;
             }
@@ -260,6 +258,21 @@ impl<R: Fn(Input)> MinerThread<R> {
             }
             nonce = nonce.wrapping_add(count);
         }
+    }
+
+    /// Starts the planner on a job, and returns the miner's first turn without proof of work.
+    fn plan_turn(&mut self, assignment: &Assignment) -> Option<(u64, Block)> {
+        let (given, paused) = assignment.given;
+        self.note_pauses(paused);
+        self.planner.start(&assignment.job, given.since(Time(0)));
+        self.next_turn(&assignment.job)
+    }
+
+    /// Returns this thread's share of a job's tries per second.
+    fn share_of_tries(&self, job: &MiningJob) -> u64 {
+        let all = job.searches().map(|(_, rate)| rate).fold(0, u64::saturating_add);
+        // The first threads share the remainder of the division.
+        all / self.threads + u64::from(self.thread < all % self.threads)
     }
 
     /// Postpones the miner's turns by any new pauses, given the node's total paused time. Returns

@@ -118,7 +118,8 @@ fn run(
     let Storage { directory: _directory, addresses: address_file, mut store } = storage;
     let mut queue = Queue::default();
     while let Ok(first) = requests.recv() {
-        let (mut addresses, mut waiting) = (None, Vec::new());
+        let mut addresses = None;
+        let mut confirmations = Vec::new();
         for request in std::iter::once(first).chain(requests.try_iter().take(STORE_BATCH)) {
             if abandoned.load(Ordering::Acquire) {
                 return Err(StopError::new("the node was killed"));
@@ -143,11 +144,15 @@ fn run(
                     let _ = reply.send(block);
                 }
                 StoreRequest::SaveAddresses(latest) => addresses = Some(latest),
-                StoreRequest::Confirm(confirm) => waiting.push(confirm),
+                StoreRequest::Confirm(confirm) => confirmations.push(confirm),
             }
         }
+
         queue.commit(&mut *store, &results);
-        waiting.into_iter().for_each(|confirm| confirm(queue.batches.is_empty()));
+        for confirm in confirmations {
+            confirm(queue.batches.is_empty());
+        }
+
         // After the blocks, which are harder to recover.
         if let (Some(file), Some(addresses)) = (&address_file, addresses) {
             let saved = file

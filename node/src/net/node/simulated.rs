@@ -43,23 +43,21 @@ impl SimulatedClients {
                 Request::Command(command) => simulation.command(index, command),
                 Request::Order(order) => simulation.order(index, order),
                 Request::Originate(command, reply) => {
-                    drop(reply.send(simulation.originate(index, command)))
+                    let _ = reply.send(simulation.originate(index, command));
                 }
                 Request::Submit(command, _, reply) => {
-                    drop(reply.send(match simulation.submit(index, command) {
+                    let result = match simulation.submit(index, command) {
                         Some(Submission { result: Err(error), .. }) => Err(error.into()),
                         Some(Submission { id, is_stored: true, .. }) => Ok(id),
                         Some(Submission { id, .. }) => Err(RequestError::Unstored(id)),
                         None => Err(RequestError::Stopped),
-                    }))
+                    };
+                    let _ = reply.send(result);
                 }
                 Request::Captured(query, reply) => {
                     let now = simulation.now();
-                    drop(
-                        reply.send(
-                            simulation.capture(index).map(|capture| capture.read(now, query)),
-                        ),
-                    );
+                    let entries = simulation.capture(index).map(|capture| capture.read(now, query));
+                    let _ = reply.send(entries);
                 }
                 Request::Subscribe(_)
                 | Request::AddBlock(_)
