@@ -56,14 +56,14 @@ pub struct Frame {
 
 /// Whether a captured frame was sent or received.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Way {
+pub(crate) enum FrameDirection {
     Sent,
     Received,
 }
 
 impl Frame {
     /// Builds a captured frame from its first bytes, given in `parts`, which need not be valid.
-    pub(crate) fn from_start(way: Way, parts: &[&[u8]]) -> Self {
+    pub(crate) fn from_start(direction: FrameDirection, parts: &[&[u8]]) -> Self {
         let mut start =
             Vec::with_capacity(parts.iter().map(|part| part.len()).sum::<usize>().min(FRAME_START));
         for part in parts {
@@ -75,7 +75,7 @@ impl Frame {
         start.truncate(size as usize);
         Self {
             index: 0,
-            is_sent: way == Way::Sent,
+            is_sent: direction == FrameDirection::Sent,
             size,
             compressed: None,
             is_chunked: false,
@@ -86,30 +86,36 @@ impl Frame {
     /// Builds a captured frame from the type code and payload on the wire, decompressing it if
     /// needed.
     #[cfg_attr(not(feature = "tcp"), allow(dead_code))]
-    pub(crate) fn from_wire(way: Way, code: u8, payload: &[u8]) -> Self {
+    pub(crate) fn from_wire(direction: FrameDirection, code: u8, payload: &[u8]) -> Self {
         match expand(code, payload) {
             Some((kind, expanded)) => {
                 let header = header(kind as u8, FRAME_HEADER + expanded.len());
                 Self {
                     compressed: Some(saturated(FRAME_HEADER + payload.len())),
-                    ..Self::from_start(way, &[&header, &expanded])
+                    ..Self::from_start(direction, &[&header, &expanded])
                 }
             }
-            None => Self::from_start(way, &[&header(code, FRAME_HEADER + payload.len()), payload]),
+            None => {
+                Self::from_start(direction, &[&header(code, FRAME_HEADER + payload.len()), payload])
+            }
         }
     }
 
     /// Builds the record of a received frame of `size` bytes whose payload was skipped.
     #[cfg_attr(not(feature = "tcp"), allow(dead_code))]
     pub(crate) fn skipped(code: u8, size: usize) -> Self {
-        Self::from_start(Way::Received, &[&header(code, size)])
+        Self::from_start(FrameDirection::Received, &[&header(code, size)])
     }
 
     /// Builds the captured frame of a message that took `wire_size` bytes on the wire.
-    pub(crate) fn of_message(way: Way, message: &Message, wire_size: usize) -> Self {
+    pub(crate) fn of_message(
+        direction: FrameDirection,
+        message: &Message,
+        wire_size: usize,
+    ) -> Self {
         let frame = encode(message);
         let compressed = (wire_size < frame.len()).then(|| saturated(wire_size));
-        Self { compressed, ..Self::from_start(way, &[&frame]) }
+        Self { compressed, ..Self::from_start(direction, &[&frame]) }
     }
 }
 

@@ -11,7 +11,7 @@ use std::net::SocketAddr;
 
 /// A captured entry as a connection's log stores it: without the connection and the peer, which all
 /// entries of the log share.
-pub(super) struct Kept {
+pub(super) struct LogEntry {
     pub(super) number: u64,
     pub(super) at: Time,
     pub(super) content: Content,
@@ -20,18 +20,19 @@ pub(super) struct Kept {
 // The lists grow to a power of two.
 const SLOTS: usize = FIRST_ENTRIES.next_power_of_two() + LATEST_ENTRIES.next_power_of_two();
 const _: () = assert!(
-    SLOTS * size_of::<Kept>() + (FIRST_ENTRIES + LATEST_ENTRIES) * FRAME_START <= CONNECTION_BYTES
+    SLOTS * size_of::<LogEntry>() + (FIRST_ENTRIES + LATEST_ENTRIES) * FRAME_START
+        <= CONNECTION_BYTES
 );
 const _: () = assert!(size_of::<Note>() + NOTE_TEXT <= FRAME_START);
 
 /// How many entries each connection may keep.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) struct Room {
+pub(super) struct EntryLimits {
     first: usize,
     latest: usize,
 }
 
-impl Room {
+impl EntryLimits {
     /// Returns each connection's entry limits when `count` connections are captured. The limits
     /// change by halves, so that a new connection seldom makes all others drop entries.
     pub(super) fn for_connections(count: usize) -> Self {
@@ -47,8 +48,8 @@ pub(super) struct ConnectionLog {
     /// Whether the log contains the reason for a penalty or a ban.
     pub(super) has_evidence: bool,
     frames: u64,
-    first: Vec<Kept>,
-    latest: VecDeque<Kept>,
+    first: Vec<LogEntry>,
+    latest: VecDeque<LogEntry>,
 }
 
 impl ConnectionLog {
@@ -74,8 +75,8 @@ impl ConnectionLog {
         *self = Self::new(self.connection, self.peer, self.address);
     }
 
-    pub(super) fn push(&mut self, mut kept: Kept, room: Room) {
-        match &mut kept.content {
+    pub(super) fn push(&mut self, mut entry: LogEntry, limits: EntryLimits) {
+        match &mut entry.content {
             Content::Frame(frame) => {
                 frame.index = self.frames;
                 self.frames += 1;
@@ -88,47 +89,47 @@ impl ConnectionLog {
             }
         }
 
-        if self.latest.is_empty() && self.first.len() < room.first {
-            self.first.push(kept);
+        if self.latest.is_empty() && self.first.len() < limits.first {
+            self.first.push(entry);
             return;
         }
-        if self.latest.len() >= room.latest {
+        if self.latest.len() >= limits.latest {
             self.latest.pop_front();
         }
-        self.latest.push_back(kept);
+        self.latest.push_back(entry);
     }
 
     /// Drops the entries in the middle for which there is no room.
-    pub(super) fn trim(&mut self, room: Room) {
-        for kept in self.first.drain(room.first.min(self.first.len())..).rev() {
-            self.latest.push_front(kept);
+    pub(super) fn trim(&mut self, limits: EntryLimits) {
+        for entry in self.first.drain(limits.first.min(self.first.len())..).rev() {
+            self.latest.push_front(entry);
         }
-        self.latest.drain(..self.latest.len().saturating_sub(room.latest));
+        self.latest.drain(..self.latest.len().saturating_sub(limits.latest));
         self.first.shrink_to_fit();
         self.latest.shrink_to_fit();
     }
 
     pub(super) fn entries_after(&self, after: u64) -> impl Iterator<Item = Entry> {
-        let newer = self.first.iter().chain(&self.latest).filter(move |kept| kept.number > after);
-        newer.map(|kept| Entry {
-            number: kept.number,
-            at: kept.at,
+        let newer = self.first.iter().chain(&self.latest).filter(move |entry| entry.number > after);
+        newer.map(|entry| Entry {
+            number: entry.number,
+            at: entry.at,
             connection: self.connection,
             peer: self.peer,
-            content: kept.content.clone(),
+            content: entry.content.clone(),
         })
     }
 
     /// Returns the memory that the log has allocated, in bytes.
     #[cfg(test)]
     pub(super) fn memory(&self) -> usize {
-        let content = |kept: &Kept| match &kept.content {
+        let content = |entry: &LogEntry| match &entry.content {
             Content::Frame(frame) => frame.start.len(),
             Content::Note(_) => size_of::<Note>() + NOTE_TEXT,
         };
         let slots = self.first.capacity() + self.latest.capacity();
         size_of::<Self>()
-            + slots * size_of::<Kept>()
+            + slots * size_of::<LogEntry>()
             + self.first.iter().chain(&self.latest).map(content).sum::<usize>()
     }
 }

@@ -11,7 +11,7 @@ pub mod limits;
 mod log;
 mod notes;
 
-pub(crate) use entry::Way;
+pub(crate) use entry::FrameDirection;
 pub use entry::{Content, Entry, Frame, Note};
 
 use crate::chain::NodeId;
@@ -19,7 +19,7 @@ use crate::proto::{ConnectionId, Direction, Time};
 use crate::shared_sort::SharedSort;
 use crate::small_map::SmallMap;
 use limits::{CLOSED_CONNECTIONS, REQUESTED_PEERS};
-use log::{ConnectionLog, Kept, Room};
+use log::{ConnectionLog, EntryLimits, LogEntry};
 use notes::Pending;
 use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
@@ -77,7 +77,7 @@ pub struct Capture {
     closed: Vec<ConnectionLog>,
     /// The number of connections that have entries.
     captured: usize,
-    room: Room,
+    limits: EntryLimits,
     last_number: u64,
     pending: Pending,
 }
@@ -92,7 +92,7 @@ impl Capture {
             ended: None,
             closed: Vec::new(),
             captured: 0,
-            room: Room::for_connections(0),
+            limits: EntryLimits::for_connections(0),
             // A node has less than one entry per microsecond, so its numbers stay above those of
             // its earlier runs.
             last_number: now.0,
@@ -148,7 +148,10 @@ impl Capture {
         }
         if let Some(log) = self.open.get_mut(&connection).filter(|log| log.is_captured()) {
             self.last_number += 1;
-            log.push(Kept { number: self.last_number, at: now, content: content() }, self.room);
+            log.push(
+                LogEntry { number: self.last_number, at: now, content: content() },
+                self.limits,
+            );
         }
     }
 
@@ -175,7 +178,7 @@ impl Capture {
 
         self.requested.push_back(peer);
         for log in self.open.values_mut().filter(|log| log.peer == peer) {
-            log.push(numbered(&mut self.last_number, now, Note::Joined), self.room);
+            log.push(numbered(&mut self.last_number, now, Note::Joined), self.limits);
         }
         self.count();
     }
@@ -197,7 +200,7 @@ impl Capture {
         if self.covers(peer) {
             let note =
                 Note::Opened { direction, address, transport: self.transport.map(str::to_owned) };
-            log.push(numbered(&mut self.last_number, now, note), self.room);
+            log.push(numbered(&mut self.last_number, now, note), self.limits);
         }
         self.open.insert(connection, log);
         self.count();
@@ -210,7 +213,7 @@ impl Capture {
 
     fn keep_ended(&mut self, now: Time, connection: ConnectionId, note: Note) {
         let Some(mut log) = self.ended.take_if(|log| log.connection == connection) else { return };
-        log.push(numbered(&mut self.last_number, now, note), self.room);
+        log.push(numbered(&mut self.last_number, now, note), self.limits);
 
         if self.closed.len() == CLOSED_CONNECTIONS {
             // A banned peer keeps trying, which must not push out the reason for its ban.
@@ -230,18 +233,18 @@ impl Capture {
         };
         self.captured = open + self.closed.len() + usize::from(self.ended.is_some());
 
-        let room = Room::for_connections(self.captured);
-        if std::mem::replace(&mut self.room, room) != room {
+        let limits = EntryLimits::for_connections(self.captured);
+        if std::mem::replace(&mut self.limits, limits) != limits {
             for log in self.open.values_mut().chain(&mut self.closed) {
-                log.trim(room);
+                log.trim(limits);
             }
         }
     }
 }
 
-fn numbered(last_number: &mut u64, at: Time, note: Note) -> Kept {
+fn numbered(last_number: &mut u64, at: Time, note: Note) -> LogEntry {
     *last_number += 1;
-    Kept { number: *last_number, at, content: Content::Note(Box::new(note)) }
+    LogEntry { number: *last_number, at, content: Content::Note(Box::new(note)) }
 }
 
 #[cfg(test)]

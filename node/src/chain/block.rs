@@ -1,6 +1,6 @@
 //! Blocks, headers, and the Merkle root of a block's transactions.
 
-use super::{AccountId, BlockId, Hash256, Seal, Transaction, TxId, encode, seal, shared};
+use super::{AccountId, BlockId, Hash256, Seal, Transaction, TxId, encode, memo, seal};
 use sha2::{Digest, Sha256};
 use std::fmt;
 
@@ -45,7 +45,7 @@ impl Header {
 
     /// The block's id: double SHA-256 of the canonical encoding.
     pub fn id(&self) -> BlockId {
-        shared::header_id(self, || {
+        memo::header_id(self, || {
             BlockId(encode::header_hash(encode::header_midstate(self), self.seal.number()))
         })
     }
@@ -112,7 +112,7 @@ const EMPTY_TAG: &[u8; 24] = b"rumormill/merkle/empty/1";
 /// such a node with itself, they can have the same root (CVE-2012-2459), so a changed body could
 /// get a valid header marked as invalid.
 pub fn transaction_root(ids: &[TxId]) -> Hash256 {
-    shared::transaction_root(ids, || merkle_root(ids))
+    memo::transaction_root(ids, || merkle_root(ids))
 }
 
 fn merkle_root(ids: &[TxId]) -> Hash256 {

@@ -1,7 +1,7 @@
 //! Signed transfers.
 
 use super::limits::COIN;
-use super::{AccountId, ChainId, KeyPair, Signature, TransactionError, TxId, encode, shared};
+use super::{AccountId, ChainId, KeyPair, Signature, TransactionError, TxId, encode, memo};
 use std::fmt;
 
 /// Displays an amount in the smallest unit as coins: `12.50`.
@@ -105,7 +105,7 @@ impl Transaction {
 
     /// Double SHA-256 of the canonical encoding, signature included.
     pub fn id(&self) -> TxId {
-        shared::known_id(self).unwrap_or_else(|| TxId(encode::transaction_hash(self)))
+        memo::known_id(self).unwrap_or_else(|| TxId(encode::transaction_hash(self)))
     }
 
     /// Checks the rules that need no state: chain, overflow and signature.

@@ -4,7 +4,7 @@
 use super::limits::TURN_DELAY;
 use super::pause_control::PauseControl;
 use super::tap::Tap;
-use crate::capture::{Frame, Way};
+use crate::capture::{Frame, FrameDirection};
 use crate::link::{LinkConditions, Packets, Shaper};
 use crate::proto::limits::SMALL_CHUNK;
 use crate::proto::{
@@ -70,7 +70,7 @@ pub struct Uplink {
     /// The zero point of the pacers' time.
     started: Instant,
     bandwidth: Bandwidth,
-    line: Mutex<Line>,
+    state: Mutex<UplinkState>,
 }
 
 /// The state of the uplink that all peers share: its rate limiter, and which connection goes next.
@@ -78,14 +78,14 @@ pub struct Uplink {
 /// Connections that wait with the same priority would all wake at the same time, and the same one
 /// could win each race. So all but the one that has waited longest wake [`TURN_DELAY`] later. If
 /// that one doesn't show up, no bandwidth is lost.
-struct Line {
+struct UplinkState {
     pacer: Pacer,
     /// For each priority, when the longest-waiting connection last used the uplink. Only
     /// connections that were refused since the priority's last frame count.
     longest_waiting: [Option<Time>; Priority::ALL.len()],
 }
 
-impl Line {
+impl UplinkState {
     /// Returns when a connection that last used the uplink at `last_turn` may send a frame of this
     /// priority.
     fn ready(&self, priority: Priority, last_turn: Time) -> Time {
@@ -106,8 +106,9 @@ impl Line {
 
 impl Uplink {
     pub fn new(bandwidth: Bandwidth) -> Self {
-        let line = Line { pacer: Pacer::new(bandwidth.total), longest_waiting: Default::default() };
-        Self { started: Instant::now(), bandwidth, line: Mutex::new(line) }
+        let state =
+            UplinkState { pacer: Pacer::new(bandwidth.total), longest_waiting: Default::default() };
+        Self { started: Instant::now(), bandwidth, state: Mutex::new(state) }
     }
 }
 
@@ -128,7 +129,7 @@ pub struct ConnectionHandle {
     arriving: AtomicUsize,
     /// Whether the timeouts of arriving frames should restart, because the node's own download has
     /// slowed them down.
-    is_excused: AtomicBool,
+    restarts_frame_timeouts: AtomicBool,
     /// The peer's [`Capabilities`].
     capabilities: AtomicU64,
     uplink: Arc<Uplink>,
@@ -180,12 +181,12 @@ impl ConnectionHandle {
     }
 
     /// Asks for the timeouts of partly received frames to restart, once more data has arrived.
-    pub(super) fn excuse_delay(&self) {
-        self.is_excused.store(true, Ordering::Relaxed);
+    pub(super) fn restart_frame_timeouts(&self) {
+        self.restarts_frame_timeouts.store(true, Ordering::Relaxed);
     }
 
-    pub(super) fn take_excuse(&self) -> bool {
-        self.is_excused.swap(false, Ordering::Relaxed)
+    pub(super) fn take_timeout_restart(&self) -> bool {
+        self.restarts_frame_timeouts.swap(false, Ordering::Relaxed)
     }
 
     /// Records the capabilities that the peer announced in its handshake.
@@ -332,7 +333,7 @@ impl ConnectionHandle {
     ) -> bool {
         let mut state = lock(&self.state);
         let SharedState { outbox, pacer, held_until, last_turn, backlog, .. } = &mut *state;
-        let mut total = self.uplink.bandwidth.total.map(|_| lock(&self.uplink.line));
+        let mut total = self.uplink.bandwidth.total.map(|_| lock(&self.uplink.state));
         let time = self.time(now);
         let mut taken = 0;
         *held_until = Time(0);
@@ -383,7 +384,7 @@ impl ConnectionHandle {
             {
                 tap.on_sent(|| Frame {
                     is_chunked: !chunk.is_whole(),
-                    ..Frame::from_wire(Way::Sent, *code, payload)
+                    ..Frame::from_wire(FrameDirection::Sent, *code, payload)
                 });
             }
             taken += data.len();
@@ -437,7 +438,7 @@ impl ConnectionHandle {
             .uplink
             .bandwidth
             .total
-            .map_or(Time(0), |_| lock(&self.uplink.line).ready(priority, state.last_turn));
+            .map_or(Time(0), |_| lock(&self.uplink.state).ready(priority, state.last_turn));
         let ready = state.pacer.ready(priority).max(total);
 
         // Another connection may have made it this one's turn since `pop_frames` gave up. The task

@@ -9,7 +9,7 @@
 //! | `node`, `builder` | the public interface |
 //! | `driver`, `clock` | the node's task, and the tasks it spawns; its time |
 //! | `listener`, `pending_inbound` | accepts connections; limits pending handshakes |
-//! | `carrier`, `shared_port` | the sockets; dials from the listening port |
+//! | `connector`, `shared_port` | the sockets; dials from the listening port |
 //! | `stream` | the bytes of a connection |
 //! | `secure`, `quic` | transports: Noise, TLS or plain over TCP, and QUIC |
 //! | `websocket` | peers in web pages |
@@ -24,12 +24,12 @@
 //! | [`limits`] | every limit with its reason |
 
 mod builder;
-mod carrier;
 mod clock;
 #[doc(hidden)] // For benchmarks.
 pub mod connection;
 #[doc(hidden)]
 pub mod connection_handle;
+mod connector;
 mod dns;
 mod driver;
 #[doc(hidden)]
@@ -51,7 +51,7 @@ mod rejection;
 pub mod secure;
 mod shared_port;
 mod sockets;
-mod source;
+mod source_address;
 mod store_thread;
 pub(crate) mod stream;
 mod tap;

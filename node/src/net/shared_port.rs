@@ -1,6 +1,6 @@
 //! Dials from the address and the port on which the node listens.
 
-use super::source::{any_source, own_source};
+use super::source_address::{any_source, own_source};
 use std::io;
 use std::net::{IpAddr, SocketAddr};
 use tokio::net::{TcpListener, TcpSocket, TcpStream};

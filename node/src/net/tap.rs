@@ -1,7 +1,7 @@
 //! Shares a node's capture between its task, the tasks of its connections, and those who read it.
 
 use super::clock::Clock;
-use crate::capture::{Capture, Entry, Frame, Query, Scope, Way};
+use crate::capture::{Capture, Entry, Frame, FrameDirection, Query, Scope};
 use crate::chain::NodeId;
 use crate::proto::{ConnectionId, Event, Input, Time};
 use crate::util::lock;
@@ -67,9 +67,11 @@ impl Tap {
     /// frame that got the peer banned.
     pub(super) fn on_arrived(&self, raw: RawFrame<'_>, is_chunked: bool) {
         let frame = match raw {
-            RawFrame::Whole { code, payload } => Frame::from_wire(Way::Received, code, payload),
+            RawFrame::Whole { code, payload } => {
+                Frame::from_wire(FrameDirection::Received, code, payload)
+            }
             RawFrame::Skipped { code, bytes } => Frame::skipped(code, bytes),
-            RawFrame::Refused(pieces) => Frame::from_start(Way::Received, pieces),
+            RawFrame::Refused(pieces) => Frame::from_start(FrameDirection::Received, pieces),
         };
         lock(&self.arrived).push_back(Frame { is_chunked, ..frame });
     }

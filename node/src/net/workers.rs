@@ -25,12 +25,12 @@ type Reply = Box<dyn FnOnce(Arc<Verdict>) + Send>;
 #[derive(Clone)]
 pub struct Workers {
     jobs: Sender<Job>,
-    results: Arc<Results>,
+    state: Arc<PoolState>,
 }
 
 /// The state that the nodes of a worker pool share, above all its caches of verdicts and
 /// signatures.
-struct Results {
+struct PoolState {
     threads: usize,
     /// The error that kept some of the pool's threads from starting, if any.
     start_error: Option<String>,
@@ -71,13 +71,13 @@ impl Workers {
             }
         }
         let signatures = Mutex::new(RecentMap::new(SIGNATURES));
-        let results = Results {
+        let state = PoolState {
             threads: threads.max(1),
             start_error,
             verdicts: Mutex::default(),
             signatures,
         };
-        Self { jobs, results: Arc::new(results) }
+        Self { jobs, state: Arc::new(state) }
     }
 
     /// Starts a pool with one thread per processor.
@@ -87,7 +87,7 @@ impl Workers {
 
     /// Returns the error that kept some of the pool's threads from starting, if any.
     pub(super) fn start_error(&self) -> Option<String> {
-        self.results.start_error.clone()
+        self.state.start_error.clone()
     }
 
     /// Validates a block, unless its verdict is known or another node's validation of it is in
@@ -101,7 +101,7 @@ impl Workers {
             // The signatures are skipped, so other nodes must not use this verdict.
             return self.submit(move || reply(validate(&job)));
         }
-        let mut verdicts = lock(&self.results.verdicts);
+        let mut verdicts = lock(&self.state.verdicts);
         match verdicts.slots.get_mut(&job.id) {
             // The id covers only the header, so the body must be the same, too.
             Some(Slot::Done(verdict)) if verdict.block == job.block => {
@@ -117,8 +117,8 @@ impl Workers {
                 verdicts
                     .slots
                     .insert(job.id, Slot::Running(Arc::clone(&job.block), vec![Box::new(reply)]));
-                let results = Arc::clone(&self.results);
-                self.submit(move || results.validate(job));
+                let state = Arc::clone(&self.state);
+                self.submit(move || state.validate(job));
             }
         }
     }
@@ -130,8 +130,8 @@ impl Workers {
         transactions: Vec<Transaction>,
         reply: impl FnOnce(Vec<(Transaction, Result<(), TransactionError>)>) + Send + 'static,
     ) {
-        let results = Arc::clone(&self.results);
-        self.submit(move || reply(results.check(chain, transactions)));
+        let state = Arc::clone(&self.state);
+        self.submit(move || reply(state.check(chain, transactions)));
     }
 
     fn submit(&self, job: impl FnOnce() + Send + 'static) {
@@ -178,7 +178,7 @@ impl Verdicts {
     }
 }
 
-impl Results {
+impl PoolState {
     /// Validates a block and those that follow it, and replies to all nodes that wait for them.
     fn validate(&self, mut job: ValidationJob) {
         let blocks = || iter::once(&job.block).chain(job.following.iter().map(|(_, block)| block));
@@ -365,7 +365,7 @@ mod tests {
         let second = job.next(&first).unwrap();
         let third = second.clone().next(&validate(&workers, &second).recv().unwrap()).unwrap();
         let is_done = |job: &ValidationJob| {
-            matches!(lock(&workers.results.verdicts).slots.get(&job.id), Some(Slot::Done(_)))
+            matches!(lock(&workers.state.verdicts).slots.get(&job.id), Some(Slot::Done(_)))
         };
         assert!(is_done(&second) && is_done(&third));
         let error = validate(&workers, &third)
@@ -449,7 +449,7 @@ mod tests {
             });
             receiver.recv_timeout(TIMEOUT).unwrap()
         };
-        let remembered = || lock(&workers.results.signatures).get(&valid.signature.0).copied();
+        let remembered = || lock(&workers.state.signatures).get(&valid.signature.0).copied();
         for _ in 0..2 {
             assert_eq!(check(other), Err(TransactionError::BadSignature));
             assert_eq!(check(valid), Ok(()));

@@ -7,7 +7,7 @@ use super::host::{Context, Host};
 use super::link::{Lane, Lanes, Payload, Sent, SimLink};
 use super::queue::SimEvent;
 use super::world::LOOPBACK;
-use crate::capture::{Frame, Way};
+use crate::capture::{Frame, FrameDirection};
 use crate::proto::{
     ConnectionId, DialError, Direction, DisconnectReason, Event, Input, OutboxFull, Pacer,
     Priority, Time, is_reported,
@@ -80,7 +80,7 @@ impl Host {
             && let Some(arrives) = connection.link.try_send_now(&payload, cx.now)
         {
             let peer = connection.peer;
-            self.capture_frame(Way::Sent, id, &payload, cx);
+            self.capture_frame(FrameDirection::Sent, id, &payload, cx);
             self.send_event(
                 peer,
                 arrives + LOOPBACK,
@@ -123,7 +123,7 @@ impl Host {
             .into_iter()
             .flatten();
         for arrives in copies.clone() {
-            self.capture_frame(Way::Sent, id, payload, cx);
+            self.capture_frame(FrameDirection::Sent, id, payload, cx);
             self.send_event(
                 peer,
                 arrives + LOOPBACK,
@@ -148,7 +148,7 @@ impl Host {
                 (connection.peer, self.uplink.as_deref_mut().filter(|total| total.is_limited()));
             match connection.link.next(cx.now, total, taken) {
                 Some(Sent::Arrives(time, payload)) => {
-                    self.capture_frame(Way::Sent, id, &payload, cx);
+                    self.capture_frame(FrameDirection::Sent, id, &payload, cx);
                     self.on_upload(id, &payload);
                     self.notify_waiting(cx);
                     self.send_event(
@@ -251,7 +251,7 @@ impl Host {
             self.start_next_uploads(cx);
             return was_open.then_some(Input::Disconnected { connection: id, reason: *reason });
         }
-        self.capture_frame(Way::Received, id, &payload, cx);
+        self.capture_frame(FrameDirection::Received, id, &payload, cx);
         let connection = self.connections.get_mut(&id)?;
         match payload {
             Payload::LastHandshake if let Phase::Handshake { port } = connection.phase => {
@@ -285,7 +285,13 @@ impl Host {
         }
     }
 
-    fn capture_frame(&mut self, way: Way, id: ConnectionId, payload: &Payload, cx: &Context<'_>) {
+    fn capture_frame(
+        &mut self,
+        direction: FrameDirection,
+        id: ConnectionId,
+        payload: &Payload,
+        cx: &Context<'_>,
+    ) {
         let (Some(capture), Payload::Message { message, bytes, .. }) = (&mut self.capture, payload)
         else {
             return;
@@ -294,7 +300,7 @@ impl Host {
             let wire_size = (*bytes as usize).saturating_sub(cx.world.padding(message));
             Frame {
                 is_chunked: payload.ends_transfer(),
-                ..Frame::of_message(way, message, wire_size)
+                ..Frame::of_message(direction, message, wire_size)
             }
         });
     }

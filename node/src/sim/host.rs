@@ -70,7 +70,7 @@ pub(super) struct Host {
     stored_ledger: Option<Box<Ledger>>,
     paused_since: Option<Time>,
     /// The inputs and orders that have arrived while the node is paused, in order.
-    backlog: Vec<Waiting>,
+    backlog: Vec<Deferred>,
     /// Which connections the node captures from its next start on.
     pub(super) capture_scope: Option<Box<Scope>>,
     pub(super) capture: Option<Box<Capture>>,
@@ -81,7 +81,7 @@ pub(super) struct Host {
 }
 
 /// An input or order that has arrived for a paused node, and waits until it resumes.
-enum Waiting {
+enum Deferred {
     Input(Input),
     Order(Order),
 }
@@ -174,7 +174,7 @@ impl Host {
             && let Some(mut stored) = self.store.load_without_headers()?
             && let Some(ledger) = ledger.reopen(&stored)
         {
-            return Ok((ledger, stored.take_beside_chain()));
+            return Ok((ledger, stored.take_non_chain_data()));
         }
         let ledger = Ledger::with_genesis(
             genesis.spec.clone(),
@@ -182,7 +182,7 @@ impl Host {
             genesis.state.clone(),
         );
         let Some(mut stored) = self.store.load()? else { return Ok((ledger, Default::default())) };
-        let beside = stored.take_beside_chain();
+        let beside = stored.take_non_chain_data();
         Ok((
             ledger.with_stored(stored).map_err(|error| StoreError::Damaged(error.to_string()))?,
             beside,
@@ -224,8 +224,8 @@ impl Host {
         self.block_due = if paused { Time::MAX } else { self.miner.due() };
         for waiting in std::mem::take(&mut self.backlog) {
             match waiting {
-                Waiting::Input(input) => self.handle(input, cx),
-                Waiting::Order(order) => self.obey(order, cx),
+                Deferred::Input(input) => self.handle(input, cx),
+                Deferred::Order(order) => self.obey(order, cx),
             }
         }
         self.update_deadline(cx.now);
@@ -295,7 +295,7 @@ impl Host {
             if let (Some(capture), Input::Connected { .. }) = (&mut self.capture, &input) {
                 capture.on_input(cx.now, &input);
             }
-            return self.backlog.push(Waiting::Input(input));
+            return self.backlog.push(Deferred::Input(input));
         }
         let Some(node) = &mut self.node else { return };
         if let Some(capture) = &mut self.capture {
@@ -308,7 +308,7 @@ impl Host {
 
     fn obey(&mut self, order: Order, cx: &mut Context<'_>) {
         if self.paused_since.is_some() {
-            return self.backlog.push(Waiting::Order(order));
+            return self.backlog.push(Deferred::Order(order));
         }
         let Some(node) = &mut self.node else { return };
 

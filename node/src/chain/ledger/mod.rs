@@ -16,14 +16,14 @@
 //! | `states` | the cache of recent states, checkpoints and snapshots |
 //! | `snapshot` | offers snapshots to peers, and starts from a downloaded one |
 //! | `history` | the blocks that may concern an account |
-//! | `requests` | the times of blocks that are mined on request |
+//! | `on_demand` | the timestamps of blocks that are mined on demand |
 
 mod bodies;
 mod branches;
 mod finality;
 mod fork_choice;
 mod history;
-mod requests;
+mod on_demand;
 mod restart;
 mod rewind;
 mod snapshot;
@@ -47,7 +47,7 @@ pub use finality::RefusalReason;
 use bodies::Bodies;
 use branches::Paths;
 use fork_choice::ForkChoice;
-use requests::Requests;
+use on_demand::BlockTiming;
 pub(crate) use snapshot::Jump;
 use states::States;
 use std::cmp::Reverse;
@@ -121,7 +121,7 @@ impl Stored {
 
     /// Removes and returns the payments and the custom protocols' data, which the ledger does not
     /// use.
-    pub(crate) fn take_beside_chain(&mut self) -> (StoredPayments, ProtocolData) {
+    pub(crate) fn take_non_chain_data(&mut self) -> (StoredPayments, ProtocolData) {
         (std::mem::take(&mut self.payments), std::mem::take(&mut self.protocols))
     }
 }
@@ -450,7 +450,7 @@ impl Ledger {
     /// block's time is chosen so that the difficulty stays near `usual`, however many blocks follow
     /// each other. `now` is Unix milliseconds.
     pub fn requested_mining_job(&self, miner: AccountId, usual: u64, now: u64) -> MiningJob {
-        Self::job_at(self.mining_job(miner), self.requests().next_time(usual, now), now)
+        Self::job_at(self.mining_job(miner), self.block_timing().next_time(usual, now), now)
     }
 
     /// Returns a job for mining a block on demand on top of `parent`, timed to stay near the
@@ -464,7 +464,7 @@ impl Ledger {
     ) -> Option<MiningJob> {
         let parent = self.tree.find(parent)?;
         let job = self.job_on(parent, self.states.get(parent)?, miner);
-        let time = Requests::new(&self.tree, &self.spec, parent)
+        let time = BlockTiming::new(&self.tree, &self.spec, parent)
             .next_time(self.spec.initial_difficulty, now);
         Some(if self.spec.seal == SealKind::Work { Self::job_at(job, time, now) } else { job })
     }
@@ -478,7 +478,7 @@ impl Ledger {
         now: u64,
         count: u32,
     ) -> u32 {
-        self.requests().without_exceeding(highest, usual, now, count)
+        self.block_timing().without_exceeding(highest, usual, now, count)
     }
 
     /// The difficulty of the next block of the first stream.
@@ -497,8 +497,8 @@ impl Ledger {
         self.tree.median_time(self.main.last()).saturating_add(1)
     }
 
-    fn requests(&self) -> Requests<'_> {
-        Requests::new(&self.tree, &self.spec, self.main.last())
+    fn block_timing(&self) -> BlockTiming<'_> {
+        BlockTiming::new(&self.tree, &self.spec, self.main.last())
     }
 
     /// Returns a mining job whose block is timed to lower the difficulty: `block_times` block

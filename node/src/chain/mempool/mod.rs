@@ -9,7 +9,7 @@ mod queue;
 use super::limits::{
     POOL_ACCOUNT_CHAIN, POOL_BYTES, POOL_EXPIRY_MS, POOL_TRANSACTIONS, REPLACEMENT_FEE_DIVISOR,
 };
-use super::shared::{Identified, share};
+use super::memo::{CachedTransaction, share};
 use super::{Account, AccountId, PoolError, State, Transaction, Transfer, TxId};
 use crate::util::RecentIds;
 use queue::{Indexes, Pending, Queue};
@@ -20,7 +20,7 @@ use std::sync::Arc;
 /// The pool of transactions that wait to be mined. It does not verify signatures.
 pub struct Mempool {
     queues: BTreeMap<AccountId, Queue>,
-    by_id: BTreeMap<TxId, Arc<Identified>>,
+    by_id: BTreeMap<TxId, Arc<CachedTransaction>>,
     indexes: Indexes,
     /// The state after the tip.
     state: State,

@@ -1,7 +1,7 @@
 //! The pending transactions of each account, sorted by nonce, and indexes over them.
 
 use crate::chain::limits::POOL_ACCOUNT_CHAIN;
-use crate::chain::shared::Identified;
+use crate::chain::memo::CachedTransaction;
 use crate::chain::{Account, AccountId, Transfer};
 use std::cmp::{Ordering, Reverse};
 use std::collections::{BTreeMap, BTreeSet};
@@ -9,7 +9,7 @@ use std::slice;
 use std::sync::Arc;
 
 pub(super) struct Pending {
-    pub(super) shared: Arc<Identified>,
+    pub(super) shared: Arc<CachedTransaction>,
     /// When the transaction entered the mempool, in Unix milliseconds.
     pub(super) added: u64,
     /// Number of the transaction in the order of arrival.

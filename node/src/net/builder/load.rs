@@ -64,7 +64,7 @@ impl StorageOptions {
             (None, None) => Box::new(MemoryStore::new()),
         };
         let ((payments, protocol_data), mut ledger) = match store.load()? {
-            Some(mut stored) => (stored.take_beside_chain(), Ledger::restore(spec, stored)?),
+            Some(mut stored) => (stored.take_non_chain_data(), Ledger::restore(spec, stored)?),
             None => (Default::default(), Ledger::new(spec)),
         };
         for id in store.missing_blocks(ledger.first_block())? {

@@ -5,8 +5,8 @@
 use super::load::{Loaded, SavedState};
 use super::{NodeBuilder, StartError};
 use crate::chain::{KeyPair, NodeId};
-use crate::net::carrier::{Acceptor, Carrier, Listener};
 use crate::net::clock::Clock;
+use crate::net::connector::{Acceptor, Connector, Listener};
 use crate::net::dns::DnsResolver;
 use crate::net::driver::{Driver, Request, Shared, Sources};
 use crate::net::inbox::{self, Inbox};
@@ -42,11 +42,11 @@ impl NodeBuilder {
         let store = start_store(storage, result_sender.clone())?;
 
         let seed = self.seed.map_or_else(getrandom::u64, Ok).map_err(SecureError::from)?;
-        let (carrier, listener) = self.secure_transport(&keys, port)?;
+        let (connector, listener) = self.secure_transport(&keys, port)?;
 
         let id = keys.node_id();
         let (inbox_sender, inbox) = inbox::inbox();
-        let shared = self.share_with_tasks(id, seed, carrier, inbox_sender, result_sender);
+        let shared = self.share_with_tasks(id, seed, connector, inbox_sender, result_sender);
         let events = EventPublisher::new(self.event_sink.take());
         let behavior = self.into_state_machine(keys, saved, seed, &shared.clock);
 
@@ -74,17 +74,17 @@ impl NodeBuilder {
         &mut self,
         keys: &KeyPair,
         port: Option<Listener>,
-    ) -> Result<(Carrier, Option<Acceptor>), StartError> {
+    ) -> Result<(Connector, Option<Acceptor>), StartError> {
         let credentials = Credentials::new(self.transport, keys)?;
         let address = port.as_ref().map(|port| port.address);
-        let carrier = Carrier::new(
+        let connector = Connector::new(
             credentials,
             address,
             mem::take(&mut self.origins),
             self.config.timing.pong,
         )?;
-        let acceptor = port.map(|port| carrier.listen(port, keys)).transpose()?;
-        Ok((carrier, acceptor))
+        let acceptor = port.map(|port| connector.listen(port, keys)).transpose()?;
+        Ok((connector, acceptor))
     }
 
     /// Builds the context that the driver shares with its tasks, and fills in the defaults.
@@ -92,7 +92,7 @@ impl NodeBuilder {
         &mut self,
         id: NodeId,
         seed: u64,
-        carrier: Carrier,
+        connector: Connector,
         inbox: Inbox,
         results: UnboundedSender<Input>,
     ) -> Arc<Shared> {
@@ -111,7 +111,7 @@ impl NodeBuilder {
             .take()
             .map(|scope| SharedCapture::new(scope, self.transport.name(), clock.clone()));
         Arc::new(Shared {
-            carrier,
+            connector,
             chain: self.spec.chain,
             largest_block: block_payload(self.spec.most_transactions()),
             timing: self.config.timing,

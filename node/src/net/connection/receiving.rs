@@ -38,7 +38,7 @@ impl<S: Socket> Task<S> {
         }
 
         let connection = self.conn.id;
-        if self.conn.handle.take_excuse() {
+        if self.conn.handle.take_timeout_restart() {
             self.frame_timer.restart(now);
         }
 

@@ -83,7 +83,7 @@ impl Driver {
                     self.handle(Input::Connected { connection, address, direction, peer });
                     if direction == Direction::Outbound
                         && self.shared.traversal != NatTraversal::Off
-                        && let Ok(ip) = self.shared.carrier.source_for(address)
+                        && let Ok(ip) = self.shared.connector.source_for(address)
                     {
                         self.handle(Input::LocalAddress { connection, ip });
                     }
@@ -142,7 +142,7 @@ impl Driver {
         // The peers share the node's line, so each may get less of it than a connection needs
         // otherwise.
         if self.behavior.state().is_catching_up() {
-            handle.excuse_delay();
+            handle.restart_frame_timeouts();
         }
     }
 

@@ -12,9 +12,9 @@ mod shutdown;
 mod tasks;
 
 use super::StopError;
-use super::carrier::{Acceptor, Carrier, Incoming};
 use super::clock::Clock;
 use super::connection_handle::ConnectionHandle;
+use super::connector::{Acceptor, Connector, Incoming};
 use super::dns::DnsResolver;
 use super::inbox::{Inbox, InboxReceiver, Item};
 use super::limits::{
@@ -74,7 +74,7 @@ pub(super) type SubmitReply = oneshot::Sender<Result<TxId, RequestError>>;
 /// The context that the driver shares with its tasks: the transport, settings, workers and
 /// channels.
 pub(super) struct Shared {
-    pub carrier: Carrier,
+    pub connector: Connector,
     pub chain: ChainId,
     /// Longest payload of a block on this chain, in bytes.
     pub largest_block: usize,
@@ -318,10 +318,11 @@ impl Driver {
             .position(|output| matches!(output, Output::Event(Event::Started { .. })));
         let position = started.map_or(0, |at| at + 1);
         let listening = address.map(|address| Event::Listening { address });
-        let plain = (self.shared.carrier.credentials.transport() == Transport::Plain).then(|| {
-            "connections are not secured (--transport plain): others can read and change them"
-                .to_owned()
-        });
+        let plain =
+            (self.shared.connector.credentials.transport() == Transport::Plain).then(|| {
+                "connections are not secured (--transport plain): others can read and change them"
+                    .to_owned()
+            });
         let warnings = warnings.into_iter().chain(plain).map(|text| Event::Warning { text });
         self.outputs
             .splice(position..position, listening.into_iter().chain(warnings).map(Output::Event));

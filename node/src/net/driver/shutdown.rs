@@ -26,7 +26,7 @@ impl Driver {
         if timeout(CONNECTION_SHUTDOWN, self.tasks.shutdown()).await.is_err() {
             tracing::error!("connections did not end in time: this is a bug");
         }
-        self.shared.carrier.close().await;
+        self.shared.connector.close().await;
     }
 
     /// Handles pending results before the state machine shuts down, so that blocks in validation,

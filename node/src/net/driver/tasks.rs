@@ -2,9 +2,9 @@
 //! port mapping.
 
 use super::{Driver, Shared};
-use crate::net::carrier::Incoming;
 use crate::net::connection::Connection;
 use crate::net::connection_handle::ConnectionHandle;
+use crate::net::connector::Incoming;
 use crate::net::inbox::Item;
 use crate::net::limits::{HANDSHAKE_TIMEOUT, LOOPBACK_CONNECT, PENDING_DIALS, PENDING_LOOKUPS};
 use crate::net::listener::Accepted;
@@ -92,7 +92,7 @@ impl Driver {
     /// Warns that a node with another transport has dialed this one.
     pub(super) fn warn_of_mismatch(&mut self, address: SocketAddr, theirs: Transport) {
         let Some(suppressed) = self.mismatch_warnings.check(self.now) else { return };
-        let ours = self.shared.carrier.credentials.transport();
+        let ours = self.shared.connector.credentials.transport();
         let text = format!(
             "{address} uses {theirs}, this node uses {ours}: start both with the same \
              --transport{suppressed}"
@@ -152,7 +152,7 @@ impl Shared {
         let securing = async {
             tokio::select! {
                 biased;
-                secured = self.carrier.accept(stream) => secured,
+                secured = self.connector.accept(stream) => secured,
                 () = deadline.passed() => Err(SecureError::TimedOut),
             }
         };
@@ -190,7 +190,7 @@ impl Shared {
         from_port: Option<Direction>,
     ) -> Result<SecuredStream, DialError> {
         #[cfg(feature = "quic")]
-        if let Some(endpoints) = &self.carrier.quic {
+        if let Some(endpoints) = &self.connector.quic {
             // Boxed, so that the connection's task does not keep the memory of its handshake.
             return Box::pin(self.dial_quic(endpoints, address)).await.map_err(
                 |error| match error {
@@ -212,7 +212,7 @@ impl Shared {
         let deadline = self.pause.deadline(connect_timeout(&self.timing, address));
         let mut stream = tokio::select! {
             biased;
-            connected = self.carrier.connect(address, from_port) => {
+            connected = self.connector.connect(address, from_port) => {
                 connected.map_err(|error| dial_error(&error))?
             }
             () = deadline.passed() => return Err(DialError::TimedOut),
@@ -221,7 +221,7 @@ impl Shared {
         let deadline = self.pause.deadline(self.transport_timeout());
         let direction = from_port.unwrap_or(Direction::Outbound);
         let secured =
-            secure_until(&mut stream, &self.carrier.credentials, direction, deadline.passed())
+            secure_until(&mut stream, &self.connector.credentials, direction, deadline.passed())
                 .await;
         Ok((Stream::Tcp(stream), secured.map_err(handshake_error)?))
     }

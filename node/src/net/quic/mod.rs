@@ -13,7 +13,7 @@ use super::limits::{
     QUIC_ADDRESS_PROOF, QUIC_CLOSE, QUIC_CONNECTION_ID, QUIC_KEEP_ALIVE, QUIC_WINDOW,
 };
 use super::secure::{Channel, SecureError, Secured, TlsIdentity};
-use super::source::{any_source, own_source};
+use super::source_address::{any_source, own_source};
 use super::stream::Stream;
 use crate::chain::KeyPair;
 use crate::proto::Timing;

@@ -352,7 +352,7 @@ async fn large_blocks_are_skipped_unless_requested() {
 
 #[tokio::test(start_paused = true)]
 async fn parts_of_a_record_are_reported_and_excused_ones_get_more_time() {
-    for is_excused in [false, true] {
+    for restarts_frame_timeouts in [false, true] {
         let (mut end, mut raw) = end_and_raw(1 << 20, Direction::Inbound).await;
         end.establish();
         let mut record = BytesMut::new();
@@ -367,8 +367,8 @@ async fn parts_of_a_record_are_reported_and_excused_ones_get_more_time() {
                 Input::ReceivedChunk { .. } => reported += end.handle.take_arriving(),
                 other => break other,
             }
-            if is_excused {
-                end.handle.excuse_delay();
+            if restarts_frame_timeouts {
+                end.handle.restart_frame_timeouts();
             }
             // Unlike a sleep, this notices the end of the connection.
             if let Ok(input) = tokio::time::timeout(Duration::from_secs(1), end.next()).await {
@@ -376,7 +376,7 @@ async fn parts_of_a_record_are_reported_and_excused_ones_get_more_time() {
             }
         };
 
-        if is_excused {
+        if restarts_frame_timeouts {
             assert!(matches!(last, Input::Received { .. }), "{}", describe(&last));
             assert!(
                 (1..=REPORTED_PART).contains(&(record.len() - reported)),

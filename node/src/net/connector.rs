@@ -7,7 +7,7 @@ use super::StartError;
 use super::limits::QUIC_PORT_TRIES;
 use super::listener::{self, Source};
 use super::secure::{Credentials, Refusal, SecureError, Secured, Transport, secure_until};
-use super::source::{own_source, system_source};
+use super::source_address::{own_source, system_source};
 use super::stream::Stream;
 use super::{shared_port, sockets};
 use crate::chain::KeyPair;
@@ -18,7 +18,7 @@ use std::time::Duration;
 use tokio::net::{TcpListener, TcpStream};
 
 /// Makes and secures the connections of a node.
-pub(super) struct Carrier {
+pub(super) struct Connector {
     pub credentials: Credentials,
     /// The address on which the node listens, if it does.
     listening: Option<SocketAddr>,
@@ -76,7 +76,7 @@ pub(super) struct Acceptor {
     quic: Option<quinn::Endpoint>,
 }
 
-impl Carrier {
+impl Connector {
     /// Creates the node's transport from its credentials. `pong` is the node's pong timeout, which
     /// QUIC needs.
     #[cfg_attr(not(feature = "quic"), expect(unused_variables, reason = "for QUIC"))]

@@ -18,7 +18,7 @@ const SLOTS: usize = 4_096;
 const HEADER_SLOTS: usize = 32;
 
 /// A transaction with its id.
-pub(super) struct Identified {
+pub(super) struct CachedTransaction {
     pub(super) id: TxId,
     pub(super) transaction: Transaction,
 }
@@ -26,7 +26,8 @@ pub(super) struct Identified {
 thread_local! {
     /// The thread's cache of recently shared transactions. It stays empty until the first one is
     /// shared.
-    static RECENT: RefCell<Vec<Option<Arc<Identified>>>> = const { RefCell::new(Vec::new()) };
+    static RECENT: RefCell<Vec<Option<Arc<CachedTransaction>>>> =
+        const { RefCell::new(Vec::new()) };
     static HEADERS: RefCell<[Option<(Header, BlockId)>; HEADER_SLOTS]> =
         const { RefCell::new([None; HEADER_SLOTS]) };
     static LAST_ROOT: RefCell<Option<(Vec<TxId>, Hash256)>> = const { RefCell::new(None) };
@@ -46,12 +47,12 @@ pub(super) fn known_id(transaction: &Transaction) -> Option<TxId> {
 }
 
 /// The shared copy of a transaction with this id.
-pub(super) fn share(id: TxId, transaction: Transaction) -> Arc<Identified> {
+pub(super) fn share(id: TxId, transaction: Transaction) -> Arc<CachedTransaction> {
     RECENT.with_borrow_mut(|recent| {
         recent.resize(SLOTS, None);
         match &mut recent[slot(&transaction)] {
             Some(known) if known.id == id => Arc::clone(known),
-            slot => Arc::clone(slot.insert(Arc::new(Identified { id, transaction }))),
+            slot => Arc::clone(slot.insert(Arc::new(CachedTransaction { id, transaction }))),
         }
     })
 }

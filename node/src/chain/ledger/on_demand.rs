@@ -17,7 +17,7 @@ const LONGEST_STEP: u64 = REQUESTED_FUTURE_MS / RUN as u64;
 
 /// The recent block times and the difficulty, from which the timestamp of a block that is mined on
 /// demand is chosen.
-pub(super) struct Requests<'a> {
+pub(super) struct BlockTiming<'a> {
     spec: &'a ChainSpec,
     height: u64,
     /// The times of the last [`MEDIAN_SPAN`] blocks, the latest block first.
@@ -28,7 +28,7 @@ pub(super) struct Requests<'a> {
     difficulty: u64,
 }
 
-impl<'a> Requests<'a> {
+impl<'a> BlockTiming<'a> {
     pub(super) fn new(tree: &Tree, spec: &'a ChainSpec, tip: Index) -> Self {
         let last = tree.last_of_stream(tip, 0);
         Self {
