@@ -21,7 +21,7 @@ impl FaultScheduler {
         self.check(&Fault::Pause(node.into()))?;
 
         let name = self.names.of(node);
-        if self.edits.adversaries.contains(&node) {
+        if self.rules.adversaries.contains(&node) {
             return Err(format!("{name} is already an adversary: choose an honest node"));
         }
         if let Some(attack) = self.in_force.iter().find(|entry| entry.culprit() == Some(node)) {
@@ -51,7 +51,7 @@ impl FaultScheduler {
         if duration.is_zero() {
             return Err("the duration is 0: a node needs some time to misbehave".to_owned().into());
         }
-        if how == Misconduct::InvalidBlocks && !self.edits.mines_on_request {
+        if how == Misconduct::InvalidBlocks && !self.rules.mines_on_request {
             return Err(Refusal::NEEDS_PROOF_OF_WORK);
         }
         Ok(self.check_honest(node)?)
@@ -99,7 +99,7 @@ impl FaultScheduler {
 
         let mut power = String::new();
         let mut loan = None;
-        if self.edits.has_proof_of_work {
+        if self.rules.has_proof_of_work {
             let share = share.clamp(1, MAX_HASH_POWER);
             let hash_power = Fault::HashPower { share, node: attacker };
             power = format!("; {} until it ends", hash_power.named(&self.names));
@@ -109,7 +109,7 @@ impl FaultScheduler {
 
         let text = attack.named(&self.names);
         let blocks =
-            self.edits.block_time.saturating_mul(attempt.confirmations.saturating_add(RACE_BLOCKS));
+            self.rules.block_time.saturating_mul(attempt.confirmations.saturating_add(RACE_BLOCKS));
         let entry = self.add_fault(
             at,
             Some(RACE_TIME.max(blocks)),
@@ -131,7 +131,7 @@ impl FaultScheduler {
     /// Whether a node can attack once it has borrowed hash power.
     fn check_attacker(&self, attacker: u32, attempt: DoubleSpend) -> Result<(), String> {
         self.check_honest(attacker)?;
-        if !self.edits.has_proof_of_work {
+        if !self.rules.has_proof_of_work {
             // There is nothing to borrow.
             return self.check(&Fault::DoubleSpend { attacker, attempt });
         }
@@ -160,7 +160,7 @@ impl FaultScheduler {
     ) -> Began {
         self.actions.push(Action::DoubleSpend(attacker, attempt));
 
-        let can_begin = self.is_running(attacker) && !self.edits.adversaries.contains(&attacker);
+        let can_begin = self.is_running(attacker) && !self.rules.adversaries.contains(&attacker);
         if !can_begin || self.in_force.double_spend(attacker).is_some() {
             return Began::Nothing;
         }

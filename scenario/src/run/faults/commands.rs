@@ -59,7 +59,7 @@ impl FaultScheduler {
 
         if let Fault::Connect { from, to } | Fault::Unlink { from, to } = kind {
             let exists = matches!(kind, Fault::Connect { .. });
-            if exists != self.linked.contains(&(from, to)) {
+            if exists != self.links.is_linked(from, to) {
                 self.add_change(at, Effect::Link { from, to, exists }, kind.named(&self.names));
             }
         }

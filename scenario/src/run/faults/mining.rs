@@ -49,7 +49,7 @@ impl FaultScheduler {
 
         if settings.is_empty() {
             let reason = match is_on {
-                true if self.edits.block_time.is_zero() => {
+                true if self.rules.block_time.is_zero() => {
                     "this cluster has no miners: name a node"
                 }
                 true => "all miners are mining already",

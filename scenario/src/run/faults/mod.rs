@@ -10,6 +10,7 @@ mod commands;
 mod edits;
 mod endings;
 mod in_force;
+mod links;
 mod miners;
 mod mining;
 mod network_state;
@@ -31,8 +32,9 @@ use crate::preset::{Fault, Plan, TimedFault, TimelineEntry};
 use crate::state::RunEvent;
 use crate::state::model::{Began, Receipt};
 use crate::values::{NameTable, Selection, connects};
-use edits::Edits;
+use edits::EditRules;
 use in_force::{Effect, Entry, InForce};
+use links::LinkTable;
 use miners::Miners;
 use network_state::{NetworkState, links_with_faults, nodes_with_faults};
 pub use own::OwnFaults;
@@ -48,10 +50,8 @@ use traffic::Traffic;
 pub struct FaultScheduler {
     /// The number of nodes.
     count: u32,
-    /// Link conditions without faults, also of pairs that are not linked.
-    default_links: BTreeMap<(u32, u32), LinkConditions>,
-    /// The pairs that are or were linked, or may connect by themselves.
-    linked: BTreeSet<(u32, u32)>,
+    /// Which nodes are linked, and under what conditions, before faults are applied.
+    links: LinkTable,
     /// Those that no fault cuts, each once. Nodes come and go far more often than they change.
     uncut_links: OnceCell<Vec<(u32, u32)>>,
     /// Whether links or their conditions have changed, until the caller takes it.
@@ -70,7 +70,9 @@ pub struct FaultScheduler {
     /// The state that the backend has after all actions so far.
     applied: NetworkState,
     traffic: Traffic,
-    edits: Edits,
+    rules: EditRules,
+    /// Nodes that were removed at some time. Any of them that should run has been added again.
+    removed_nodes: BTreeSet<u32>,
     manual: Vec<TimelineEntry>,
     /// The faults of the timeline that the user has undone, with the duration that they had.
     undone: Vec<TimelineEntry>,
@@ -103,13 +105,7 @@ impl FaultScheduler {
         timeline.shared_sort_by_key(|entry| entry.at);
         Self {
             count: plan.count,
-            default_links: plan
-                .links
-                .iter()
-                .chain(&plan.others)
-                .map(|(pair, conditions)| (*pair, *conditions))
-                .collect(),
-            linked: plan.links.keys().copied().collect(),
+            links: LinkTable::new(plan),
             uncut_links: OnceCell::new(),
             has_changed_links: false,
             partitions_leak: plan.seeks_peers && plan.count > MAX_MESHED,
@@ -124,7 +120,8 @@ impl FaultScheduler {
                 nodes: nodes_with_faults(plan.count, &BTreeSet::new(), &InForce::default()),
             },
             traffic: Traffic::new(plan),
-            edits: Edits::new(plan),
+            rules: EditRules::new(plan),
+            removed_nodes: BTreeSet::new(),
             manual: Vec::new(),
             undone: Vec::new(),
             omitted: BTreeSet::new(),
@@ -159,10 +156,7 @@ impl FaultScheduler {
     /// Adds nodes up to this number, which should run.
     fn grow(&mut self, count: u32) {
         for new in self.count..count {
-            for other in 0..new {
-                self.default_links.insert((new, other), self.edits.added_links);
-                self.default_links.insert((other, new), self.edits.added_links);
-            }
+            self.links.add_node(new);
             self.should_run.insert(new);
         }
         self.count = self.count.max(count);
@@ -171,16 +165,7 @@ impl FaultScheduler {
     /// Records that two nodes are connected, so that faults apply to their link. Returns whether it
     /// is new.
     pub fn add_link(&mut self, a: u32, b: u32) -> bool {
-        if self.edits.removed_links.contains(&(a, b)) {
-            return false;
-        }
-        let mut add = |pair| {
-            // In a large network, pairs without a link have no conditions yet.
-            let conditions = self.default_links.entry(pair).or_default();
-            self.applied.links.entry(pair).or_insert(*conditions);
-            self.linked.insert(pair)
-        };
-        let is_new = add((a, b)) | add((b, a));
+        let is_new = self.links.record_connection(a, b, &mut self.applied.links);
         if is_new {
             self.note_changed_links();
         }
@@ -188,7 +173,8 @@ impl FaultScheduler {
     }
 
     fn note_changed_links(&mut self) {
-        (self.uncut_links, self.has_changed_links) = (OnceCell::new(), true);
+        self.uncut_links = OnceCell::new();
+        self.has_changed_links = true;
     }
 
     /// When [`FaultScheduler::advance`] has to be called next.
@@ -352,7 +338,7 @@ impl FaultScheduler {
         }
         match fault {
             Fault::Link { from, to, one_way, .. }
-                if !self.linked.iter().any(|pair| connects(from, to, *one_way, *pair)) =>
+                if !self.links.linked().iter().any(|pair| connects(from, to, *one_way, *pair)) =>
             {
                 let (from, to) = (from.named(&self.names), to.named(&self.names));
                 Err(format!("no link goes from {from} to {to}: choose two nodes that are linked"))
@@ -500,24 +486,41 @@ impl FaultScheduler {
     fn update_network(&mut self, changes_links: bool) {
         let nodes = nodes_with_faults(self.count, &self.should_run, &self.in_force);
         // In a large network, the links take most of the time.
-        let mut links = changes_links
-            .then(|| links_with_faults(self.count, self.default_links.clone(), &self.in_force));
-        if let Some(links) = &mut links {
-            self.edits
-                .removed_links
-                .iter()
-                .for_each(|pair| links.entry(*pair).or_default().cut = true);
+        let links = changes_links.then(|| self.required_links());
+        if changes_links {
             self.note_changed_links();
         }
+
         let first = self.actions.len();
         self.applied.change_to(nodes, links, &mut self.actions);
-        let started = |action: &Action| {
-            if let Action::Control(node, NodeAction::Start) = action { Some(*node) } else { None }
-        };
-        let started: Vec<u32> = self.actions[first..].iter().filter_map(started).collect();
+
+        // A node starts with the configuration of the plan, so it must be told what has changed.
+        let started: Vec<u32> = self.actions[first..].iter().filter_map(started_node).collect();
         for node in started {
-            self.actions.extend(self.edits.after_start(node));
-            self.actions.extend(self.changed_hash_rate(node).map(|rate| mining::mine(node, rate)));
+            for (from, to) in self.links.added_dials_of(node) {
+                self.actions.push(Action::Connect(from, to));
+            }
+            if let Some(rate) = self.changed_hash_rate(node) {
+                self.actions.push(mining::mine(node, rate));
+            }
         }
+    }
+
+    /// Returns the conditions of every link under the active faults, with removed links cut.
+    fn required_links(&self) -> BTreeMap<(u32, u32), LinkConditions> {
+        let base = self.links.base_conditions().clone();
+        let mut links = links_with_faults(self.count, base, &self.in_force);
+        for pair in self.links.removed() {
+            links.entry(*pair).or_default().cut = true;
+        }
+        links
+    }
+}
+
+/// Returns the node that an action starts, or `None` if it does something else.
+fn started_node(action: &Action) -> Option<u32> {
+    match action {
+        Action::Control(node, NodeAction::Start) => Some(*node),
+        _ => None,
     }
 }

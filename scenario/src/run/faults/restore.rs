@@ -12,7 +12,7 @@ impl FaultScheduler {
         let node = |index: u32| {
             let state = if self.should_run.contains(&index) {
                 Membership::Runs
-            } else if self.edits.removed_nodes.contains(&index) {
+            } else if self.removed_nodes.contains(&index) {
                 Membership::Removed
             } else {
                 Membership::Waits
@@ -23,16 +23,11 @@ impl FaultScheduler {
                 hash_rate: self.miners.lasting_rate(index, &self.in_force),
             }
         };
+        let removed = self.links.removed().iter().copied();
         SavedNetwork {
             nodes: (0..self.count).map(node).collect(),
-            added_links: self.edits.links.clone(),
-            removed_links: self
-                .edits
-                .removed_links
-                .iter()
-                .copied()
-                .filter(|(from, to)| from < to)
-                .collect(),
+            added_links: self.links.added_dials().clone(),
+            removed_links: removed.filter(|(from, to)| from < to).collect(),
         }
     }
 
@@ -52,7 +47,7 @@ impl FaultScheduler {
                 Membership::Runs => _ = self.should_run.insert(index),
                 Membership::Waits => {}
                 Membership::Removed => {
-                    self.edits.removed_nodes.insert(index);
+                    self.removed_nodes.insert(index);
                     self.actions.push(Action::Removed(index));
                 }
             }
@@ -62,11 +57,11 @@ impl FaultScheduler {
         }
 
         for &(from, to) in &network.added_links {
-            self.open_link(from, to);
-            self.edits.links.insert((from, to));
+            self.links.open(from, to);
+            self.links.add_dial(from, to);
         }
         for &(from, to) in &network.removed_links {
-            self.remove_link(from, to);
+            self.links.remove(from, to);
         }
     }
 
@@ -143,8 +138,8 @@ mod tests {
         let (saved, remark) = preset_with_faults(&preset, resumed.manual_faults());
         let repeated = started(&Preset::parse("saved", &saved).unwrap(), None);
         assert_eq!(
-            (remark.as_str(), &repeated.linked, &repeated.should_run),
-            ("", &first.linked, &first.should_run)
+            (remark.as_str(), repeated.links.linked(), &repeated.should_run),
+            ("", first.links.linked(), &first.should_run)
         );
     }
 }

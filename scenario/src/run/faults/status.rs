@@ -60,7 +60,7 @@ impl FaultScheduler {
     }
 
     pub(in crate::run) const fn mines_on_request(&self) -> bool {
-        self.edits.mines_on_request
+        self.rules.mines_on_request
     }
 
     /// Why a killed node is down.
@@ -135,7 +135,7 @@ impl FaultScheduler {
     /// The conditions of links that exist. The scheduler also sets them for other pairs, whose
     /// nodes may connect later.
     fn existing_links(&self) -> impl Iterator<Item = (&(u32, u32), &LinkConditions)> {
-        self.linked.iter().filter_map(|pair| Some((pair, self.applied.links.get(pair)?)))
+        self.links.linked().iter().filter_map(|pair| Some((pair, self.applied.links.get(pair)?)))
     }
 
     /// The pairs of linked nodes of which at least one direction is cut.

@@ -88,9 +88,10 @@ impl FaultScheduler {
 /// Everything that a command can change.
 fn state(scheduler: &FaultScheduler) -> String {
     let FaultScheduler {
-        in_force, applied, linked, manual, history, omitted, actions, orders, ..
+        in_force, applied, links, manual, history, omitted, actions, orders, ..
     } = scheduler;
-    let network = (in_force.iter(), applied, linked, scheduler.network(), scheduler.next_due());
+    let network =
+        (in_force.iter(), applied, links.linked(), scheduler.network(), scheduler.next_due());
     let records = (manual.len(), history.len(), omitted, actions, orders);
     format!("{network:?} {records:?}")
 }
