@@ -43,150 +43,170 @@ pub fn format_build(version: &str, commit: Option<&str>) -> String {
 }
 
 impl Report<'_> {
-    /// The expectations and the main figures, in several lines.
+    /// Returns the plain-text report: the expectations and the main figures, one to a line.
     pub fn text(&self) -> String {
-        let scope = Scope::new(self.facts);
-        let mut text = String::new();
-        // Writing to a string cannot fail.
-        for line in &self.outcome.lines {
-            let _ = writeln!(text, "{}", format_expectation(line));
-        }
+        let mut lines = Vec::new();
+        self.add_verdict_lines(&mut lines);
+        self.add_duration_lines(&mut lines);
+        self.add_block_lines(&mut lines);
+        self.add_payment_lines(&mut lines);
+        self.add_traversal_line(&mut lines);
+        self.add_traffic_lines(&mut lines);
+        self.add_link_lines(&mut lines);
+        self.add_reproduction_lines(&mut lines);
+        lines.join("\n")
+    }
+
+    fn add_verdict_lines(&self, lines: &mut Vec<String>) {
+        lines.extend(self.outcome.lines.iter().map(format_expectation));
         for expectation in &self.preset.skipped_expectations {
-            let _ = writeln!(text, "skipped: {expectation}");
+            lines.push(format!("skipped: {expectation}"));
         }
         if self.has_checked_nothing() {
-            let _ = writeln!(text, "WARNING: {NOTHING_CHECKED}");
+            lines.push(format!("WARNING: {NOTHING_CHECKED}"));
         }
-        // There is no line for them then.
+
+        // Without any expectation, no other line says that blocks were compared.
         if let Some(compared) = self.facts.verdicts.compared_blocks()
             && self.outcome.lines.is_empty()
         {
-            let _ = writeln!(text, "{compared}");
+            lines.push(compared);
         }
-        let Traffic { messages, bytes, duplicates, deliveries } = self.facts.traffic;
+    }
+
+    fn add_duration_lines(&self, lines: &mut Vec<String>) {
         let nodes = match self.facts.node_count() {
             1 => "one node".to_owned(),
             count => format!("{count} nodes"),
         };
-        let end = match self.outcome.has_verdict {
-            _ if self.facts.verdicts.failures().next().is_some() => ", until its protocol failed",
-            false => ", until it was stopped",
-            true => "",
+        let ending = if self.facts.verdicts.failures().next().is_some() {
+            ", until its protocol failed"
+        } else if self.outcome.has_verdict {
+            ""
+        } else {
+            ", until it was stopped"
         };
-        let _ = writeln!(
-            text,
-            "{} with {nodes} ran for {}{end}",
-            self.preset.title,
-            format_duration(self.outcome.elapsed)
-        );
+        let elapsed = format_duration(self.outcome.elapsed);
+        lines.push(format!("{} with {nodes} ran for {elapsed}{ending}", self.preset.title));
+
         if let Some(from) = self.preset.measure_from {
-            let reached =
-                if from < self.outcome.elapsed { "" } else { ", which this run did not reach" };
-            let _ = writeln!(text, "measured from {} on{reached}", format_duration(from));
+            let is_reached = from < self.outcome.elapsed;
+            let remark = if is_reached { "" } else { ", which this run did not reach" };
+            lines.push(format!("measured from {} on{remark}", format_duration(from)));
         }
+    }
+
+    fn add_block_lines(&self, lines: &mut Vec<String>) {
         if !self.is_chainless() {
-            let _ = writeln!(text, "blocks: {}", format_items(&self.facts.blocks));
+            lines.push(format!("blocks: {}", format_items(&self.facts.blocks)));
         }
-        if let Some(rate) = scope.real(Measure::StaleRate) {
-            let _ = writeln!(
-                text,
-                "stale blocks, which are not on the main chain: {:.1}%",
-                rate * 100.0
-            );
+        if let Some(rate) = Scope::new(self.facts).real(Measure::StaleRate) {
+            let percent = rate * 100.0;
+            lines.push(format!("stale blocks, which are not on the main chain: {percent:.1}%"));
         }
-        for (name, arrivals) in
-            arrival_times(self.plan, self.facts).filter(|(_, arrivals)| arrivals.count > 0)
-        {
-            let _ = writeln!(text, "{}", format_arrivals(name, arrivals));
+        for (name, arrivals) in arrival_times(self.plan, self.facts) {
+            if arrivals.count > 0 {
+                lines.push(format_arrivals(name, arrivals));
+            }
         }
+    }
+
+    fn add_payment_lines(&self, lines: &mut Vec<String>) {
         let (submitted, _) = self.facts.measured_transfers();
         if !self.is_chainless() || submitted > 0 {
-            let _ = writeln!(
-                text,
-                "transactions: {}",
-                format_transactions(submitted, &self.facts.transactions)
-            );
+            let transactions = format_transactions(submitted, &self.facts.transactions);
+            lines.push(format!("transactions: {transactions}"));
         }
-        for (band, FeeBand { fees, waits, waiting }) in
-            self.facts.fee_waits.bands.iter().enumerate()
-        {
-            let (lowest, highest) = (format::coins(fees.0), format::coins(fees.1));
-            let median = self
-                .facts
-                .fee_waits
-                .median(band)
-                .map(|time| format!(", median wait {}", format::millis(time)));
-            let counts = format!("{} confirmed, {waiting} still wait", waits.count);
-            let _ = writeln!(
-                text,
-                "fees of {lowest} to {highest}: {counts}{}",
-                median.unwrap_or_default()
-            );
+
+        let fee_waits = &self.facts.fee_waits;
+        for (index, band) in fee_waits.bands.iter().enumerate() {
+            lines.push(format_fee_band(band, fee_waits.median(index)));
         }
-        if let DoubleSpends { attempts: attempts @ 1.., successes, .. } = self.facts.double_spends {
-            let _ = writeln!(
-                text,
-                "double spends: {successes} of {} succeeded",
-                format::plural(attempts, "attempt", "attempts")
-            );
+
+        let DoubleSpends { attempts, successes, .. } = self.facts.double_spends;
+        if attempts > 0 {
+            let attempts = format::plural(attempts, "attempt", "attempts");
+            lines.push(format!("double spends: {successes} of {attempts} succeeded"));
         }
-        if let Some(traversal) = &self.facts.traversal {
-            let reachable = scope.real(Measure::Reachable).unwrap_or_default() * 100.0;
-            let (successes, attempts) =
-                (traversal.successes, format::plural(traversal.attempts, "attempt", "attempts"));
-            let _ = writeln!(
-                text,
-                "routers: {reachable:.0}% of the nodes are reachable; hole punching: {successes} \
-                 of {attempts} succeeded"
-            );
-        }
+    }
+
+    fn add_traversal_line(&self, lines: &mut Vec<String>) {
+        let Some(traversal) = &self.facts.traversal else { return };
+
+        let reachable = Scope::new(self.facts).real(Measure::Reachable).unwrap_or_default() * 100.0;
+        let successes = traversal.successes;
+        let attempts = format::plural(traversal.attempts, "attempt", "attempts");
+        lines.push(format!(
+            "routers: {reachable:.0}% of the nodes are reachable; hole punching: {successes} of \
+             {attempts} succeeded"
+        ));
+    }
+
+    fn add_traffic_lines(&self, lines: &mut Vec<String>) {
         if self.facts.published.created > 0 {
-            let _ = writeln!(text, "published messages: {}", format_items(&self.facts.published));
+            lines.push(format!("published messages: {}", format_items(&self.facts.published)));
         }
         if let Some(protocol) = ProtocolFigures::of(self.facts) {
-            let _ = writeln!(text, "protocol: {}", format_protocol(&protocol));
+            lines.push(format!("protocol: {}", format_protocol(&protocol)));
         }
-        for value in protocol_values(self.facts) {
-            let _ = writeln!(text, "{value}");
-        }
+        lines.extend(protocol_values(self.facts));
         for limit in load_limits(self.preset, self.facts) {
-            let _ = writeln!(text, "load not reached: {limit}");
+            lines.push(format!("load not reached: {limit}"));
         }
-        let _ = writeln!(
-            text,
+
+        let Traffic { messages, bytes, duplicates, deliveries } = self.facts.traffic;
+        lines.push(format!(
             "sent: {messages} messages, {bytes} bytes; {duplicates} duplicates, {deliveries} \
              deliveries"
-        );
+        ));
+    }
+
+    /// Lists the links whose measured round-trip time differs from the configured one.
+    fn add_link_lines(&self, lines: &mut Vec<String>) {
         let mut links = self.facts.round_trips();
-        links.retain(|(from, to), measured| {
-            let (configured, mean) =
-                (configured_round_trip(self.plan, *from, *to), measured.mean());
-            let tolerance = configured.latency / 10 + LINK_TOLERANCE;
-            from < to
-                && (mean + tolerance < configured.latency
-                    || mean > configured.latency + configured.jitter + tolerance)
+        links.retain(|&(from, to), measured| {
+            from < to && self.differs_from_plan(from, to, measured.mean())
         });
-        for ((from, to), measured) in links.iter().take(MAX_TEXT_LINKS) {
+
+        for (&(from, to), measured) in links.iter().take(MAX_TEXT_LINKS) {
             let measured = format::measured(measured.mean());
-            let configured = format::measured(configured_round_trip(self.plan, *from, *to).latency);
-            let [from, to] = [from, to].map(|node| self.facts.network.names.of(*node));
-            let _ = writeln!(
-                text,
+            let configured = format::measured(configured_round_trip(self.plan, from, to).latency);
+            let from = self.facts.network.names.of(from);
+            let to = self.facts.network.names.of(to);
+            lines.push(format!(
                 "{from} - {to}: round trip {measured} measured, {configured} configured"
-            );
+            ));
         }
-        if let more @ 1.. = links.len().saturating_sub(MAX_TEXT_LINKS) {
-            let _ = writeln!(text, "and {more} more links that differ, which a report lists");
+
+        let omitted = links.len().saturating_sub(MAX_TEXT_LINKS);
+        if omitted > 0 {
+            lines.push(format!("and {omitted} more links that differ, which a report lists"));
         }
-        if let drawn @ [_, ..] = self.preset.draws.drawn() {
-            let _ = writeln!(text, "drawn: {}", drawn.join(", "));
+    }
+
+    /// Returns whether a link's mean round-trip time is outside the range that its configured
+    /// latency and jitter explain.
+    fn differs_from_plan(&self, from: u32, to: u32, mean: Duration) -> bool {
+        let configured = configured_round_trip(self.plan, from, to);
+        let tolerance = configured.latency / 10 + LINK_TOLERANCE;
+        mean + tolerance < configured.latency
+            || mean > configured.latency + configured.jitter + tolerance
+    }
+
+    /// Lists what it takes to reproduce the run: the random values, the build, the seed and the
+    /// engine, with the trace hash to compare.
+    fn add_reproduction_lines(&self, lines: &mut Vec<String>) {
+        let drawn = self.preset.draws.drawn();
+        if !drawn.is_empty() {
+            lines.push(format!("drawn: {}", drawn.join(", ")));
         }
-        let _ = writeln!(text, "{}", format_build(env!("CARGO_PKG_VERSION"), COMMIT));
-        let _ = write!(text, "seed {}, {}", self.preset.seed, self.preset.engine.into_str());
-        if let Some(hash) = self.outcome.trace_hash {
-            let _ = write!(text, ", trace {hash}");
-        }
-        text
+        lines.push(format_build(env!("CARGO_PKG_VERSION"), COMMIT));
+
+        let trace = match self.outcome.trace_hash {
+            Some(hash) => format!(", trace {hash}"),
+            None => String::new(),
+        };
+        lines.push(format!("seed {}, {}{trace}", self.preset.seed, self.preset.engine.into_str()));
     }
 
     /// The verdict in one line: `seed 3: met, 4 of 5 expectations met, 1 not decided; all 16 nodes
@@ -262,6 +282,18 @@ fn format_protocol(figures: &ProtocolFigures) -> String {
         None => "coverage and duplicates unknown".to_owned(),
     };
     format!("{} messages, {} bytes; {spread}", figures.messages, figures.bytes)
+}
+
+/// Formats the payments in one range of fees: how many were confirmed, and how long that took.
+fn format_fee_band(band: &FeeBand, median_wait: Option<Duration>) -> String {
+    let lowest = format::coins(band.fees.0);
+    let highest = format::coins(band.fees.1);
+    let counts = format!("{} confirmed, {} still wait", band.waits.count, band.waiting);
+    let median = match median_wait {
+        Some(time) => format!(", median wait {}", format::millis(time)),
+        None => String::new(),
+    };
+    format!("fees of {lowest} to {highest}: {counts}{median}")
 }
 
 fn format_items(items: &Propagation) -> String {
