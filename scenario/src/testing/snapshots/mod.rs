@@ -10,7 +10,6 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-// Tests and examples include this file from other folders.
 mod chain;
 
 use chain::BRANCH;
@@ -55,6 +54,12 @@ fn hash(seed: u64) -> BlockId {
 const DOWN: u32 = 2;
 const SYNCING: u32 = 3;
 const LAGGING: u32 = 6;
+const BANNING: u32 = 3;
+
+const BUSY_LINK: (u32, u32) = (3, 4);
+const CUT_LINK: (u32, u32) = (4, 5);
+const LOSSY_LINK: (u32, u32) = (5, 6);
+const NARROW_LINK: (u32, u32) = (6, 7);
 
 fn traffic(seed: u64, tick: u64, scale: u64) -> Vec<TrafficSample> {
     (tick.saturating_sub(119)..=tick)
@@ -149,144 +154,13 @@ pub fn snapshot(tick: u64) -> Snapshot {
     cluster(8, tick)
 }
 
-/// A ring of any size. From eight nodes on, some have problems.
+/// Returns a sample snapshot of a ring of `count` nodes after `tick` seconds. From eight nodes on,
+/// some have problems.
 pub fn cluster(count: u32, tick: u64) -> Snapshot {
-    let has_problems = count >= 8;
-    let best = 11_967 + tick / 5;
-    let heights = |index: u32| match index {
-        DOWN if has_problems => best - 40,
-        SYNCING if has_problems => best - 7,
-        LAGGING if has_problems => best - 2,
-        _ => best,
-    };
-    let nodes: Vec<Node> = (0..count)
-        .map(|index| {
-            let state = match index {
-                DOWN if has_problems => NodeState::Down,
-                SYNCING if has_problems => NodeState::Syncing,
-                LAGGING if has_problems => NodeState::Lagging,
-                _ => NodeState::Ok,
-            };
-            let height = heights(index);
-            let seed = u64::from(index);
-            let runs = state != NodeState::Down;
-            let peers = (0..count)
-                .filter(|other| {
-                    runs && *other != index
-                        && linked(index, *other, count)
-                        && !(has_problems && *other == DOWN)
-                })
-                .map(|other| peer(index, other, tick, heights(other)))
-                .collect();
-            Node {
-                index,
-                name: format!("n{index}"),
-                id: id(seed),
-                address: format!("127.0.0.1:{}", 8080 + index),
-                state,
-                state_since: seconds(if runs {
-                    tick.saturating_sub(20)
-                } else {
-                    tick.saturating_sub(12)
-                }),
-                reason: (!runs).then(|| "killed manually".into()),
-                height,
-                tip: id(height),
-                lag: best - height,
-                tip_since: seconds(tick - tick % 5),
-                sync: Sync {
-                    phase: if state == NodeState::Syncing {
-                        SyncPhase::Blocks
-                    } else {
-                        SyncPhase::Synced
-                    },
-                    since: seconds(tick.saturating_sub(20)),
-                    target: best,
-                    headers: best,
-                    downloaded: height - 8_000,
-                    validated: height - 8_004,
-                    blocks_per_second: if state == NodeState::Syncing { 0.8 } else { 0.2 },
-                    eta: (state == NodeState::Syncing).then(|| seconds(9)),
-                    from: (state == NodeState::Syncing).then(|| "n4".into()),
-                    ..Sync::default()
-                },
-                peer_bandwidth: Some(1 << 20),
-                mempool: (120 + wave(seed, tick), 48_000 + wave(seed, tick) * 300),
-                balance: 125_050 + seed * 1_000,
-                mining: (index % 2 == 0)
-                    .then_some(Mining { tries_per_second: 1_000, difficulty: 20_000 }),
-                blocks_mined: tick / 40 + seed,
-                blocks_received: tick / 6,
-                transactions: 480_000 + tick * 20,
-                reorgs: (seed % 3, seed % 3),
-                peers,
-                max_peers: 8,
-                bans: if index == 3 && has_problems {
-                    vec![Ban {
-                        name: "4be19c02".into(),
-                        id: id(99),
-                        reason: "reputation -52: malformed frame".into(),
-                        until: seconds(tick + 588),
-                        is_by_user: false,
-                    }]
-                } else {
-                    Vec::new()
-                },
-                traffic: if runs { traffic(seed, tick, 40) } else { Vec::new() },
-                blocks: (0..32)
-                    .map(|back| {
-                        let at = height - back;
-                        let miner = at * 7 % u64::from(count);
-                        BlockLine {
-                            stream: 0,
-                            age: Duration::ZERO,
-                            height: at,
-                            difficulty: 4_000 + at % 7 * 130,
-                            id: short_id(&id(at)),
-                            miner: format!("n{miner}"),
-                            miner_id: rumormill_node::chain::NodeId::default(),
-                            transactions: (at % 90) as u32,
-                            size: 800 + at % 90 * 220,
-                            at: seconds((tick - tick % 5).saturating_sub(back * 5)),
-                            from: (miner != seed)
-                                .then(|| format!("n{}", (seed + 1) % u64::from(count))),
-                            accepted: 0,
-                            hash: hash(at),
-                        }
-                    })
-                    .collect(),
-                known_addresses: count + 6,
-                tried_addresses: count,
-                connectivity: vec![
-                    ("bootstrap dials".into(), 2),
-                    ("exchange addresses".into(), tick / 2),
-                    ("lookups".into(), tick / 9),
-                    ("links recovered".into(), seed % 3),
-                ],
-                ..Node::default()
-            }
-        })
-        .collect();
-    let mut links: Vec<Link> = Vec::new();
-    for from in 0..count {
-        let near = (from + 1..count).filter(|to| linked(from, *to, count));
-        for to in near.filter(|to| !has_problems || (from != DOWN && *to != DOWN)) {
-            let seed = u64::from(from * 31 + to);
-            let rate =
-                if (from, to) == (3, 4) { 980_000 } else { 20_000 + wave(seed, tick) * 2_500 };
-            links.push(Link {
-                from,
-                to: LinkEnd::Node(to),
-                rate,
-                rtt: Some(Duration::from_micros(8_000 + seed % 11 * 4_000)),
-                cut: has_problems && (from, to) == (4, 5),
-                lost: has_problems.then_some(if (from, to) == (5, 6) { 187_000 } else { 0 }),
-                configured: has_problems.then(|| configured(from, to)),
-                is_punched: false,
-            });
-        }
-    }
-    let chain = chain::blocks(&nodes, tick, best, None);
+    let ring = Ring { count, tick, best: 11_967 + tick / 5, has_problems: count >= 8 };
+    let nodes: Vec<Node> = (0..count).map(|index| ring.node(index)).collect();
+    let chain = chain::blocks(&nodes, tick, ring.best, None);
+
     let mut snapshot = Snapshot {
         generation: tick,
         title: format!("ring-{count}"),
@@ -299,8 +173,8 @@ pub fn cluster(count: u32, tick: u64) -> Snapshot {
             ..Clock::default()
         },
         nodes,
-        links,
-        relays: relays(tick, best, count),
+        links: ring.links(),
+        relays: relays(tick, ring.best, count),
         chain,
         traffic: traffic(3, tick, 220),
         totals: Totals {
@@ -311,25 +185,9 @@ pub fn cluster(count: u32, tick: u64) -> Snapshot {
             duplicates: 9_100,
             drops: 412,
         },
-        faults: if has_problems {
-            vec![
-                FaultLine {
-                    preset: r#"{ at = "2m 30s", fault = { loss = "20%", from = "n5", to = "n6", one_way = true } }"#.into(),
-                    ..fault(1, FaultKind::Loss, &[], "loss 20% n5 -> n6", 150, None)
-                },
-                FaultLine {
-                    preset: r#"{ at = "3m 22s", fault = { cut = true, from = "n4", to = "n5", for = "1m" } }"#.into(),
-                    ..fault(2, FaultKind::Cut, &[], "cut n4 | n5", 202, Some(tick + 41))
-                },
-            ]
-        } else {
-            Vec::new()
-        },
-        timeline: if has_problems { timeline(tick) } else { Vec::new() },
-        expectations: if has_problems { expectations(tick) } else { Vec::new() },
         messages: messages(tick),
         controls: Abilities {
-            faults: has_problems,
+            faults: ring.has_problems,
             peers: true,
             pause: true,
             step: true,
@@ -337,13 +195,214 @@ pub fn cluster(count: u32, tick: u64) -> Snapshot {
             ..Abilities::default()
         },
         logs: logs(tick),
-        events: if has_problems { events(tick) } else { Vec::new() },
         load: Load { cpu_percent: Some(24.0), lag: Duration::ZERO },
         ..Snapshot::default()
     };
+    if ring.has_problems {
+        snapshot.faults = active_faults(tick);
+        snapshot.timeline = timeline(tick);
+        snapshot.expectations = expectations(tick);
+        snapshot.events = events(tick);
+    }
+
     chain::add_reorgs(&mut snapshot);
     snapshot.problems = diagnose(&snapshot);
     snapshot
+}
+
+/// The parameters of a sample ring network, from which its nodes and links follow.
+struct Ring {
+    /// The number of nodes in the ring.
+    count: u32,
+    /// The seconds since the start of the sample run.
+    tick: u64,
+    /// The height of the best chain.
+    best: u64,
+    /// Whether the sample has faults, a ban, and nodes that are down, syncing or lagging.
+    has_problems: bool,
+}
+
+impl Ring {
+    fn state(&self, index: u32) -> NodeState {
+        match index {
+            DOWN if self.has_problems => NodeState::Down,
+            SYNCING if self.has_problems => NodeState::Syncing,
+            LAGGING if self.has_problems => NodeState::Lagging,
+            _ => NodeState::Ok,
+        }
+    }
+
+    fn height(&self, index: u32) -> u64 {
+        match self.state(index) {
+            NodeState::Down => self.best - 40,
+            NodeState::Syncing => self.best - 7,
+            NodeState::Lagging => self.best - 2,
+            _ => self.best,
+        }
+    }
+
+    fn is_running(&self, index: u32) -> bool {
+        self.state(index) != NodeState::Down
+    }
+
+    fn are_connected(&self, a: u32, b: u32) -> bool {
+        a != b && linked(a, b, self.count) && self.is_running(a) && self.is_running(b)
+    }
+
+    /// Returns the second of the run at which the newest block was mined.
+    fn last_block_tick(&self) -> u64 {
+        self.tick - self.tick % 5
+    }
+
+    fn node(&self, index: u32) -> Node {
+        let tick = self.tick;
+        let seed = u64::from(index);
+        let height = self.height(index);
+        let runs = self.is_running(index);
+        let seconds_in_state = if runs { 20 } else { 12 };
+        let peers = (0..self.count)
+            .filter(|other| self.are_connected(index, *other))
+            .map(|other| peer(index, other, tick, self.height(other)))
+            .collect();
+
+        Node {
+            index,
+            name: format!("n{index}"),
+            id: id(seed),
+            address: format!("127.0.0.1:{}", 8080 + index),
+            state: self.state(index),
+            state_since: seconds(tick.saturating_sub(seconds_in_state)),
+            reason: (!runs).then(|| "killed manually".into()),
+            height,
+            tip: id(height),
+            lag: self.best - height,
+            tip_since: seconds(self.last_block_tick()),
+            sync: self.sync(index),
+            peer_bandwidth: Some(1 << 20),
+            mempool: (120 + wave(seed, tick), 48_000 + wave(seed, tick) * 300),
+            balance: 125_050 + seed * 1_000,
+            mining: index
+                .is_multiple_of(2)
+                .then_some(Mining { tries_per_second: 1_000, difficulty: 20_000 }),
+            blocks_mined: tick / 40 + seed,
+            blocks_received: tick / 6,
+            transactions: 480_000 + tick * 20,
+            reorgs: (seed % 3, seed % 3),
+            peers,
+            max_peers: 8,
+            bans: self.bans(index),
+            traffic: if runs { traffic(seed, tick, 40) } else { Vec::new() },
+            blocks: (0..32).map(|depth| self.block_line(index, depth)).collect(),
+            known_addresses: self.count + 6,
+            tried_addresses: self.count,
+            connectivity: vec![
+                ("bootstrap dials".into(), 2),
+                ("exchange addresses".into(), tick / 2),
+                ("lookups".into(), tick / 9),
+                ("links recovered".into(), seed % 3),
+            ],
+            ..Node::default()
+        }
+    }
+
+    fn sync(&self, index: u32) -> Sync {
+        let height = self.height(index);
+        let is_syncing = self.state(index) == NodeState::Syncing;
+        Sync {
+            phase: if is_syncing { SyncPhase::Blocks } else { SyncPhase::Synced },
+            since: seconds(self.tick.saturating_sub(20)),
+            target: self.best,
+            headers: self.best,
+            downloaded: height - 8_000,
+            validated: height - 8_004,
+            blocks_per_second: if is_syncing { 0.8 } else { 0.2 },
+            eta: is_syncing.then(|| seconds(9)),
+            from: is_syncing.then(|| "n4".into()),
+            ..Sync::default()
+        }
+    }
+
+    fn bans(&self, index: u32) -> Vec<Ban> {
+        if index != BANNING || !self.has_problems {
+            return Vec::new();
+        }
+        vec![Ban {
+            name: "4be19c02".into(),
+            id: id(99),
+            reason: "reputation -52: malformed frame".into(),
+            until: seconds(self.tick + 588),
+            is_by_user: false,
+        }]
+    }
+
+    /// Returns the block that lies `depth` blocks below the tip of a node.
+    fn block_line(&self, index: u32, depth: u64) -> BlockLine {
+        let node = u64::from(index);
+        let count = u64::from(self.count);
+        let height = self.height(index) - depth;
+        let miner = height * 7 % count;
+        BlockLine {
+            stream: 0,
+            age: Duration::ZERO,
+            height,
+            difficulty: 4_000 + height % 7 * 130,
+            id: short_id(&id(height)),
+            miner: format!("n{miner}"),
+            miner_id: rumormill_node::chain::NodeId::default(),
+            transactions: (height % 90) as u32,
+            size: 800 + height % 90 * 220,
+            at: seconds(self.last_block_tick().saturating_sub(depth * 5)),
+            from: (miner != node).then(|| format!("n{}", (node + 1) % count)),
+            accepted: 0,
+            hash: hash(height),
+        }
+    }
+
+    fn links(&self) -> Vec<Link> {
+        let mut links = Vec::new();
+        for from in 0..self.count {
+            for to in from + 1..self.count {
+                if self.are_connected(from, to) {
+                    links.push(self.link(from, to));
+                }
+            }
+        }
+        links
+    }
+
+    fn link(&self, from: u32, to: u32) -> Link {
+        let seed = u64::from(from * 31 + to);
+        let is_busy = (from, to) == BUSY_LINK;
+        let is_lossy = (from, to) == LOSSY_LINK;
+        Link {
+            from,
+            to: LinkEnd::Node(to),
+            rate: if is_busy { 980_000 } else { 20_000 + wave(seed, self.tick) * 2_500 },
+            rtt: Some(Duration::from_micros(8_000 + seed % 11 * 4_000)),
+            cut: self.has_problems && (from, to) == CUT_LINK,
+            lost: self.has_problems.then_some(if is_lossy { 187_000 } else { 0 }),
+            configured: self.has_problems.then(|| configured(from, to)),
+            is_punched: false,
+        }
+    }
+}
+
+fn active_faults(tick: u64) -> Vec<FaultLine> {
+    let loss = concat!(
+        r#"{ at = "2m 30s", "#,
+        r#"fault = { loss = "20%", from = "n5", to = "n6", one_way = true } }"#,
+    );
+    let cut = r#"{ at = "3m 22s", fault = { cut = true, from = "n4", to = "n5", for = "1m" } }"#;
+    vec![
+        FaultLine {
+            preset: loss.into(),
+            ..fault(1, FaultKind::Loss, &[], "loss 20% n5 -> n6", 150, None)
+        },
+        FaultLine {
+            preset: cut.into(),
+            ..fault(2, FaultKind::Cut, &[], "cut n4 | n5", 202, Some(tick + 41))
+        },
+    ]
 }
 
 /// Eight nodes of which two have been on a branch of their own for five blocks.
@@ -502,12 +561,12 @@ pub fn replay(tick: u64) -> Snapshot {
 fn configured(from: u32, to: u32) -> (LinkConditions, LinkConditions) {
     let plain = LinkConditions { latency: Duration::from_millis(4), ..LinkConditions::default() };
     match (from, to) {
-        (5, 6) => (LinkConditions { loss: 200_000, ..plain }, plain),
-        (6, 7) => (
+        LOSSY_LINK => (LinkConditions { loss: 200_000, ..plain }, plain),
+        NARROW_LINK => (
             LinkConditions { bandwidth: Some(50_000), ..plain },
             LinkConditions { bandwidth: Some(50_000), ..plain },
         ),
-        (4, 5) => (LinkConditions { cut: true, ..plain }, LinkConditions { cut: true, ..plain }),
+        CUT_LINK => (LinkConditions { cut: true, ..plain }, LinkConditions { cut: true, ..plain }),
         _ => (plain, plain),
     }
 }
