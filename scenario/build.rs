@@ -4,10 +4,10 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::{env, fs};
 
-/// Sets the commit of a build that has no other way to know it. If it is empty, the commit is
-/// unknown.
+/// The environment variable that names the commit for a build that has no other way to know it. If
+/// it is empty, the commit is unknown.
 const COMMIT_VARIABLE: &str = "RUMORMILL_COMMIT";
-/// Digits of an abbreviated commit.
+/// The number of hex digits in an abbreviated commit id.
 const DIGITS: usize = 8;
 
 fn main() {
@@ -18,6 +18,8 @@ fn main() {
     println!("cargo::rustc-env=COMMIT={}", commit(&package).unwrap_or_default());
 }
 
+/// Returns the folder of the built-in presets, as a suffix for the package's path.
+///
 /// The presets are in `presets` at the top of the repository. A package cannot contain files from
 /// outside its folder, so `cargo package` copies them through the link `scenario/presets`. A
 /// checkout does not need that link: without support for symbolic links, it is a text file.
@@ -46,14 +48,15 @@ fn commit(package: &Path) -> Option<String> {
     Some(commit.chars().take(DIGITS).collect())
 }
 
-/// Reads `{"git": {"sha1": "…"}}`, which Cargo writes when it packages a checkout.
+/// Returns the commit id from `.cargo_vcs_info.json`, where Cargo writes `{"git": {"sha1": "…"}}`
+/// when it packages a checkout.
 fn commit_of_package(package: &Path) -> Option<String> {
     let json = fs::read_to_string(package.join(".cargo_vcs_info.json")).ok()?;
     let (_, rest) = json.split_once("\"sha1\"")?;
     rest.split('"').nth(1).map(str::to_owned)
 }
 
-/// Asks git, and has Cargo run this script again when `HEAD` moves.
+/// Asks git for the id of `HEAD`, and has Cargo run this script again when `HEAD` moves.
 fn commit_of_checkout(root: &Path) -> Option<String> {
     let commit = git(root, &["rev-parse", "--verify", "HEAD"])?;
     let path_of =
@@ -78,8 +81,8 @@ fn commit_of_checkout(root: &Path) -> Option<String> {
     Some(commit)
 }
 
-/// The output of a git command. Naming the repository keeps git from finding an enclosing one,
-/// which belongs to another project.
+/// Runs a git command in `root`, and returns its output if it succeeds. Naming the repository keeps
+/// git from finding an enclosing one, which belongs to another project.
 fn git(root: &Path, arguments: &[&str]) -> Option<String> {
     let output = Command::new("git")
         .current_dir(root)

@@ -5,8 +5,8 @@ use rumormill_scenario::{BUILT_IN, Preset};
 use serde_json::json;
 use wasm_bindgen::prelude::wasm_bindgen;
 
-/// The built-in presets as JSON: name, title, description and text of each, and whether it is a
-/// demo.
+/// Returns the built-in presets as JSON: the name, title, description and text of each, and whether
+/// it is a demo.
 #[wasm_bindgen]
 pub fn presets() -> String {
     let preset = |&(name, text): &(&'static str, &'static str)| {
@@ -18,7 +18,8 @@ pub fn presets() -> String {
     BUILT_IN.iter().filter_map(preset).collect::<serde_json::Value>().to_string()
 }
 
-/// The lessons as JSON: their texts, and preset, changes and seed of the run to watch.
+/// Returns the lessons as JSON: the texts of each, and the preset, changes and seed of the run to
+/// watch.
 #[wasm_bindgen]
 pub fn lessons() -> String {
     let lesson = |(number, page)| {

@@ -16,7 +16,8 @@ use std::sync::{Arc, Mutex};
 use std::task::{Context, Poll, Waker};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 
-/// What arrived and was not read, and what was written and not sent.
+/// An in-memory stream between the WebSocket and the encryption layer, with a buffer of received
+/// bytes and one of bytes to send.
 #[derive(Clone, Default)]
 struct Pipe(Arc<Mutex<(BytesMut, BytesMut)>>);
 
@@ -64,13 +65,13 @@ enum Phase {
 pub(crate) struct Connection {
     pipe: Pipe,
     state: Phase,
-    /// The content of the last record.
+    /// The decrypted content of the last record that was received.
     plain: BytesMut,
     decoder: Decoder,
 }
 
 impl Connection {
-    /// Begins the handshake.
+    /// Creates an outbound connection, and begins its Noise handshake.
     pub(crate) fn new(keys: &KeyPair) -> Result<Self, SecureError> {
         let credentials = Credentials::new(Transport::Noise, keys)?;
         let pipe = Pipe::default();
@@ -85,7 +86,8 @@ impl Connection {
         Ok(connection)
     }
 
-    /// Returns the peer when the handshake is complete.
+    /// Advances the handshake with the bytes received so far, and returns the peer's id when it
+    /// completes.
     fn continue_handshake(&mut self) -> Result<Option<NodeId>, SecureError> {
         let Phase::Handshake(handshake) = &mut self.state else { return Ok(None) };
         let Poll::Ready(secured) = handshake.as_mut().poll(&mut Context::from_waker(Waker::noop()))
@@ -112,7 +114,8 @@ impl Connection {
         Ok(peer)
     }
 
-    /// Returns false if the next record is incomplete.
+    /// Decrypts the next received record into the plaintext buffer, or returns false if it is
+    /// incomplete.
     fn open_record(&mut self) -> Result<bool, SecureError> {
         let Phase::Open(channel) = &mut self.state else { return Ok(false) };
         let (arrived, _) = &mut *lock(&self.pipe.0);
@@ -134,7 +137,8 @@ impl Connection {
         Ok(())
     }
 
-    /// Encrypts a message after the handshake.
+    /// Encrypts a message and queues it for the WebSocket. Before the handshake is complete, the
+    /// message is dropped.
     pub(crate) fn send(&mut self, message: &Message) -> Result<(), String> {
         let Phase::Open(channel) = &mut self.state else { return Ok(()) };
         let (_, written) = &mut *lock(&self.pipe.0);
@@ -144,7 +148,7 @@ impl Connection {
             .map_err(|error| error.to_string())
     }
 
-    /// What the WebSocket has to send.
+    /// Takes the encrypted bytes that the WebSocket has to send.
     pub(crate) fn take_written(&mut self) -> Vec<u8> {
         std::mem::take(&mut lock(&self.pipe.0).1).into()
     }

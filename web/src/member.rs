@@ -27,16 +27,16 @@ use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-/// The page's node in the simulation.
+/// The index of the browser page's own node in its simulation.
 const OWN: usize = 0;
-/// How often its counters are read.
+/// How often the counters of the page's node are read.
 const COUNTERS: Duration = Duration::from_secs(1);
-/// A longer time between two turns means that the browser has suspended the page.
+/// The gap between two turns from which the browser is taken to have suspended the page.
 const SUSPENDED: Duration = Duration::from_secs(5);
-/// How long a turn may wait.
+/// How long the page may wait before it gives its node the next turn.
 const WAIT: Duration = Duration::from_millis(20);
 
-/// Messages between the two nodes of the simulation and the connection.
+/// The message queues between the simulation's gateway node and the WebSocket connection.
 #[derive(Default)]
 struct Exchange {
     received: VecDeque<Arc<Message>>,
@@ -44,7 +44,8 @@ struct Exchange {
     is_closed: bool,
 }
 
-/// Stands for the node outside.
+/// A simulated node that stands in for the remote node, and forwards messages to and from the
+/// WebSocket.
 struct Gateway {
     state: State,
     exchange: Arc<Mutex<Exchange>>,
@@ -81,13 +82,13 @@ impl NodeBehavior for Gateway {
     }
 }
 
-/// The lines for the dashboard of the class.
+/// The feed of the page's events, as lines of a recording, for the dashboard of its class.
 struct ClassFeed {
     header: Arc<RawValue>,
     start: Time,
     current: Mutex<CurrentEvents>,
-    /// Those since the dashboard subscribed; `None`: there were too many, or there is no
-    /// subscription.
+    /// The lines queued since the class's dashboard subscribed, or `None` if there were too many or
+    /// there is no subscription.
     waiting: Arc<Mutex<Option<VecDeque<Arc<RawValue>>>>>,
 }
 
@@ -122,8 +123,8 @@ impl Feed for ClassFeed {
     }
 }
 
-/// The address by which the node knows the one outside. A page cannot resolve a host name, so the
-/// loopback address stands for it.
+/// Returns the socket address by which the page's node knows the remote node. A page cannot resolve
+/// a host name, so the loopback address stands for one.
 fn known_address(address: &str) -> Option<SocketAddr> {
     let named =
         || Some(SocketAddr::from((Ipv4Addr::LOCALHOST, address.rsplit_once(':')?.1.parse().ok()?)));
@@ -134,11 +135,11 @@ pub(crate) struct Member {
     simulation: Simulation,
     keys: KeyPair,
     host: BrowserHost,
-    /// Where the node outside listens.
+    /// The address on which the remote node listens.
     address: SocketAddr,
     connection: Option<Connection>,
     exchange: Arc<Mutex<Exchange>>,
-    /// Stands for the node outside, with its id.
+    /// The index of the simulated node that stands in for the remote node, with that node's id.
     gateway: Option<(usize, NodeId)>,
     events: Arc<EventQueue>,
     lines: Arc<ClassFeed>,
@@ -148,7 +149,7 @@ pub(crate) struct Member {
 
 impl Member {
     /// Starts a node that mines, and is not connected yet. `seed` is its secret key, which the page
-    /// keeps. `address` is that of the node outside.
+    /// keeps. `address` is that of the remote node.
     pub(crate) fn start(name: &str, seed: [u8; 32], address: &str) -> Result<Self, String> {
         let address =
             known_address(address).ok_or_else(|| format!("{address:?} is no host with a port"))?;
@@ -174,7 +175,7 @@ impl Member {
             mining: Some(Mining { tries_per_second: Mining::DEFAULT_TRIES }),
             ..Config::default()
         };
-        // They are read for those who need them.
+        // The page reads the counters itself, so the node needn't report them.
         config.timing.report = (Duration::ZERO, Duration::ZERO);
         config.reports_transfers = true;
         config.reports_peer_messages = true;
@@ -219,18 +220,18 @@ impl Member {
         })
     }
 
-    /// The WebSocket is open.
+    /// Begins the encrypted handshake, once the page has opened the WebSocket.
     pub(crate) fn connect(&mut self) -> Result<(), String> {
         self.connection = Some(Connection::new(&self.keys).map_err(|error| error.to_string())?);
         Ok(())
     }
 
-    /// Whether the node uses the WebSocket.
+    /// Returns whether the node is using the WebSocket.
     pub(crate) fn is_connected(&self) -> bool {
         self.connection.is_some()
     }
 
-    /// The WebSocket has closed.
+    /// Drops the connection to the remote node, after the WebSocket has closed.
     pub(crate) fn disconnect(&mut self) {
         self.connection = None;
         if let Some((gateway, _)) = self.gateway {
@@ -238,7 +239,8 @@ impl Member {
         }
     }
 
-    /// Takes bytes from the WebSocket. After the handshake, the node connects to the one outside.
+    /// Processes bytes from the WebSocket. Once the handshake is complete, the page's node connects
+    /// to the remote one.
     pub(crate) fn receive(&mut self, bytes: &[u8]) -> Result<(), String> {
         let Some(connection) = &mut self.connection else { return Ok(()) };
         let mut messages = Vec::new();
@@ -249,7 +251,8 @@ impl Member {
         Ok(())
     }
 
-    /// Connects the node with the one outside.
+    /// Starts the simulated stand-in for the remote node `peer`, and has the page's node connect to
+    /// it.
     fn add_gateway(&mut self, peer: NodeId) -> Result<(), String> {
         self.exchange = Arc::default();
         let exchange = Arc::clone(&self.exchange);
@@ -272,11 +275,12 @@ impl Member {
         Ok(())
     }
 
-    /// Lets the time pass that has passed. Returns how long to wait.
+    /// Advances the simulation to the current real time, and sends its outgoing messages. Returns
+    /// how long to wait before the next turn.
     pub(crate) fn turn(&mut self) -> Result<Duration, String> {
         let now = system_time();
         if let Some((gateway, _)) = self.gateway {
-            // It passes on what arrived.
+            // Any input makes the gateway pass on the messages that have arrived.
             self.simulation.read(gateway, Counters::Traffic);
         }
         if now.since(self.counted) >= COUNTERS {
@@ -285,7 +289,7 @@ impl Member {
             self.simulation.read(OWN, Counters::Statistics);
         }
         let passed = now.since(self.simulation.now());
-        // A page that the browser has suspended makes up for no tries.
+        // A page that the browser has suspended doesn't catch up on the mining that it missed.
         let was_suspended = passed >= SUSPENDED;
         self.simulation.set_paused(OWN, was_suspended);
         self.simulation.run_for(passed);
@@ -300,7 +304,7 @@ impl Member {
         Ok(WAIT)
     }
 
-    /// What the WebSocket has to send.
+    /// Takes the encrypted bytes that the WebSocket has to send.
     pub(crate) fn take_written(&mut self) -> Vec<u8> {
         self.connection.as_mut().map(Connection::take_written).unwrap_or_default()
     }

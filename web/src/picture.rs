@@ -9,15 +9,16 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::style::Color;
 
-/// The first number of the palette, and of colors with red, green and blue.
+/// The number that encodes the first of the 256 palette colors for the page's canvas.
 const PALETTE: u32 = 0x100;
+/// The offset that is added to a 24-bit RGB color to encode it for the page's canvas.
 const RGB: u32 = 0x0100_0000;
 
 #[derive(Default)]
 pub(crate) struct Picture {
     pub shown: Buffer,
     next: Buffer,
-    /// The symbols of the cells that were drawn last, one a line.
+    /// The symbols of the cells that changed in the last draw, one per line.
     pub symbols: String,
 }
 
@@ -26,7 +27,7 @@ impl Picture {
         Self { shown: Buffer::empty(area), next: Buffer::empty(area), symbols: String::new() }
     }
 
-    /// Draws, and returns what has changed.
+    /// Draws a frame with `draw`, and returns the cells that have changed, as four numbers each.
     pub(crate) fn draw(&mut self, draw: impl FnOnce(Rect, &mut Buffer)) -> Vec<u32> {
         let area = self.next.area;
         self.next.reset();

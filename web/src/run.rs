@@ -11,12 +11,12 @@ use std::cell::RefCell;
 use std::rc::Rc;
 use std::time::Duration;
 
-/// What runs, and how.
+/// The preset that the page is to simulate, with its speed and the time at which to pause.
 pub(crate) struct Settings {
     preset: Preset,
-    /// `None`: that of the preset and its story.
+    /// The speed of the simulation, or `None` to let the preset and its story set it.
     speed: Option<Speed>,
-    /// When the run pauses.
+    /// The run time to which the simulation skips, and at which it then pauses.
     at: Option<Duration>,
 }
 
@@ -58,7 +58,7 @@ impl Settings {
 /// The preset that the user has saved last.
 #[derive(Default)]
 struct Saved {
-    /// Until the page offers it as a file.
+    /// The saved preset as TOML, until the page takes it to offer as a file.
     text: Option<String>,
     name: Option<String>,
 }
@@ -66,7 +66,7 @@ struct Saved {
 pub(crate) struct Run {
     pub simulation: LiveSimulation,
     saved: Rc<RefCell<Saved>>,
-    /// The slide that a link names, while the run is on its way there.
+    /// The slide that the page's URL names, while the run is on its way there.
     pub wanted_slide: Option<u32>,
 }
 
@@ -79,7 +79,7 @@ impl Run {
         run
     }
 
-    /// `tried` are the user's settings for its second run.
+    /// Starts the lesson with this number. `tried` are the user's settings for its second run.
     pub(crate) fn start_lesson(number: usize, tried: &[String]) -> Result<Self, String> {
         let lesson = lessons::numbered().nth(number).and_then(|(_, page)| Lesson::parse(page));
         let runs = lesson
@@ -107,8 +107,8 @@ impl Run {
         Self { simulation, saved, wanted_slide: None }
     }
 
-    /// Presses "next" as a presenter would, so that it also crosses the runs of a lesson, and the
-    /// slides on the way can be returned to.
+    /// Advances toward the slide that the page's URL names by pressing "next" as a presenter would,
+    /// so that it also crosses the runs of a lesson, and the slides on the way can be returned to.
     pub(crate) fn approach_wanted_slide(&mut self, latest: &Snapshot) {
         let Some(wanted) = self.wanted_slide else { return };
         if self.simulation.is_skipping() {
@@ -136,7 +136,7 @@ impl Run {
         step < steps && (self.simulation.is_lesson() || !stage.is_over())
     }
 
-    /// Whether it hurries to a moment or to a slide.
+    /// Returns whether the run is fast-forwarding to a moment or to a slide.
     pub(crate) fn is_skipping(&self) -> bool {
         self.simulation.is_skipping() || self.wanted_slide.is_some()
     }
@@ -145,7 +145,8 @@ impl Run {
         !self.simulation.manual_changes().is_empty()
     }
 
-    /// The preset that repeats this run, with its changes, its seed and the manual faults.
+    /// Returns the TOML of a preset that repeats this run, with its changes, its seed and the
+    /// manual faults.
     pub(crate) fn whole_preset(&self) -> String {
         let preset = self.simulation.preset();
         match &self.simulation.manual_changes()[..] {
@@ -162,7 +163,8 @@ impl Run {
         self.saved.borrow().name.clone()
     }
 
-    /// A lesson has no expectations, and its runs are better compared on its last slide.
+    /// Returns the run's outcome as JSON, or an empty string if there is none yet. A lesson has
+    /// none: it has no expectations, and its runs are better compared on its last slide.
     pub(crate) fn result(&self) -> String {
         let Some(outcome) = self.simulation.outcome().filter(|_| !self.simulation.is_lesson())
         else {

@@ -14,7 +14,7 @@ use serde_json::{Value, json};
 use std::sync::Arc;
 use std::time::Duration;
 
-/// The latest payments that a member sees.
+/// The number of latest payments that the page shows a class member.
 const PAYMENTS: usize = 8;
 
 pub(crate) fn to_json(
@@ -43,23 +43,23 @@ pub(crate) fn to_json(
     steps.retain(|at| end.is_none_or(|end| *at <= end));
     json!({
         "seconds": snapshot.clock.position().as_secs_f64(),
-        // Of a recording, or of a preset; a simulation goes on after it.
+        // The length of the recording or the preset. A simulation goes on after it.
         "length": length.map(|length| length.as_secs_f64()),
         "isPaused": mode != ClockMode::Live,
         "isSkipping": run.is_some_and(Run::is_skipping),
         // A multiple of real time; null is as fast as possible.
         "speed": (speed_percent != Clock::FULL_SPEED).then(|| f64::from(speed_percent) / 100.0),
         "slide": slide(app, snapshot),
-        // It has two runs, and so no single time.
+        // A lesson has two runs, and so no single time.
         "isLesson": run.is_some_and(|run| run.simulation.is_lesson()),
-        // The times of the notes: so far, or of a recording all.
+        // The times of the notes so far, or of all notes in a recording.
         "steps": steps.iter().map(Duration::as_secs_f64).collect::<Value>(),
         "hasStage": snapshot.stage.is_some(),
         "isOnStage": app.is_on_stage(),
         "hashedText": app.hashed_text(),
         "isOver": snapshot.stage.as_ref().is_some_and(|stage| stage.is_over()),
         "storySetsSpeed": snapshot.story.iter().any(|moment| moment.scene.speed.is_some()),
-        // The page shows only their buttons.
+        // The page shows buttons only for these actions.
         "actions": app.actions().collect::<Value>(),
         "hasManualFaults": run.is_some_and(Run::has_manual_faults),
         "account": is_member.then(|| account(snapshot)),
@@ -67,7 +67,8 @@ pub(crate) fn to_json(
     .to_string()
 }
 
-/// The note that is on the screen, which may be an earlier one.
+/// Describes the slide that is on the screen, as JSON for the page. It may be an earlier one than
+/// the latest.
 fn slide(app: &App, latest: &Snapshot) -> Value {
     let shown = app.shown();
     let stage = shown.stage.as_deref();
@@ -94,7 +95,8 @@ fn slide(app: &App, latest: &Snapshot) -> Value {
     })
 }
 
-/// The name that a link has for it, and the text of that link.
+/// Returns the demo or lesson that follows this one as JSON: its name in a URL, and the label of
+/// the link to it.
 fn sequel(sequel: &Sequel) -> Value {
     match sequel {
         Sequel::Demo(name) => json!({ "name": name, "label": format!("Next demo: {name}") }),
@@ -105,14 +107,16 @@ fn sequel(sequel: &Sequel) -> Value {
     }
 }
 
-/// The number by which a link names a slide. The notes that follow the end of a story have none.
+/// Returns the number by which a URL names the shown slide. The notes that follow the end of a
+/// story have none.
 fn step(shown: &Snapshot) -> Option<u32> {
     let stage = shown.stage.as_ref()?;
     let (at, _) = shown.note()?;
     stage.end.is_none_or(|end| at <= end).then_some(shown.slide)
 }
 
-/// The balance of a member, its latest payments in both directions, and the other members.
+/// Returns a class member's balance, its latest payments in both directions, and the other members,
+/// as JSON for the page.
 fn account(snapshot: &Snapshot) -> Option<Value> {
     let own = snapshot.nodes.first()?;
     let account = own.id.parse::<NodeId>().ok()?.account();
@@ -132,7 +136,8 @@ fn account(snapshot: &Snapshot) -> Option<Value> {
     }))
 }
 
-/// The command for what a member has entered in the form.
+/// Builds the command for a payment that a class member has entered in the page's form, or says
+/// what is wrong with it.
 pub(crate) fn payment(
     snapshot: &Snapshot,
     account: &str,

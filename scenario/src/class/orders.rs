@@ -1,6 +1,6 @@
 //! What the dashboard of a class asks of a member: the state that its node should be in.
 //!
-//! The dashboard repeats its orders. A member returns to its own settings when they stay away,
+//! The dashboard repeats its orders. A member returns to its own settings when they stop arriving,
 //! whatever the reason is.
 
 use rumormill_node::chain::NodeId;
@@ -10,35 +10,39 @@ use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::time::Duration;
 
-/// How often the dashboard repeats its orders.
+/// How often a class's dashboard repeats its orders to each member.
 pub const RENEWAL: Duration = Duration::from_secs(5);
-/// How long a member follows them without a repetition.
+/// How long a class member follows the dashboard's orders if they aren't repeated.
 pub const LEASE: Duration = Duration::from_secs(20);
 
-/// By default, the member is free.
+/// The state that a class's dashboard wants a member's node to be in: its neighbors, link
+/// conditions, bans and mining. The default value imposes nothing.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Orders {
-    /// The only members that it is linked with, and where they listen, if they do; `None`: it finds
-    /// its peers itself.
+    /// The only members that the node may be linked with, each with its listening address if it has
+    /// one. With `None`, the node finds its peers itself.
     pub neighbors: Option<BTreeMap<NodeId, Option<SocketAddr>>>,
-    /// Conditions of what it sends to other members.
+    /// The link conditions, such as latency and loss, that the node applies to what it sends to
+    /// each other member.
     pub links: BTreeMap<NodeId, LinkConditions>,
-    /// Members that it bans, and for how many seconds. The node remembers a ban when it restarts,
-    /// so it needs an end of its own.
+    /// The members that the node must ban, each with the ban's length in seconds. The node
+    /// remembers a ban when it restarts, so the ban needs an end of its own.
     pub banned: BTreeMap<NodeId, u64>,
-    /// The number of each of these bans. It tells a ban that was given again, with the same
-    /// duration, from the repetition of the orders. Version 0.1.0 neither sends nor reads it.
+    /// The serial number of each ordered ban, by banned member. It distinguishes a ban that was
+    /// given again, with the same duration, from a mere repetition of the orders. Version 0.1.0
+    /// neither sends nor reads it.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub ban_numbers: BTreeMap<NodeId, u64>,
     pub mining_paused: bool,
-    /// It takes blocks from members only. Otherwise the dashboard would be a shortcut between all
-    /// of them.
+    /// Whether the node takes blocks only from other members. Otherwise the dashboard's node would
+    /// be a shortcut between all of them.
     pub ignores_dashboard: bool,
 }
 
 impl Orders {
-    /// The bans that begin with these orders, or begin again, and their durations.
+    /// Returns the bans that are new or were given again since the orders `before`, with their
+    /// durations.
     pub fn new_bans(&self, before: &Self) -> impl Iterator<Item = (NodeId, Duration)> {
         let is_new = |(peer, seconds): &(&NodeId, &u64)| {
             before.banned.get(peer) != Some(seconds)
@@ -50,7 +54,7 @@ impl Orders {
             .map(|(peer, seconds)| (*peer, Duration::from_secs(*seconds)))
     }
 
-    /// What changes for the user of the member, as log lines.
+    /// Describes how these orders differ from `before`, as log lines for the member's user.
     pub fn changes(&self, before: &Self, name: impl Fn(&NodeId) -> String) -> Vec<String> {
         let mut changes = Vec::new();
         if self.neighbors.as_ref().map(|new| new.keys().collect::<Vec<_>>())
@@ -85,7 +89,7 @@ impl Orders {
     }
 }
 
-/// The bans that only the second one contains.
+/// Returns the bans that are in `now` but not in `before`.
 pub fn added<'a>(
     before: &'a BTreeMap<NodeId, u64>,
     now: &'a BTreeMap<NodeId, u64>,

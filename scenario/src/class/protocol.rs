@@ -3,28 +3,32 @@
 
 use std::time::Duration;
 
-/// The name of the protocol.
+/// The name of the custom protocol between the members of a class and its dashboard.
 pub const PROTOCOL: &str = "classroom";
-/// The dashboard asks for events.
+/// The kind of message with which a class's dashboard asks a peer for its events.
 pub const REQUEST: &str = "request";
-/// Lines of a recording, separated by line feeds.
+/// The kind of message that carries a member's events: lines of a recording, separated by line
+/// feeds.
 pub const EVENTS: &str = "events";
-/// The member carries out orders. Older versions do not send it.
+/// The kind of message with which a member announces that it carries out orders. Older versions do
+/// not send it.
 pub const FOLLOWS: &str = "follows";
-/// The member shows the names of others, and carries out no orders: a page has no other
-/// connections.
+/// The kind of message with which a member announces that it shows the names of others but carries
+/// out no orders, like a web page, which has no other connections.
 pub const READS: &str = "reads";
-/// Names of members: a JSON list of pairs of id and name. Names that were sent before remain valid.
+/// The kind of message that carries the names of members, as a JSON list of pairs of id and name.
+/// Names that were sent before remain valid.
 pub const NAMES: &str = "names";
-/// [`Orders`](super::Orders) as JSON, in place of the ones before.
+/// The kind of message that carries [`Orders`](super::Orders) as JSON, which replace the previous
+/// orders.
 pub const ORDERS: &str = "orders";
-/// The dashboard has no place for the member.
+/// The kind of message with which the dashboard tells a member that the class is full.
 pub const FULL: &str = "full";
-/// How often events are sent: as often as a dashboard changes.
+/// How often a class member sends its events, which is as often as a dashboard refreshes.
 pub const INTERVAL: Duration = Duration::from_millis(250);
-/// Lines that wait for the dashboard. With more, the current state is sent instead: a few
-/// megabytes.
+/// The most lines that a member queues for the dashboard, which take a few megabytes. Beyond that,
+/// it sends its current state instead.
 pub const WAITING: usize = 10_000;
-/// Members at a time, with the dashboard. A node with a new key is a new member. Faults consider
-/// each pair of them.
+/// The most members that a class has at a time, counting the dashboard. A node with a new key is a
+/// new member. Faults consider each pair of members.
 pub const MAX_MEMBERS: usize = 300;

@@ -7,14 +7,16 @@ use rumormill_node::shared_sort::SharedSort;
 use rumormill_node::small_map::SmallMap;
 use std::cmp::Reverse;
 
-/// Blocks counted at a time, because the node waits for it. The others follow a second later.
+/// The most blocks that one update of the ranking counts, because the node waits meanwhile. The
+/// rest follow a second later.
 const BLOCKS: usize = 20_000;
 
 /// Counts the blocks of each miner on the main chain of the dashboard's own node, which decides,
 /// not what the members report.
 #[derive(Default)]
 pub(super) struct Ranking {
-    /// The blocks after the first one, by height.
+    /// The id and miner of each block counted so far, in order of height, without the genesis
+    /// block.
     chain: Vec<(BlockId, AccountId)>,
     counts: SmallMap<AccountId, u64>,
 }
@@ -40,7 +42,8 @@ impl Ranking {
         }
     }
 
-    /// The members, given with their numbers, by mined blocks and then by balance.
+    /// Ranks the members by mined blocks and then by balance. `members` has the id and dashboard
+    /// index of each.
     pub(super) fn places(
         &mut self,
         state: &proto::State,

@@ -1,4 +1,4 @@
-//! The report of a class: that of a cluster with names and the ranking, as far as the members
+//! The report of a class: a cluster's report plus the names and the ranking, as far as the members
 //! report the data.
 
 use super::MAX_MEMBERS;
@@ -13,17 +13,17 @@ use rumormill_node::proto::{Event, NodeEvent, Time};
 use rumormill_node::util::lock;
 use std::sync::Mutex;
 
-/// Blocks that a member can be ahead of the dashboard, for example after a partition. With more, it
-/// invents them.
+/// The most blocks that a member can plausibly be ahead of the dashboard, for example after a
+/// partition. Higher blocks are taken to be invented, and aren't counted.
 const AHEAD: u64 = 1_000;
 
 struct Measures {
     checker: ExpectationChecker,
-    /// Height of the dashboard's node.
+    /// The height of the chain on the dashboard's own node.
     height: u64,
 }
 
-/// Collects what happens in a class.
+/// Collects the events of a class's members, and builds the report at the end of the class.
 pub struct ClassReport {
     start: Time,
     state: Mutex<Measures>,
@@ -60,12 +60,13 @@ impl ClassReport {
         }
     }
 
-    /// Adds the current state to the charts.
+    /// Adds a sample of the class's current state to the report's charts.
     pub fn sample(&self, now: Time) {
         lock(&self.state).checker.sample(now.since(self.start));
     }
 
-    /// The report at the end.
+    /// Builds the final report of the class from its `last` snapshot and the events collected so
+    /// far.
     pub fn data(&self, last: &Snapshot, now: Time) -> RunReport {
         let checker = &lock(&self.state).checker;
         let places = last.ranking.as_deref().unwrap_or_default();

@@ -24,9 +24,10 @@ pub enum UserCommand {
     TogglePause,
     /// Process a single event of a paused run.
     Step,
-    /// Percent of real time, or [`Clock::FULL_SPEED`](crate::state::model::Clock::FULL_SPEED).
+    /// Set the speed of the run, in percent of real time, or to
+    /// [`Clock::FULL_SPEED`](crate::state::model::Clock::FULL_SPEED).
     Speed(u32),
-    /// Go to a moment of the recording.
+    /// Seek to this time in the recording.
     Seek(Duration),
     /// Save the manual faults as a preset.
     SavePreset,
@@ -34,7 +35,7 @@ pub enum UserCommand {
     SaveChains,
     /// Restart all nodes with the chains of this snapshot, or the last one.
     RestoreChains(Option<usize>),
-    /// Link the members of a class in another way.
+    /// Change the topology in which the members of a class are linked.
     Topology(ClassTopology),
     /// Publish a test message from a node.
     Publish(u32),
@@ -43,54 +44,55 @@ pub enum UserCommand {
     /// Pay from the account of a node.
     Pay {
         node: u32,
-        /// The account, 64 hex digits.
+        /// The recipient's account, as 64 hex digits.
         to: String,
-        /// The name that the user knows it by, or the account.
+        /// The name by which the user knows the recipient, or else the account.
         name: String,
-        /// In hundredths of a coin.
+        /// The amount to pay, in hundredths of a coin.
         amount: u64,
-        /// What the miner gets, in hundredths of a coin.
+        /// The fee for the miner, in hundredths of a coin.
         fee: u64,
     },
     Connect {
         node: u32,
-        /// As typed: `127.0.0.1:8081`, or the name of a node of the cluster.
+        /// The peer to dial, as the user typed it: `127.0.0.1:8081`, or the name of a node of the
+        /// cluster.
         address: String,
     },
     Disconnect {
         node: u32,
         /// The peer's id, 64 hex digits.
         id: String,
-        /// The name that the user knows it by.
+        /// The name by which the user knows the peer.
         name: String,
     },
     Ban {
         node: u32,
         /// The peer's id, 64 hex digits.
         id: String,
-        /// The name that the user knows it by.
+        /// The name by which the user knows the peer.
         name: String,
-        /// `None`: the default, which rises with each ban of the peer.
+        /// How long the ban lasts. `None` means the default, which rises with each ban of the peer.
         duration: Option<Duration>,
     },
     Unban {
         node: u32,
         /// The peer's id, 64 hex digits, or the banned IP address.
         id: String,
-        /// The name that the user knows it by.
+        /// The name by which the user knows the peer.
         name: String,
     },
     /// Bump or cancel a waiting payment of a node's account.
     Replace {
         node: u32,
-        /// What takes its place, with the same nonce and a higher fee.
+        /// The transfer that replaces the waiting payment, with the same nonce and a higher fee.
         transfer: Transfer,
     },
     /// Remove an address from a node's address book.
     Forget {
         node: u32,
-        /// As typed: `127.0.0.1:8081`, a host name with a port, or the name of a node of the
-        /// cluster.
+        /// The address to forget, as the user typed it: `127.0.0.1:8081`, a host name with a port,
+        /// or the name of a node of the cluster.
         address: String,
     },
     /// Mine blocks at once, whether the node mines or not.
@@ -101,7 +103,7 @@ pub enum UserCommand {
     /// Remove a watched node that doesn't run from the dashboard, until it starts again.
     Dismiss(u32),
     /// Show the messages between a node and the peer with this id or address, in place of any
-    /// others; `None` when the user has left.
+    /// others. `None` stops showing messages, when the user has left that screen.
     Listen(Option<(u32, String)>),
     /// Go to the [slide](crate::state::model::Snapshot::slide) with this number, and pause there. A
     /// live run can only go to its next one. Asking for that again while it is on its way skips the
@@ -114,7 +116,7 @@ impl UserCommand {
         Self::Inject(TimedFault { kind, duration })
     }
 
-    /// How long a fault or a ban lasts; `None` for other commands.
+    /// Returns the duration of a fault or a ban for editing, or `None` for other commands.
     pub fn duration_mut(&mut self) -> Option<&mut Option<Duration>> {
         match self {
             Self::Inject(fault) if fault.kind.is_edit() => None,
@@ -126,7 +128,8 @@ impl UserCommand {
     }
 }
 
-/// A command from the user, by the dashboard or RPC.
+/// A command from the user, by the dashboard or RPC: a [`UserCommand`], or one of the commands that
+/// its closed enum lacks.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum RunCommand {
@@ -137,31 +140,31 @@ pub enum RunCommand {
         how: Misconduct,
         duration: Duration,
     },
-    /// End that early, or the node's double spend.
+    /// End a node's misbehavior or double spend early.
     Behave(u32),
     /// Attempt a double spend with hash power that is only lent for it. It is listed and undone
     /// like a fault.
     DoubleSpend {
         attacker: u32,
         attempt: DoubleSpend,
-        /// In parts per million.
+        /// The attacker's share of all hash power during the attempt, in parts per million.
         share: u32,
     },
     /// Add a node whose links are slow until it has caught up, so that its download can be watched.
     AddSlowly {
         to: Selection,
-        /// Bytes per second that each of those nodes can send it.
+        /// The bandwidth from each linked node to the new one, in bytes per second.
         bandwidth: u64,
     },
-    /// Stop or start the mining of a node, or else of all.
+    /// Stop or start the mining of one node, or of all nodes if none is given.
     Mining {
         node: Option<u32>,
         is_on: bool,
     },
-    /// Take back the user's latest change, whether it is a fault or not. It passes over those that
-    /// can't be undone.
+    /// Take back the user's latest change, whether it is a fault or not. Changes that can't be
+    /// undone are skipped.
     UndoLatest,
-    /// [`UserCommand::SavePreset`] under a name.
+    /// Save the manual faults as a preset with this name, like [`UserCommand::SavePreset`].
     SaveAs(String),
 }
 
@@ -172,12 +175,14 @@ impl From<UserCommand> for RunCommand {
 }
 
 impl RunCommand {
-    /// For a run that only takes the commands of earlier releases.
+    /// Returns the [`UserCommand`] inside, if there is one, for a run that takes only the commands
+    /// of earlier releases.
     pub fn into_user(self) -> Option<UserCommand> {
         if let Self::User(command) = self { Some(command) } else { None }
     }
 
-    /// Whether it changes what the nodes do, and not only how the run is shown or saved.
+    /// Returns whether the command changes what the nodes do, and not only how the run is shown or
+    /// saved.
     pub fn changes_network(&self) -> bool {
         HostCommand::from(self.clone()).changes_network()
     }
@@ -258,7 +263,7 @@ impl From<RunCommand> for HostCommand {
 }
 
 impl Host {
-    /// Whether the command can be expressed in the type that the host receives.
+    /// Returns whether the command can be expressed in the type that the host receives.
     pub fn takes(&self, command: &HostCommand) -> bool {
         match self.commands {
             CommandSet::All => true,
@@ -269,8 +274,8 @@ impl Host {
 }
 
 impl HostCommand {
-    /// The nearest [`RunCommand`], if there is one. `next_node` is the index that an added node
-    /// would get.
+    /// Converts the command to the nearest [`RunCommand`], if there is one. `next_node` is the
+    /// index that an added node would get.
     pub fn into_run_command(self, next_node: u32) -> Option<RunCommand> {
         Some(match self {
             Self::Fault(FaultRequest::Misbehave { node, how, duration }) => {
@@ -295,8 +300,8 @@ impl HostCommand {
         })
     }
 
-    /// The nearest [`UserCommand`], if there is one. It lends no hash power and slows no newcomer,
-    /// and undoes only faults.
+    /// Converts the command to the nearest [`UserCommand`], if there is one. That type can't lend
+    /// hash power or throttle a new node, and undoes only faults.
     pub fn into_user_command(self, next_node: u32) -> Option<UserCommand> {
         match self {
             Self::Playback(request) => Some(from_playback(request)),

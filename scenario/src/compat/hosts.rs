@@ -22,12 +22,14 @@ fn in_words(command: &HostCommand, answer: Answer) -> Result<String, String> {
 }
 
 impl CommandRequest {
-    /// The reply says what was done, or why it was not.
+    /// Creates a request for a [`UserCommand`], with a channel for the reply, which says what was
+    /// done or why it was not.
     pub fn with_reply(command: UserCommand) -> (Self, oneshot::Receiver<Result<String, String>>) {
         Self::awaited(command.into())
     }
 
-    /// The same for any command.
+    /// Creates a request for a [`RunCommand`], with a channel for the reply, which says what was
+    /// done or why it was not.
     pub fn awaited(command: RunCommand) -> (Self, oneshot::Receiver<Result<String, String>>) {
         let (reply, result) = oneshot::channel();
         let command = HostCommand::from(command);
@@ -52,7 +54,7 @@ impl From<RunCommand> for CommandRequest {
 }
 
 impl LiveSimulation {
-    /// Carries out any command.
+    /// Carries out a [`RunCommand`] in the simulation.
     pub fn execute(&mut self, command: RunCommand) {
         self.perform(command.into());
     }
@@ -63,7 +65,7 @@ impl LiveSimulation {
 }
 
 impl Player {
-    /// Handles a command of the user.
+    /// Applies a user's command, such as a pause or a seek, to the replay.
     ///
     /// # Errors
     /// [`RecordingError::Io`].
@@ -74,8 +76,8 @@ impl Player {
 
 #[cfg(feature = "tcp")]
 impl crate::class::Class {
-    /// Carries out a command. Returns what was done, or why it was not; `None`: the command does
-    /// not concern the members.
+    /// Carries out a command of the teacher's. Returns what was done or why it was not, or `None`
+    /// if the command does not concern the members.
     pub fn run(
         &mut self,
         command: &UserCommand,
@@ -92,7 +94,7 @@ impl crate::class::Class {
 pub struct NodeCommand {
     pub node: u32,
     pub command: Command,
-    /// What the node does, to follow its name: `connects to 127.0.0.1:8081`.
+    /// A phrase for what the node does, to be shown after its name: `connects to 127.0.0.1:8081`.
     pub description: String,
 }
 
@@ -117,7 +119,7 @@ pub fn node_command(
     })
 }
 
-/// The commands that a run on this engine supports.
+/// Returns the commands that a run on this engine supports.
 pub fn supported_controls(engine: EngineKind, readonly: bool) -> Abilities {
     Host::cluster(engine, readonly).abilities
 }

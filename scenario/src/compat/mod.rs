@@ -110,7 +110,8 @@ pub mod toml_errors {
     pub use crate::values::toml_errors::*;
 }
 
-/// What [`report`](crate::report) re-exports, because it was defined there.
+/// Deprecated items that [`report`](crate::report) re-exports, because earlier releases defined
+/// them there.
 pub(crate) mod moved_from_report {
     #[deprecated(since = "0.1.1", note = "use `measure`")]
     pub use crate::measure::{Sample, may_be_chance};
@@ -134,7 +135,7 @@ pub(crate) mod moved_from_report {
     }
 }
 
-/// The methods from the time when reports were untyped.
+/// Deprecated methods that return reports as untyped JSON.
 mod untyped_reports {
     use crate::measure::{BlockHistory, RunFacts, TipStatus};
     use crate::report::Report;

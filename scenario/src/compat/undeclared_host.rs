@@ -4,7 +4,8 @@
 use crate::state::model::{Host, HostKind, RunKind, Snapshot};
 
 impl Host {
-    /// The host that would have made this snapshot.
+    /// Infers which kind of host (cluster, single node, watcher or class) made this snapshot, and
+    /// what it can do.
     pub fn deduced_from(snapshot: &Snapshot) -> Self {
         let kind = match snapshot.kind {
             _ if snapshot.ranking.is_some() => HostKind::Class,
@@ -21,7 +22,7 @@ impl Host {
 }
 
 impl Snapshot {
-    /// Whether the run is one node in a network of others, and not a cluster or a class.
+    /// Returns whether the run is one node in a network of others, and not a cluster or a class.
     pub fn is_single(&self) -> bool {
         Host::deduced_from(self).is_single(self.nodes.len())
     }

@@ -8,13 +8,14 @@ use std::fs::File;
 use std::io::{self, ErrorKind};
 use std::path::Path;
 
-/// Whether a path names a stream.
+/// Returns whether a path names a stream (a pipe, a device or an inherited descriptor) rather than
+/// a regular file or directory.
 pub fn is_stream(path: &Path) -> bool {
     descriptor(path).is_some()
         || path.metadata().is_ok_and(|metadata| !metadata.is_file() && !metadata.is_dir())
 }
 
-/// Opens a stream, or creates a new file.
+/// Opens `path` for writing if it is a stream, and otherwise creates a new file there.
 ///
 /// # Errors
 /// If a file with this name exists, or the path cannot be written.
@@ -36,7 +37,7 @@ pub fn open(path: &Path) -> io::Result<File> {
     }
 }
 
-/// The number of the descriptor that a path names.
+/// Returns the file descriptor that a path such as `/dev/stdout` or `/dev/fd/3` names.
 fn descriptor(path: &Path) -> Option<u32> {
     match path.to_str().filter(|_| cfg!(unix))? {
         "/dev/stdout" => Some(1),

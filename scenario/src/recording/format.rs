@@ -39,7 +39,8 @@ pub enum RecordingError {
 }
 
 impl RecordingError {
-    /// Whether the user has to choose another file.
+    /// Returns whether the error is the fault of the path or file that the user gave, so that
+    /// another file must be chosen.
     pub fn is_argument(&self) -> bool {
         match self {
             Self::Io(error) | Self::Write(error) => {
@@ -50,10 +51,10 @@ impl RecordingError {
     }
 }
 
-/// The value of the first field of the header.
+/// The value of the header's first field, which marks a file as a recording.
 const MAGIC: &str = "recording";
 
-/// The first line.
+/// The first line of a recording: a marker, the format version and the description of the run.
 #[derive(Serialize)]
 struct Header<'a> {
     rumormill: &'a str,
@@ -63,15 +64,15 @@ struct Header<'a> {
 }
 
 impl RunInfo {
-    /// The first bytes of a header.
+    /// The bytes with which the header line of every recording begins.
     pub const HEADER_START: &[u8] = b"{\"rumormill\":\"";
 
-    /// Appends the header with a line feed.
+    /// Appends the header line of a recording to `out`, with a line feed.
     pub(super) fn write(&self, out: &mut Vec<u8>) -> io::Result<()> {
         append_line(&Header { rumormill: MAGIC, version: VERSION, run: self }, out)
     }
 
-    /// The header as it stands in a recording.
+    /// Returns the JSON of the header line that a recording of this run begins with.
     pub fn to_json(&self) -> Box<RawValue> {
         to_json(|out| self.write(out))
     }
@@ -108,7 +109,8 @@ fn append_line(value: &impl Serialize, out: &mut Vec<u8>) -> io::Result<()> {
     Ok(())
 }
 
-/// Either an event `e` of the node `n`, or a control `c`.
+/// A line of a recording as it is serialized: at time `t`, either an event `e` of node `n`, or a
+/// run event (a "control") `c`.
 #[derive(Serialize, Deserialize)]
 struct RawLine<E, C> {
     t: u64,
@@ -118,13 +120,15 @@ struct RawLine<E, C> {
     e: Option<E>,
     #[serde(default = "Option::default", skip_serializing_if = "Option::is_none")]
     c: Option<C>,
-    /// Microseconds by which it is older than the recording, as the state of a watched node can be.
+    /// How many microseconds before the start of the recording the line's event happened, as is
+    /// possible for the state of a watched node.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     before: Option<u64>,
 }
 
 impl Record {
-    /// Appends the line with a line feed.
+    /// Appends the record to `out` as a JSON line with a line feed, with its time relative to
+    /// `start`.
     pub(super) fn write(&self, start: Time, out: &mut Vec<u8>) -> io::Result<()> {
         let t = self.at().0.saturating_sub(start.0);
         let before = start.0.checked_sub(self.at().0).filter(|before| *before > 0);
@@ -139,8 +143,8 @@ impl Record {
         append_line(&line, out)
     }
 
-    /// The same, but a line of more than `limit` bytes is written as lost, so that it cannot make
-    /// the whole recording unreadable.
+    /// Appends the record to `out` as a JSON line. A line of more than `limit` bytes is written as
+    /// a lost event instead, so that it cannot make the whole recording unreadable.
     pub(super) fn write_within(
         &self,
         limit: usize,
@@ -156,12 +160,13 @@ impl Record {
         Self::Control { at: self.at(), control: RunEvent::Lost { count: 1 } }.write(start, out)
     }
 
-    /// The line as it stands in a recording that begins at `start`.
+    /// Returns the record's JSON line for a recording that begins at `start`.
     pub fn to_json(&self, start: Time) -> Box<RawValue> {
         to_json(|out| self.write(start, out))
     }
 
-    /// The line of the [`RunEvent::History`] of a single node, whose content is JSON already.
+    /// Returns the JSON line for the [`RunEvent::History`] of a single node, whose `history` is
+    /// serialized already.
     pub fn history_json(start: Time, at: Time, history: &RawValue) -> Box<RawValue> {
         #[derive(Serialize)]
         #[serde(tag = "control", rename = "history")]
@@ -173,7 +178,8 @@ impl Record {
         to_json(|out| append_line(&RawLine { t, n: None, e: None::<()>, c, before: None }, out))
     }
 
-    /// Returns `None` if the line is invalid.
+    /// Parses a line of a recording that begins at `start`, or returns `None` if the line is
+    /// invalid.
     pub fn read(start: Time, line: &[u8]) -> Option<Self> {
         let RawLine { t, n, e, c, before } = serde_json::from_slice(line).ok()?;
         let at = Time(start.0.checked_add(t)?.saturating_sub(before.unwrap_or(0)));
@@ -210,13 +216,12 @@ pub fn peek(line: &[u8]) -> Option<(Duration, &[u8])> {
     (line.last() == Some(&b'}')).then_some((Duration::from_micros(t), &name[..end]))
 }
 
-/// Whether this version has an event or a control with this name.
+/// Returns whether this version has a node event or a run event with this name.
 pub(super) fn is_known(name: &[u8]) -> bool {
     Event::NAMES.iter().chain(RunEvent::VARIANTS).any(|known| known.as_bytes() == name)
 }
 
-/// Whether a line is well-formed, but has a kind of event or control that only a newer version
-/// knows.
+/// Returns whether a line is well-formed, but has a kind of event that only a newer version knows.
 pub(super) fn is_from_newer_version(line: &[u8]) -> bool {
     let name = match serde_json::from_slice::<RawLine<Value, Value>>(line) {
         Ok(RawLine { e: Some(event), c: None, .. }) => event["event"].clone(),
@@ -226,7 +231,7 @@ pub(super) fn is_from_newer_version(line: &[u8]) -> bool {
     name.as_str().is_some_and(|name| !is_known(name.as_bytes()))
 }
 
-/// Splits off the number at the start.
+/// Parses the decimal number at the start of `text`, and returns it with the bytes that follow.
 fn split_number(text: &[u8]) -> Option<(u64, &[u8])> {
     let (digits, rest) = text.split_at(text.iter().position(|byte| !byte.is_ascii_digit())?);
     Some((std::str::from_utf8(digits).ok()?.parse().ok()?, rest))

@@ -15,25 +15,25 @@ use std::time::Duration;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Index {
-    /// Run time of the last line.
+    /// The length of the recording, which is the run time of its last line.
     pub length: Duration,
-    /// The end of the last complete line.
+    /// The file position at the end of the last complete line.
     pub end: Position,
     pub marks: Vec<(Duration, String)>,
-    /// The times of the marks that are notes.
+    /// The run times of the marks that stand for a story's notes or for failures.
     pub notes: Vec<Duration>,
-    /// The number of all notes.
+    /// The number of slides in the recording, which are the scenes that have a note.
     pub slides: u32,
-    /// The file ends in the middle of a line.
+    /// Whether the recording ends early, in the middle of a line or at an invalid one.
     pub truncated: bool,
     pub unknown_events: u64,
-    /// Roughly the bytes of the lines that a checkpoint holds a copy of: the longest one, and the
-    /// scenes, which add up.
+    /// An estimate of the bytes of lines that one seek checkpoint holds a copy of: the longest
+    /// line, plus all scenes, which accumulate.
     pub checkpoint_bytes: u64,
 }
 
 impl Index {
-    /// Reads all lines after the header.
+    /// Builds the index of a recording by reading all lines after the header.
     pub(super) fn build(reader: &mut Reader) -> Result<Self, RecordingError> {
         let start = reader.run.start;
         let is_single = crate::state::RunState::new(&reader.run).is_single();
@@ -108,7 +108,7 @@ struct Mark {
     at: Duration,
     kind: Kind,
     text: String,
-    /// Marks that were combined with this one.
+    /// The number of similar marks that were merged into this one.
     more: u64,
 }
 
@@ -116,19 +116,20 @@ struct Mark {
 struct Marks {
     list: Vec<Mark>,
     names: Names,
-    /// It is the recording of one node, whose peers tell their names in their handshakes.
+    /// Whether the recording is of a single node, whose peers give their names in their handshakes.
     is_single: bool,
-    /// Numbers of the active faults.
+    /// The numbers of the faults that are active at the current line.
     faults: BTreeSet<u32>,
     has_block: bool,
-    /// When there are too many marks, those of disconnects are removed first.
+    /// Whether disconnects no longer get marks. When there are too many marks, those are dropped
+    /// first.
     omits_disconnects: bool,
     /// Marks of the same kind within this time are combined.
     gap: Duration,
 }
 
 impl Marks {
-    /// Whether events or controls of this name can become marks.
+    /// Returns whether a line with this event name can affect the marks, and so must be parsed.
     fn needs(&self, name: &[u8]) -> bool {
         match name {
             b"started" | b"reorg" | b"banned" | b"stopped" | b"faults" | b"down" | b"paused"
@@ -235,7 +236,7 @@ impl Marks {
         }
     }
 
-    /// The last mark of the same kind, if there is one shortly before.
+    /// Returns the latest mark of the same kind, if it is recent enough to absorb one at `at`.
     fn similar(&mut self, at: Duration, kind: Kind) -> Option<&mut Mark> {
         let mut recent =
             self.list.iter_mut().rev().take_while(|mark| at.saturating_sub(mark.at) < self.gap);
@@ -249,7 +250,8 @@ impl Marks {
         }
     }
 
-    /// Removes disconnects, then combines marks over longer and longer times.
+    /// Reduces the marks to half of their limit, by dropping disconnects and then merging marks
+    /// over longer and longer intervals.
     fn thin_out(&mut self) {
         self.omits_disconnects = true;
         self.list.retain(|mark| mark.kind != Kind::Disconnect);

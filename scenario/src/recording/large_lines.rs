@@ -11,21 +11,23 @@ use crate::state::{Record, RunEvent};
 use rumormill_node::proto::Time;
 use std::io::{self, Read};
 
-/// Bytes of a list that are parsed at a time.
+/// How many bytes of a long JSON list are parsed at a time.
 const PIECE_BYTES: u64 = 64 << 10;
 
-/// Bytes at the beginning of a line that say what it is.
+/// How many bytes at the beginning of a line are examined to tell what kind of line it is.
 const HEAD_BYTES: usize = 128;
 
-/// What follows the last item of a list.
+/// The bytes that follow the last item of a list in its line.
 const LIST_END: &[u8] = b"]}}";
 
-/// A control that consists of one list, as the recorder writes it.
+/// The JSON layout of a run event that consists of one long list, as the recorder writes it, so
+/// that it can be parsed in pieces.
 #[derive(Clone, Copy)]
 pub(super) struct List {
-    /// What stands before the first item.
+    /// The bytes between the line's timestamp and the first item of the list.
     opening: &'static [u8],
-    /// The comma before an item, and the item's first bytes.
+    /// The bytes at which the list can be split: the comma before an item, and the item's first
+    /// bytes.
     boundary: &'static [u8],
 }
 
@@ -35,19 +37,21 @@ const LISTS: [List; 2] = [
 ];
 
 impl List {
-    /// The list with which a line begins, and the number of bytes before its first item.
+    /// Returns the kind of list that a line holds, if any, and the number of bytes before its first
+    /// item.
     pub(super) fn of(line: &[u8]) -> Option<(Self, usize)> {
         let time = line.iter().take(HEAD_BYTES).position(|byte| *byte == b',')?;
         let list = LISTS.into_iter().find(|list| line[time..].starts_with(list.opening))?;
         Some((list, time + list.opening.len()))
     }
 
-    /// A line with the same beginning, and these items.
+    /// Builds a complete line from `head`, the bytes before a list's first item, and these `items`.
     pub(super) fn line(head: &[u8], items: &[u8]) -> Vec<u8> {
         [head, items, LIST_END].concat()
     }
 
-    /// Reads the rest of the line that begins with `head`. Returns `None` if it is invalid.
+    /// Parses a line piece by piece, given its `head` and a reader for the `rest`. Returns `None`
+    /// if the line is invalid.
     pub(super) fn read(
         self,
         start: Time,
@@ -72,8 +76,10 @@ impl List {
     }
 }
 
-/// Returns whether the piece is valid. Every release lists each link once, in order. Repeated ones
-/// would compress to nothing.
+/// Appends the items of `piece` to the list in `whole`, and returns whether they are valid.
+///
+/// Every release lists each link once, in order, so anything else is rejected. Repeated items would
+/// compress to nothing.
 fn append(whole: &mut Record, piece: Option<Record>) -> bool {
     let (Record::Control { control: whole, .. }, Some(Record::Control { control: piece, .. })) =
         (whole, piece)
@@ -95,8 +101,9 @@ fn append(whole: &mut Record, piece: Option<Record>) -> bool {
     }
 }
 
-/// What is played in place of the line with this beginning and this number: a warning, or an empty
-/// history, which a watcher waits for. `None` if it doesn't begin like a line of a recording.
+/// Returns a small line to play in place of the oversized line `number`: a warning, or an empty
+/// history, which a watcher waits for. Returns `None` if `beginning` isn't that of a line of a
+/// recording.
 pub(super) fn stand_in(beginning: &[u8], number: u64) -> Option<Vec<u8>> {
     const HISTORY: &[u8] = br#","history":"#;
 
@@ -132,8 +139,8 @@ pub(super) fn has_too_many_values(line: &[u8]) -> bool {
     count > LINE_VALUES
 }
 
-/// Cuts off the long texts in a line. A history and captured messages have their own limits, and
-/// contain encoded bytes.
+/// Truncates the long strings in a JSON line. Histories and captured messages are left alone,
+/// because they have their own limits and contain encoded bytes.
 pub(super) fn shorten_texts(line: &mut Vec<u8>) {
     if line.len() <= TEXT_BYTES
         || matches!(peek(line.trim_ascii()), Some((_, b"history" | b"captured")))
@@ -159,7 +166,8 @@ pub(super) fn shorten_texts(line: &mut Vec<u8>) {
     *line = shortened;
 }
 
-/// The length of the string with which some JSON begins, with its quotes, or 1 for anything else.
+/// Returns the length of the string with which `json` begins, including its quotes, or 1 if it
+/// begins with anything else.
 fn token_length(json: &[u8]) -> usize {
     if !json.starts_with(b"\"") {
         return 1;

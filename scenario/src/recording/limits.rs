@@ -2,46 +2,55 @@
 
 use std::time::Duration;
 
-/// Version of the format. It rises when older files can no longer be played.
+/// The version of the recording format. It rises when older files can no longer be played.
 pub const VERSION: u32 = 3;
-/// Lines queued for the writer: some seconds of a busy cluster, at most about 20 MiB.
+/// The most lines queued for the recorder's writer thread: some seconds of a busy cluster, at most
+/// about 20 MiB.
 pub const QUEUE_LINES: usize = 65_536;
-/// Maximum time until an event is written.
+/// The longest that an event waits before it is written to the recording.
 pub const FLUSH_INTERVAL: Duration = Duration::from_millis(200);
-/// Bytes collected for one write.
+/// How many bytes the recorder buffers for one write.
 pub const WRITE_BYTES: usize = 256 * 1_024;
-/// Time that the end of a run waits for the last lines, in case the disk hangs.
+/// How long the end of a run waits for the recording's last lines to be written, in case the disk
+/// hangs.
 pub const FINISH_TIMEOUT: Duration = Duration::from_secs(5);
-/// Longest line that is written or read. The conditions of a million links fit.
+/// The longest line of a recording that is written or read, in bytes. The conditions of a million
+/// links fit.
 pub const MAX_LINE_BYTES: usize = 256 * 1_024 * 1_024;
-/// Longest line that is held in memory whole: twice the history of a busy node.
+/// The longest line of a recording that is held in memory whole, in bytes: twice the history of a
+/// busy node.
 pub(super) const WHOLE_LINE_BYTES: usize = 4 << 20;
-/// The same for the header, which can't be skipped. With the names, roles and places of 20,000
-/// nodes, it takes about 2 MB.
+/// The longest header line of a recording, in bytes. Unlike other large lines, it can't be skipped.
+/// With the names, roles and places of 20,000 nodes, it takes about 2 MB.
 pub(super) const HEADER_BYTES: usize = 16 << 20;
-/// Values that are parsed at once, each of which takes about 100 bytes meanwhile. The header of
-/// 20,000 nodes has up to 240,000.
+/// The most JSON values of a line that are parsed at once, each of which takes about 100 bytes
+/// meanwhile. The header of 20,000 nodes has up to 240,000.
 pub(super) const LINE_VALUES: usize = 400_000;
-/// A list or an object counts as this many values, because it reserves room for more.
+/// How many values a JSON list or object counts as toward a line's limit, because it reserves room
+/// for more.
 pub(super) const CONTAINER_VALUES: usize = 3;
-/// Bytes of a text that the player keeps: more than a screen shows. It holds thousands of them,
-/// such as log lines.
+/// The most bytes of a string that the player keeps, which is more than a screen shows. It holds
+/// thousands of strings, such as log lines.
 pub(super) const TEXT_BYTES: usize = 16 << 10;
-/// Bytes of lines that all checkpoints together may hold copies of, in a file of any size.
+/// The bytes of lines that all seek checkpoints together may hold copies of, however small the file
+/// is.
 pub(super) const CHECKPOINT_BYTES: u64 = 8 << 20;
-/// In a large file, they may hold one part in this many.
+/// The divisor of a large file's size that gives the bytes of lines which all seek checkpoints
+/// together may hold copies of.
 pub(super) const CHECKPOINT_SHARE: u64 = 32;
-/// Bytes read at a time.
+/// How many bytes of a recording are read at a time.
 pub const READ_BYTES: usize = 256 * 1_024;
 /// Minimum number of lines between two checkpoints. They are replayed in a few milliseconds.
 pub const CHECKPOINT_LINES: u64 = 2_048;
-/// Lines replayed at a time during a seek: about ten milliseconds.
+/// How many lines are replayed at a time during a seek, which takes about ten milliseconds.
 pub const SEEK_LINES: u64 = 4_096;
-/// Nodes in all checkpoints together: 64 checkpoints of 64 nodes, or fewer of larger networks.
+/// The most node states in all seek checkpoints together: 64 checkpoints of 64 nodes, or fewer of
+/// larger networks.
 pub const CHECKPOINT_NODES: usize = 4_096;
 /// Minimum and maximum number of checkpoints.
 pub const CHECKPOINTS: (usize, usize) = (4, 64);
-/// Maximum number of marks, as many as a wide screen can show.
+/// The most marks (notable moments to jump to) of a recording, which is as many as a wide screen
+/// can show.
 pub const MARKS: usize = 256;
 /// Marks of the same kind within this time are combined.
 pub const MARK_GAP: Duration = Duration::from_secs(1);

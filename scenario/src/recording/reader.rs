@@ -12,50 +12,53 @@ use std::io::{self, BufRead, BufReader, Cursor, Read, Seek, SeekFrom};
 use std::path::Path;
 use std::sync::Arc;
 
-/// Stands in for a large line that is not one of a recording.
+/// The placeholder for an oversized line that doesn't look like a line of a recording. It fails to
+/// parse.
 const INVALID_LINE: &[u8] = b"?";
 
-/// What a recording is read from.
+/// A seekable byte stream that a recording is read from, such as a file or a buffer.
 trait Source: Read + Seek + Send {}
 
 impl<T: Read + Seek + Send> Source for T {}
 
+/// Reads the header and then the records of a recording, one line at a time.
 pub struct Reader {
     input: BufReader<Box<dyn Source>>,
-    /// The content of the header.
+    /// The description of the run, from the recording's header.
     pub run: RunInfo,
-    /// The last line read.
+    /// The bytes of the line that was read last.
     line: Vec<u8>,
-    /// The start of the next line.
+    /// The file position at which the next line starts.
     pub(super) position: Position,
     /// Whether the file ended in the middle of a line or with an invalid line.
     pub is_truncated: bool,
-    /// The number of the invalid line.
+    /// The number of the invalid line at which reading stopped, if there was one.
     pub invalid_line: Option<u64>,
     /// How many lines were skipped, because only a newer version knows their kind of event.
     pub unknown_events: u64,
     /// How many lines were skipped, because they are too large to hold in memory.
     pub oversized_lines: u64,
-    /// Set if the last line is a long list. `line` is then the same control without any items.
+    /// The items of the last line, if it is a long list that hasn't been parsed yet. `line` then
+    /// holds the same event without any items.
     unread_list: Option<UnreadList>,
-    /// Whether long texts are cut off.
+    /// Whether long strings in the lines are truncated to save memory.
     pub(super) shortens_texts: bool,
 }
 
 struct UnreadList {
     list: List,
-    /// Bytes of the line before its first item.
+    /// The number of bytes in the line before the list's first item.
     head: usize,
-    /// The position of that item in the file.
+    /// The byte offset of the list's first item in the file.
     offset: u64,
 }
 
-/// The start of a line.
+/// The position of the start of a line in a recording.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct Position {
-    /// Bytes before it.
+    /// The number of bytes in the file before the line.
     pub offset: u64,
-    /// Lines before it.
+    /// The number of lines in the file before this one.
     pub line: u64,
 }
 
@@ -110,7 +113,7 @@ impl Reader {
         Ok(reader)
     }
 
-    /// The next line; `None` at the end.
+    /// Reads the next record of the recording, or returns `None` at its end.
     ///
     /// # Errors
     /// [`RecordingError::Io`] and [`RecordingError::LineTooLong`].
@@ -140,8 +143,8 @@ impl Reader {
         }
     }
 
-    /// The bytes of the next complete line, without spaces and line breaks around it, or of what
-    /// stands in for a large one.
+    /// Reads the next complete line, and returns it unparsed and without surrounding whitespace. An
+    /// oversized line is replaced by a small placeholder.
     pub(super) fn next_raw(&mut self) -> Result<Option<&[u8]>, RecordingError> {
         Ok(self.read_line(WHOLE_LINE_BYTES)?.then(|| self.line.trim_ascii()))
     }
@@ -182,8 +185,8 @@ impl Reader {
         Ok(false)
     }
 
-    /// Moves to the end of the line whose beginning has been read, and replaces that by a small
-    /// line. Returns the full length.
+    /// Skips the rest of an oversized line whose beginning has been read, and replaces it with a
+    /// small placeholder. Returns the line's full length in bytes.
     fn pass_large_line(&mut self) -> Result<usize, RecordingError> {
         let number = self.position.line + 1;
         let mut length = self.line.len();
@@ -212,7 +215,7 @@ impl Reader {
         Ok(length)
     }
 
-    /// Goes back to the items of the last line.
+    /// Seeks back to the items of the long list in the last line, and parses them piece by piece.
     fn read_list(
         &mut self,
         &UnreadList { list, head, offset }: &UnreadList,

@@ -19,9 +19,10 @@ use std::time::Duration;
 /// Records a run. When it is dropped or [finished](Recorder::finish), it writes the queued lines.
 pub struct Recorder {
     queue: Arc<EventQueue>,
-    /// The time of the end, for the last line.
+    /// The time at which the run ended, which the writer thread puts in the last line.
     end: Arc<OnceLock<Time>>,
-    /// The last control of each kind that describes a state. A repetition is not written.
+    /// The last recorded run event of each kind that describes a state, so that a repetition is not
+    /// written.
     states: Mutex<HashMap<Discriminant<RunEvent>, RunEvent>>,
     result: Receiver<Result<(), String>>,
 }
@@ -40,8 +41,9 @@ impl Recorder {
         Self::with_writer(Box::new(destination::open(path)?), path, run, on_failure)
     }
 
-    /// The same for a destination that is open already, and that warnings call `path`. It's dropped
-    /// after the last line.
+    /// Records to a destination that is open already, which warnings call `path`. It's dropped
+    /// after the last line. If writing fails later, `on_failure` is called once, and the run
+    /// continues.
     ///
     /// # Errors
     /// If the header cannot be written.
@@ -88,12 +90,12 @@ impl Recorder {
         Ok(Self { queue, end, states: Mutex::default(), result })
     }
 
-    /// A sink for nodes.
+    /// Returns a sink through which nodes send their events to the recording.
     pub fn sink(&self) -> EventSink {
         self.queue.sink()
     }
 
-    /// Records a change that no event reports.
+    /// Records a run event, which is a change that no node reports, such as a fault.
     pub fn control(&self, at: Time, control: RunEvent) {
         if !control.is_recorded() {
             return;
@@ -119,7 +121,8 @@ impl Recorder {
         self.queue.wait_for_room(2, cancelled);
     }
 
-    /// Writes the queued lines and the last one. Waits at most a few seconds for the disk.
+    /// Ends the recording at time `at`, and writes the queued lines. Waits at most a few seconds
+    /// for the disk.
     ///
     /// # Errors
     /// Why the recording ended early.
@@ -127,7 +130,8 @@ impl Recorder {
         self.finish_within(at, FINISH_TIMEOUT)
     }
 
-    /// The same with another timeout.
+    /// Ends the recording at time `at`, and writes the queued lines. Waits at most `timeout` for
+    /// the disk.
     ///
     /// # Errors
     /// Why the recording ended early.
@@ -159,7 +163,7 @@ struct Writer<W> {
 }
 
 impl<W: Write> Writer<W> {
-    /// Writes until the queue is closed and empty.
+    /// Writes queued records to the file until the queue is closed and empty.
     fn run(&mut self, end: &OnceLock<Time>) -> io::Result<()> {
         let mut lines = Vec::new();
         let mut last = self.start;

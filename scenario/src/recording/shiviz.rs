@@ -14,10 +14,11 @@ use rumormill_node::proto::{ConnectionId, Event};
 use std::collections::{BTreeMap, HashMap, VecDeque};
 use std::io::Write;
 
-/// Items whose clocks are kept. Later arrivals of an older one start without the sender's clock.
+/// The most arrivals of blocks, transactions and messages whose vector clocks are kept. Later
+/// arrivals of an older item start without the sender's clock.
 const ITEMS: usize = 100_000;
 
-/// The expression with which ShiViz reads the log. It is the default of its page.
+/// The regular expression with which ShiViz parses the log. It is the default of its page.
 pub const EXPRESSION: &str = r"(?<event>.*)\n(?<host>\S*) (?<clock>{.*})";
 
 type Clock = BTreeMap<u32, u64>;
@@ -25,14 +26,15 @@ type Clock = BTreeMap<u32, u64>;
 #[derive(Default)]
 struct Clocks {
     nodes: HashMap<u32, Clock>,
-    /// The clock of a node when it got an item.
+    /// The vector clock that each node had when it got each block, transaction or message.
     items: HashMap<(u32, Hash256), Clock>,
     order: VecDeque<(u32, Hash256)>,
     connections: HashMap<(u32, ConnectionId), NodeId>,
 }
 
 impl Clocks {
-    /// Advances the clock of a node, which got `item` from the node `from`.
+    /// Ticks the vector clock of `node`, and merges in the sender's clock if it got `item` from the
+    /// node `from`.
     fn advance(&mut self, node: u32, item: Option<Hash256>, from: Option<u32>) -> &Clock {
         let clock = self.nodes.entry(node).or_default();
         *clock.entry(node).or_default() += 1;
@@ -55,10 +57,11 @@ impl Clocks {
     }
 }
 
-/// Writes the log. Returns the number of events in it.
+/// Writes a recording to `out` as a ShiViz log with vector clocks. Returns the number of events in
+/// the log.
 ///
 /// # Errors
-/// Those of reading and writing.
+/// If the recording cannot be read, or `out` cannot be written.
 pub fn export(reader: &mut Reader, out: &mut impl Write) -> Result<u64, RecordingError> {
     let mut names = Names::new(&reader.run.nodes);
     let (mut clocks, mut count) = (Clocks::default(), 0);

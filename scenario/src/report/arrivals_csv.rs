@@ -5,16 +5,16 @@ use super::Report;
 use crate::measure::Arrival;
 use std::io;
 
-/// The columns of [`Report::write_arrivals`].
+/// The CSV header for the lines of [`Report::write_arrivals`].
 pub const ARRIVAL_COLUMNS: &str =
     "seed,height,block,place,miner,mined_us,node,from,delay_us,parent";
 
 impl Report<'_> {
-    /// Writes a line for each node that got a block, and one for its miner. It needs
+    /// Writes a CSV line for each node that got a block, and one for its miner. It needs
     /// [`Plan::keeps_arrivals`](crate::preset::Plan), and leaves out the blocks of the warm-up.
     ///
     /// # Errors
-    /// Those of `out`.
+    /// If `out` cannot be written.
     pub fn write_arrivals(&self, out: &mut impl io::Write) -> io::Result<()> {
         let seed = self.preset.seed;
         let begin = self.plan.measure_from;

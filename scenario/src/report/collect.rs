@@ -19,7 +19,7 @@ use sha2::{Digest, Sha256};
 use std::time::Duration;
 
 impl Report<'_> {
-    /// The results as plain data.
+    /// Collects the results of the run as plain data, which can be serialized.
     pub fn data(&self) -> RunReport {
         let &Self { preset, plan, outcome, facts } = self;
         RunReport {
@@ -42,7 +42,8 @@ impl Report<'_> {
 }
 
 impl RunReport {
-    /// The results that do not depend on a preset.
+    /// Builds a report with the measured results only, leaving the fields that come from a preset
+    /// at their defaults.
     pub(crate) fn measured(plan: &Plan, outcome: &Outcome, facts: &RunFacts) -> Self {
         let [met, missed, pending] =
             [Verdict::Met, Verdict::Missed, Verdict::Pending].map(|verdict| outcome.count(verdict));
@@ -94,7 +95,7 @@ impl RunReport {
     }
 }
 
-/// Whether any node is called something other than `n` and its index.
+/// Returns whether any node is called something other than `n` and its index.
 fn has_names(plan: &Plan) -> bool {
     plan.names.iter().enumerate().any(|(index, name)| *name != format!("n{index}"))
 }
@@ -184,7 +185,7 @@ fn waiting_times(waits: &FeeWaits) -> Vec<FeeTimes> {
     waits.bands.iter().enumerate().map(times).collect()
 }
 
-/// The fields that are no [`Figure`].
+/// Returns propagation times with only those fields set that no [`Figure`] provides.
 fn propagation_details(items: &Propagation) -> PropagationTimes {
     let [_, most, _] = &items.times;
     PropagationTimes {
@@ -208,7 +209,8 @@ fn miners(facts: &RunFacts) -> Vec<MinerTotals> {
     miners.collect()
 }
 
-/// The times of blocks to all nodes, and to those of each region.
+/// Returns the histograms of the times that blocks took to arrive, each with its label: first for
+/// all nodes, then for each region.
 pub(super) fn arrival_times<'a>(
     plan: &'a Plan,
     facts: &'a RunFacts,
@@ -242,13 +244,13 @@ fn messages(facts: &RunFacts) -> Vec<MessageTotals> {
     kinds.collect()
 }
 
-/// The delays of both directions of a link together.
+/// The configured latency and jitter of a link, summed over both directions.
 pub(super) struct RoundTrip {
     pub(super) latency: Duration,
     pub(super) jitter: Duration,
 }
 
-/// The round trip between two nodes without faults.
+/// Returns the planned round-trip latency and jitter between two nodes, without faults.
 pub(super) fn configured_round_trip(plan: &Plan, from: u32, to: u32) -> RoundTrip {
     let (there, back) = (plan.link(from, to), plan.link(to, from));
     RoundTrip {
@@ -287,8 +289,8 @@ fn fault(fault: &PastFault) -> FaultPeriod {
     }
 }
 
-/// The text of a preset, which is the same on all machines. A file with the network has to be
-/// beside it.
+/// Returns a preset as TOML that is the same on all machines. A network file is named without its
+/// directory, so it has to be beside the preset.
 fn portable_text(preset: &Preset) -> String {
     let mut preset = preset.clone();
     if let Topology::File { file, .. } = &mut preset.topology {
@@ -297,13 +299,14 @@ fn portable_text(preset: &Preset) -> String {
     preset.to_toml()
 }
 
-/// The hash of a preset without its seed, so that runs with the same settings have the same one.
+/// Returns the hash of a preset without its seed, so that runs with the same settings have the same
+/// hash.
 pub fn preset_hash(preset: &Preset) -> String {
     hash_without_seed(&portable_text(preset))
 }
 
-/// The [`preset_hash`] in the results of version 0.1.0, which wrote the start of a random fault
-/// even if it was the default.
+/// Returns the [`preset_hash`] as version 0.1.0 computed it, for recognizing that version's
+/// results. It wrote the start of a random fault even if that was the default.
 pub fn preset_hash_of_0_1_0(preset: &Preset) -> String {
     let with_start = |text: String, key| {
         text.replace(&format!("]]\n{key} = "), &format!("]]\nat = \"0s\"\n{key} = "))

@@ -45,7 +45,7 @@ pub fn sort_columns(columns: &mut [impl AsRef<str>]) {
     columns.shared_sort_by_key(|column| release_of(RELEASED, column.as_ref()));
 }
 
-/// The index of the release that added a column, or else the number of releases.
+/// Returns the index of the release that added a CSV column, or the number of releases if none did.
 fn release_of(releases: &[&str], column: &str) -> usize {
     let matches = |pattern: &str| match pattern.split_once('*') {
         Some((start, end)) => column.starts_with(start) && column.ends_with(end),

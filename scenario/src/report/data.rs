@@ -17,16 +17,17 @@ pub struct RunReport {
     /// The name of the preset.
     pub preset: String,
     pub title: String,
-    /// A class has none.
+    /// The random seed of the run, or `None` for a class.
     pub seed: Option<u64>,
-    /// The settings that differ from the preset.
+    /// The settings that were overridden for this run, and so differ from the preset.
     pub set: Vec<String>,
     pub engine: EngineKind,
-    /// The version of the program.
+    /// The version of the program that wrote the report.
     pub version: Option<String>,
-    /// The commit of the program, if its build knew it.
+    /// The commit of the program that wrote the report, if its build knew it.
     pub commit: Option<String>,
-    /// See [`preset_hash`](super::preset_hash).
+    /// The hash of the preset without its seed, which is equal for runs with the same settings. See
+    /// [`preset_hash`](super::preset_hash).
     pub preset_hash: Option<String>,
     /// The hash of everything that happened in a simulation.
     pub trace_hash: Option<String>,
@@ -38,28 +39,30 @@ pub struct RunReport {
     #[serde(with = "VerdictName")]
     pub verdict: Verdict,
     pub counts: VerdictCounts,
-    /// Whether the nodes agree on a block, as a sentence.
+    /// A sentence that says whether the nodes agree on a block at the end.
     pub standing: String,
     pub expectations: Vec<ExpectationResult>,
-    /// See [`load_limits`](super::load_limits).
+    /// The reasons why the run had less traffic than its preset asks for. See
+    /// [`load_limits`](super::load_limits).
     pub load_limits: Vec<String>,
     pub figures: Figures,
     pub miners: Vec<MinerTotals>,
     pub arrivals: Vec<ArrivalTimes>,
     pub messages: Vec<MessageTotals>,
-    /// The height of each node.
+    /// The height of each node's chain at the end of the run.
     pub heights: Vec<u64>,
     pub links: Vec<LinkTimes>,
     pub series: Charts,
     pub headings: Vec<Heading>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub faults: Option<Vec<FaultPeriod>>,
-    /// The block whose time to all nodes is closest to the median, if any has reached them all.
+    /// The propagation of the block whose time to reach all nodes is closest to the median, if any
+    /// has reached them all.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub spread: Option<Vec<Spread>>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub tree: Option<Vec<TreeRow>>,
-    /// The lines of a preset that repeats the run.
+    /// The lines of a preset file that reproduces the run.
     pub preset_file: Option<Vec<String>>,
     /// The members of a class, the best one first.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -70,25 +73,26 @@ pub struct RunReport {
     /// Why the run has failed: the violation or the error that has ended it, or else the first
     /// missed expectation or the disagreement.
     pub failure: Option<String>,
-    /// Further lines about an error, such as its traceback.
+    /// Further lines about the error that failed the run, such as its traceback.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub failure_details: Vec<String>,
-    /// The last moments of the protocols of a failed run, if its plan [keeps
-    /// them](crate::preset::Plan::keeps_sequence).
+    /// The rows of a sequence diagram of the protocol messages that led up to the run's failure, if
+    /// its plan [keeps them](crate::preset::Plan::keeps_sequence).
     #[serde(skip_serializing_if = "Option::is_none")]
     pub sequence: Option<Vec<super::DiagramRow>>,
-    /// The expectations of a built-in preset that `set` has left without any nodes or time to
-    /// check.
+    /// The expectations of a built-in preset that were skipped, because overridden settings left
+    /// them no nodes or time to check.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub skipped_expectations: Vec<String>,
-    /// See [`Report::has_checked_nothing`](super::Report::has_checked_nothing).
+    /// Whether the run passed only because nothing could have failed it. See
+    /// [`Report::has_checked_nothing`](super::Report::has_checked_nothing).
     pub nothing_checked: bool,
-    /// The values that the seed drew.
+    /// The random values that the seed drew for the preset's `[draw]` table, as text.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub drawn: Vec<String>,
 }
 
-/// Reports write verdicts in lowercase, unlike recordings.
+/// The serialized form of a [`Verdict`] in reports, which write it in lowercase, unlike recordings.
 #[derive(Serialize, Deserialize)]
 #[serde(remote = "Verdict", rename_all = "kebab-case")]
 enum VerdictName {
@@ -115,20 +119,20 @@ pub struct ExpectationResult {
     pub measured: String,
 }
 
-/// The figures of the whole network. `None`: the run does not have this figure, or its file does
-/// not.
+/// The metrics of the whole network over a run. A field is `None` if the run didn't measure it, or
+/// its report file lacks it.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Figures {
     pub blocks: PropagationTimes,
     pub transactions: PropagationTimes,
     pub published: PropagationTimes,
-    /// Blocks added to the main chain.
+    /// The number of blocks added to the main chain.
     pub chain_growth: Option<u64>,
-    /// Blocks that are not on it.
+    /// The number of stale blocks, which were mined but are not on the main chain.
     pub stale: Option<u64>,
     pub stale_rate: Option<f64>,
-    /// Blocks that the deepest reorg of an honest node replaced.
+    /// The number of blocks that the deepest reorg of an honest node replaced.
     pub reorg_depth: Option<u64>,
     /// The height of the honest node with the fewest blocks.
     pub lowest_height: Option<u64>,
@@ -139,18 +143,19 @@ pub struct Figures {
     pub transfers_on_chain: Option<u64>,
     pub messages_sent: Option<u64>,
     pub bytes_sent: Option<u64>,
-    /// Messages whose content the receiver knew already.
+    /// The number of received messages whose content the receiver knew already.
     pub duplicates: Option<u64>,
-    /// Blocks and transactions that were new to their receiver.
+    /// The number of received blocks and transactions that were new to their receiver.
     pub deliveries: Option<u64>,
     pub memory_bytes: Option<u64>,
-    /// Only if a node has tried to spend coins twice.
+    /// The double-spend attempts and their results, if a node has tried to spend coins twice.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub double_spend: Option<DoubleSpendTotals>,
-    /// Only if the preset sets the fees of its traffic.
+    /// How long payments waited for confirmation, by fee, if the preset sets the fees of its
+    /// traffic.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub wait: Option<WaitingTimes>,
-    /// Only if a node is behind a router.
+    /// The results of NAT traversal, if any node is behind a router.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub nat: Option<TraversalTotals>,
     /// The values that custom protocols have set on the running nodes, by name.
@@ -158,13 +163,13 @@ pub struct Figures {
     pub values: BTreeMap<String, ValueTotals>,
     /// The number of events of each kind that occurred.
     pub events: BTreeMap<String, u64>,
-    /// Only in a run with adversaries.
+    /// How soon an adversary was banned, if the run has adversaries.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub bans: Option<BanTimes>,
 }
 
 impl Figures {
-    /// The value of a figure, in the unit of its field.
+    /// Returns the value of a figure, in the unit of its field, or `None` if the report lacks it.
     pub fn get(&self, figure: Figure) -> Option<f64> {
         let count = match figure {
             Figure::AdversaryShare => return self.adversary_share,
@@ -200,48 +205,53 @@ impl Figures {
     }
 }
 
-/// How blocks, transactions or published messages spread.
+/// How quickly blocks, transactions or published messages propagated through the network.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PropagationTimes {
     pub count: Option<u64>,
-    /// Those that reached 95 % of the running nodes.
+    /// The number of items (blocks, transactions or messages) that reached 95 % of the running
+    /// nodes.
     pub arrived: Option<u64>,
-    /// Those whose times count.
+    /// The number of items whose propagation was timed. Blocks that compete with another are not.
     pub timed: Option<u64>,
-    /// The median times to 50 %, 95 % and all of the running nodes.
+    /// The median time for an item to reach 50 % of the running nodes, in microseconds.
     pub p50_us: Option<u64>,
+    /// The median time for an item to reach 95 % of the running nodes, in microseconds.
     pub p95_us: Option<u64>,
+    /// The median time for an item to reach all running nodes, in microseconds.
     pub all_us: Option<u64>,
-    /// The longest time to 95 %.
+    /// The longest time that any item took to reach 95 % of the running nodes, in microseconds.
     pub worst_us: Option<u64>,
     /// The median number of hops to the most distant node.
     pub hops: Option<u8>,
 }
 
-/// Which nodes can be dialed, and the attempts at hole punching.
+/// The results of NAT traversal in a run: how many nodes can be dialed, and the attempts at hole
+/// punching.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct TraversalTotals {
-    /// The share of the nodes that a peer has dialed.
+    /// The share of the nodes that have proved reachable, because a peer has dialed them.
     pub reachable_share: Option<f64>,
     pub punch_attempts: u64,
     pub punch_successes: u64,
     pub punch_rate: Option<f64>,
 }
 
-/// How long the adversaries lasted.
+/// How long the adversaries of a run lasted before they were banned.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct BanTimes {
-    /// From the start of the run until an honest node first banned one of them, if any did.
+    /// The time from the start of the run until an honest node first banned an adversary, in
+    /// microseconds, if any did.
     pub first_us: Option<u64>,
 }
 
-/// Attempts to spend coins twice.
+/// The number of double-spend attempts in a run, and how many succeeded.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct DoubleSpendTotals {
-    /// Those that have ended.
+    /// The number of double-spend attempts that have ended.
     pub attempts: u64,
-    /// Those whose victim saw the payment confirmed, and then lost it.
+    /// The number of double spends whose victim saw the payment confirmed, and then lost it.
     pub successes: u64,
     pub rate: Option<f64>,
 }
@@ -249,42 +259,47 @@ pub struct DoubleSpendTotals {
 /// The median times from the submission of a payment to its first confirmation.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct WaitingTimes {
-    /// In the highest quarter of the range of fees.
+    /// The median wait for confirmation of payments in the highest quarter of the range of fees, in
+    /// microseconds.
     pub high_fee_us: Option<u64>,
-    /// In the lowest quarter.
+    /// The median wait for confirmation of payments in the lowest quarter of the range of fees, in
+    /// microseconds.
     pub low_fee_us: Option<u64>,
-    /// All quarters, the lowest first.
+    /// The waiting times for each quarter of the range of fees, the lowest first.
     pub by_fee: Vec<FeeTimes>,
 }
 
-/// The payments with fees in a range.
+/// The counts and the median confirmation time of the payments whose fees lie in one range.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FeeTimes {
-    /// In hundredths of a coin.
+    /// The lowest fee of the range, in hundredths of a coin.
     pub min_fee: u64,
+    /// The highest fee of the range, in hundredths of a coin.
     pub max_fee: u64,
     pub confirmed: u64,
-    /// Those that still waited at the end. They count with their time until then.
+    /// The number of payments that were still unconfirmed at the end. They count toward the median
+    /// with their wait until then.
     pub waiting: u64,
     pub median_us: Option<u64>,
 }
 
-/// The blocks of a miner.
+/// The blocks that one miner found in a run, and what it earned with them.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 pub struct MinerTotals {
     pub node: u32,
     pub blocks: u64,
     pub on_main_chain: u64,
-    /// Its share of the main chain.
+    /// The miner's share of the blocks on the main chain, from 0 to 1.
     pub share: Option<f64>,
-    /// Rewards and fees, in hundredths of a coin.
+    /// The miner's income from rewards and fees, in hundredths of a coin.
     pub revenue: u64,
 }
 
-/// The times from the miner of a block to each other node.
+/// The distribution of the times that blocks took from their miner to the other nodes, of the
+/// network or of one region.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ArrivalTimes {
-    /// `all nodes`, or the name of a region.
+    /// The receiving nodes that these times cover: `all nodes`, or the name of a region.
     pub nodes: String,
     pub count: u64,
     pub mean_us: Option<u64>,
@@ -295,17 +310,17 @@ pub struct ArrivalTimes {
     pub max_us: Option<u64>,
 }
 
-/// The messages of one kind, of all nodes.
+/// The totals for one kind of message, summed over all nodes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MessageTotals {
     pub kind: String,
     pub sent: u64,
     pub received: u64,
-    /// The size of the received ones.
+    /// The total size of the received messages of this kind, in bytes.
     pub bytes: u64,
 }
 
-/// The round trips from one node to another, as configured and as measured.
+/// The round-trip times from one node to another, as configured and as measured.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LinkTimes {
     pub from: u32,
@@ -313,11 +328,11 @@ pub struct LinkTimes {
     pub rtt_configured_us: u64,
     pub jitter_configured_us: u64,
     pub rtt_measured_us: RoundTripTimes,
-    /// The number of measurements.
+    /// The number of round trips that were measured on the link.
     pub samples: u64,
 }
 
-/// Measured round trips, in microseconds.
+/// The mean, minimum and maximum of a link's measured round-trip times, in microseconds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RoundTripTimes {
     pub mean: u64,
@@ -332,16 +347,17 @@ pub struct Heading {
     pub text: String,
 }
 
-/// A fault that has begun.
+/// A fault that occurred in a run, with when it began and ended.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FaultPeriod {
-    /// `None`: it had no duration, such as a restart.
+    /// The number under which the fault was listed while active, or `None` for an instantaneous
+    /// one, such as a restart.
     pub number: Option<u32>,
     pub text: String,
     pub at_ms: u64,
-    /// `None`: it lasted.
+    /// When the fault ended, in milliseconds of run time, or `None` if it lasted to the end.
     pub end_ms: Option<u64>,
-    /// Whether a user injected it.
+    /// Whether a user injected the fault, rather than the preset.
     pub manual: bool,
 }
 
@@ -350,10 +366,10 @@ pub struct FaultPeriod {
 pub struct RankedMember {
     pub place: u32,
     pub name: String,
-    /// Its blocks on the main chain.
+    /// The number of blocks on the main chain that the member mined.
     pub blocks: u64,
-    /// Their share of those of all members.
+    /// The member's share of the main-chain blocks that all members mined, from 0 to 1.
     pub share: Option<f64>,
-    /// Its balance, such as `12.50`.
+    /// The member's balance in coins, formatted like `12.50`.
     pub coins: String,
 }

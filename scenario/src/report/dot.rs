@@ -5,8 +5,8 @@ use crate::measure::{Branch, TreeRow};
 use crate::values::NameTable;
 use std::fmt::Write;
 
-/// A graph for each run, in which every block points to the one before it. Reports have the whole
-/// tree with [`Plan::keeps_tree`](crate::preset::Plan).
+/// Returns the block tree of each run as a Graphviz graph, in which every block points to its
+/// parent. Reports have the whole tree with [`Plan::keeps_tree`](crate::preset::Plan).
 pub fn to_dot(runs: &[RunReport]) -> String {
     let mut graphs = String::new();
     for run in runs {
@@ -42,7 +42,7 @@ pub fn to_dot(runs: &[RunReport]) -> String {
     graphs
 }
 
-/// A text in quotes, for DOT.
+/// Returns `text` as a quoted and escaped DOT string.
 fn quote(text: &str) -> String {
     format!("\"{}\"", text.replace('\\', "\\\\").replace('"', "\\\"").replace('\n', "\\n"))
 }

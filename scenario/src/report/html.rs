@@ -6,8 +6,9 @@ use crate::preset::Figure;
 use serde::Serialize;
 use serde_json::{Value, json};
 
-/// The page that draws reports, and its scripts.
+/// The HTML template of the report page, into which the scripts and the reports are inserted.
 const PAGE: &str = include_str!("page.html");
+/// The JavaScript that draws the reports on the HTML page.
 const SCRIPTS: &str = concat!(
     include_str!("course.js"),
     include_str!("spread.js"),
@@ -15,16 +16,18 @@ const SCRIPTS: &str = concat!(
     include_str!("sequence.js"),
     include_str!("verdict.js")
 );
-/// Lists that the page does not show. In a large network, they are most of a report.
+/// The fields of a report that the HTML page leaves out. In a large network, these lists are most
+/// of a report.
 const NOT_ON_PAGE: [&str; 2] = ["links", "heights"];
 
-/// One or more reports as a page without references to other files. `runs` has a name for each
-/// report.
+/// Renders one or more reports as a self-contained HTML page with charts. `runs` has a name for
+/// each report.
 pub fn to_html(runs: &[(String, &RunReport)]) -> String {
     html_page(runs)
 }
 
-/// The same with the figures of protocols.
+/// Renders one or more reports, including the figures of their custom protocols, as a
+/// self-contained HTML page with charts. `runs` has a name for each report.
 pub fn full_html(runs: &[(String, &FullReport)]) -> String {
     let mut shown = Vec::new();
     for (name, report) in runs {
@@ -62,7 +65,7 @@ fn with_scripts(page: &str, scripts: &str) -> String {
     page.replace("\"SCRIPTS\";", scripts.trim_end()).replace("\r\n", "\n")
 }
 
-/// Turns the whole numbers that JavaScript cannot represent, such as large seeds, into text.
+/// Turns the integers that JavaScript cannot represent, such as large seeds, into strings.
 fn for_browser(mut value: Value) -> Value {
     const MAX_SAFE_INTEGER: u64 = (1 << 53) - 1;
     match &mut value {

@@ -5,7 +5,7 @@ use serde::Serialize;
 use serde_json::Value;
 use serde_json::value::RawValue;
 
-/// Why a text is no report.
+/// Why a text could not be read as a JSON report.
 #[derive(Debug, thiserror::Error)]
 pub enum ReadError {
     #[error("not a report as `rumormill cluster --report run.json` writes it: {0}")]
@@ -14,7 +14,7 @@ pub enum ReadError {
     NoRun,
 }
 
-/// The file of a report, or of a list of them.
+/// Serializes a report, or a list of reports, as the pretty-printed contents of a JSON file.
 pub fn to_json(reports: &(impl Serialize + ?Sized)) -> String {
     // Reports consist of numbers, texts, lists and objects, so this cannot fail.
     serde_json::to_string_pretty(reports).unwrap_or_default() + "\n"
@@ -28,7 +28,7 @@ pub fn from_json(text: &str) -> Result<Vec<RunReport>, ReadError> {
     from_json_with(text, |report| report)
 }
 
-/// Reads the same one at a time, and keeps only what `keep` returns for each.
+/// Reads the reports in a JSON file one at a time, and keeps only what `keep` returns for each.
 ///
 /// # Errors
 /// If the text is not JSON, has no run, or has a field of another type.
@@ -36,7 +36,8 @@ pub fn from_json_with<T>(text: &str, keep: impl Fn(RunReport) -> T) -> Result<Ve
     from_full_json(text, |report| keep(report.run))
 }
 
-/// The same with the figures of protocols.
+/// Reads the reports in a JSON file one at a time, including the figures of custom protocols, and
+/// keeps only what `keep` returns for each.
 ///
 /// # Errors
 /// If the text is not JSON, has no run, or has a field of another type.

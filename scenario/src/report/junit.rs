@@ -7,13 +7,14 @@ use std::time::Duration;
 const DECLARATION: &str = "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n";
 
 impl Report<'_> {
-    /// A test suite with a case for each expectation, and one for the nodes' agreement if that
-    /// decides.
+    /// Returns a JUnit XML file with one test suite: a case for each expectation, and one for the
+    /// nodes' agreement if that decides the verdict.
     pub fn junit(&self) -> String {
         format!("{DECLARATION}{}", self.junit_suite(&self.preset.name))
     }
 
-    /// The same under another name, as a part of [`junit_of_suites`].
+    /// Returns the run as a JUnit `testsuite` element with this name, to be combined with others by
+    /// [`junit_of_suites`].
     pub fn junit_suite(&self, name: &str) -> String {
         let outcome = self.outcome;
         let name = escape_xml(name);
@@ -32,7 +33,7 @@ impl Report<'_> {
             properties += &property("drawn", &drawn.join(", "));
         }
 
-        // An expectation takes as long as its verdict.
+        // The duration of a test case is the run time at which its expectation was decided.
         let times = outcome
             .decided
             .iter()
@@ -71,7 +72,7 @@ impl Report<'_> {
         lines
     }
 
-    /// `suite` is escaped already.
+    /// Returns the JUnit `testcase` element for one expectation. `suite` must be escaped already.
     fn junit_case(&self, suite: &str, line: &ExpectationLine, time: Duration) -> String {
         let text = escape_xml(&line.text);
         let measured = escape_xml(&line.measured);
@@ -94,13 +95,13 @@ impl Report<'_> {
     }
 }
 
-/// A file with several test suites.
+/// Combines several `testsuite` elements into one JUnit XML file.
 pub fn junit_of_suites(suites: &[String]) -> String {
     format!("{DECLARATION}<testsuites>\n{}</testsuites>\n", suites.concat())
 }
 
-/// The suite of a run that has no result for this `reason`. In JUnit's terms that is an error, not
-/// a failure.
+/// Returns the JUnit `testsuite` element for a run that has no result, for this `reason`. In
+/// JUnit's terms that is an error, not a failure.
 pub fn junit_suite_without_result(name: &str, reason: &str) -> String {
     let name = escape_xml(name);
     let reason = escape_xml(reason);

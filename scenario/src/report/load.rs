@@ -3,7 +3,8 @@
 use crate::measure::RunFacts;
 use crate::preset::Preset;
 
-/// Why a run had fewer transfers and messages than its preset requires; empty if it had all.
+/// Returns the reasons why a run had fewer payments and messages than its preset asks for, as
+/// sentences. The list is empty if it had them all.
 pub fn load_limits(preset: &Preset, facts: &RunFacts) -> Vec<String> {
     let planned = &facts.planned_transfers;
     let missing = planned.missing.iter();
@@ -36,8 +37,8 @@ pub fn load_limits(preset: &Preset, facts: &RunFacts) -> Vec<String> {
     limits
 }
 
-/// Says how many transfers are not on the main chain if these are more than the latest ones, and
-/// blocks had room for them.
+/// Returns a sentence on how many payments are not on the main chain, if those are more than just
+/// the latest ones and the blocks had room for them.
 fn delayed_transfers(preset: &Preset, facts: &RunFacts) -> Option<String> {
     let ((submitted, mined), due) = (facts.measured_transfers(), facts.due_transfers());
     let streams = preset.chain.streams.iter().map(|stream| stream.max_transactions);
@@ -52,7 +53,7 @@ fn delayed_transfers(preset: &Preset, facts: &RunFacts) -> Option<String> {
     })
 }
 
-/// The number of transactions per second for which the blocks have room.
+/// Returns the number of transactions per second for which the preset's blocks have room.
 fn capacity(preset: &Preset) -> f64 {
     let chain = &preset.chain;
     let Some(mining) = &preset.nodes.mining else { return 0.0 };

@@ -50,7 +50,8 @@ use crate::measure::{Outcome, RunFacts};
 use crate::preset::{Plan, Preset};
 use crate::state::model::Verdict;
 
-/// A run that has ended.
+/// A finished run, with its preset, outcome and measurements, from which reports in all formats are
+/// made.
 pub struct Report<'a> {
     pub preset: &'a Preset,
     pub plan: &'a Plan,
@@ -59,14 +60,14 @@ pub struct Report<'a> {
 }
 
 impl Report<'_> {
-    /// Whether the run has neither miners nor blocks, so that there is nothing to say about its
-    /// chain.
+    /// Returns whether the run has neither miners nor blocks, so that there is nothing to say about
+    /// its chain.
     pub fn is_chainless(&self) -> bool {
         !self.plan.mines && self.facts.heights().all(|height| height == 0)
     }
 
-    /// Whether the run has passed only because nothing could have failed it: no expectation was
-    /// met, no claim or final block was compared, and the tips of the nodes had no say.
+    /// Returns whether the run has passed only because nothing could have failed it: no expectation
+    /// was met, no claim or final block was compared, and the nodes' tips didn't count.
     pub fn has_checked_nothing(&self) -> bool {
         let Outcome { lines, .. } = self.outcome;
         let has_met_any = lines

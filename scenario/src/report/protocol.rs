@@ -11,13 +11,14 @@ use std::ops::Deref;
 /// protocol.
 const SAMPLE_KINDS: [&str; 3] = ["test message", "rumor text", "traffic message"];
 
-/// All results of a run, as its files have them.
+/// All results of a run as its report files have them: the [`RunReport`] plus the figures of custom
+/// protocols.
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
 #[non_exhaustive]
 pub struct FullReport {
     #[serde(flatten)]
     pub run: RunReport,
-    /// Only if a protocol has sent or published anything.
+    /// The figures of the run's custom protocols, if any has sent or published anything.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub protocol: Option<ProtocolFigures>,
 }
@@ -27,26 +28,28 @@ pub struct FullReport {
 #[serde(default)]
 #[non_exhaustive]
 pub struct ProtocolFigures {
-    /// Those that were sent.
+    /// The number of messages that custom protocols sent.
     pub messages: u64,
-    /// The size of those that arrived.
+    /// The total size of the custom protocols' messages that arrived, in bytes.
     pub bytes: u64,
-    /// The share of the running nodes that a published message or a rumor has reached. `None`:
-    /// there was none to follow.
+    /// The share of the running nodes that a published message or a rumor has reached, or `None` if
+    /// none was published.
     pub coverage: Option<f64>,
-    /// Copies of those that their receiver had already.
+    /// The number of copies of published messages that reached a node which had them already.
     pub duplicates: Option<u64>,
 }
 
 impl Report<'_> {
-    /// The [results](Self::data) with those of the protocols.
+    /// Collects the [results](Self::data) of the run together with the figures of its custom
+    /// protocols.
     pub fn full_data(&self) -> FullReport {
         FullReport { run: self.data(), protocol: ProtocolFigures::of(self.facts) }
     }
 }
 
 impl RunReport {
-    /// Whether a protocol of the user's has sent anything.
+    /// Returns whether a protocol of the user's has sent anything, not counting the built-in sample
+    /// messages.
     #[doc(hidden)]
     pub fn has_own_protocol(&self) -> bool {
         self.messages
@@ -56,7 +59,7 @@ impl RunReport {
 }
 
 impl FullReport {
-    /// A figure as tables and pages show it, which is `None` if the run hasn't measured it.
+    /// Returns a figure as tables and pages show it, or `None` if the run hasn't measured it.
     pub fn measured(&self, figure: Figure) -> Option<f64> {
         let value = self.figures.get(figure)?;
         let is_unknown = figure == Figure::Duplicates
@@ -80,8 +83,8 @@ impl Deref for FullReport {
 }
 
 impl ProtocolFigures {
-    /// Whether a run's count of duplicates means nothing. Only a protocol knows which of its
-    /// messages are repeats, so a count of 0 is unknown unless it has reported them.
+    /// Returns whether a run's `count` of duplicates is meaningless. Only a protocol knows which of
+    /// its messages are repeats, so a count of 0 means unknown unless it has reported them.
     pub fn hides_duplicates(&self, count: f64) -> bool {
         self.duplicates.is_none() && count == 0.0
     }

@@ -6,18 +6,20 @@ use rumormill_node::util::escape_unprintable;
 use serde::Serialize;
 use serde_json::{Value, json};
 
-/// The cell of a kind of events that a report does not have: it lists only those that occurred.
+/// The CSV cell for the count of a kind of event that a report lacks, since it lists only those
+/// that occurred.
 pub const ABSENT_EVENTS: &str = "0";
 
-/// The cell of a column that only other reports have. It is empty where that means that nothing was
-/// measured.
+/// Returns the CSV cell for a column that a report lacks but others have: empty if that means that
+/// nothing was measured, and otherwise 0.
 pub fn absent_cell(column: &str) -> &'static str {
     let is_unknown =
         ["values_", "nat_", "protocol_", "drawn"].iter().any(|start| column.starts_with(start));
     if is_unknown { "" } else { ABSENT_EVENTS }
 }
 
-/// A header, and a line for each report, or for each member in the ranking of a class.
+/// Formats rows as CSV: a header, and a line for each report, or for each member in the ranking of
+/// a class.
 pub fn to_csv(rows: &[impl Serialize]) -> String {
     let rows: Vec<_> = rows.iter().map(csv_cells).collect();
     let mut columns: Vec<&str> = Vec::new();
@@ -36,8 +38,8 @@ fn cell_of<'a>(row: &'a [(String, String)], column: &str) -> &'a str {
     row.iter().find(|(name, _)| name == column).map_or(absent_cell(column), |(_, cell)| cell)
 }
 
-/// The names and cells of a report, or of a part of one. A nested value has the names of both:
-/// `blocks_p95_us`.
+/// Flattens a report, or a part of one, into pairs of CSV column name and cell. The name of a
+/// nested value joins the names on its path: `blocks_p95_us`.
 pub fn csv_cells(report: &impl Serialize) -> Vec<(String, String)> {
     let report = json!(report);
     let mut cells = Vec::new();
@@ -69,7 +71,8 @@ pub fn csv_cells(report: &impl Serialize) -> Vec<(String, String)> {
     cells
 }
 
-/// A text as the content of a cell.
+/// Makes text safe as the content of a CSV cell: on one line, printable, and not mistakable for a
+/// formula.
 pub fn text_cell(text: &str) -> String {
     // A row is one line, so that programs that read lines can join files.
     let mut text = escape_unprintable(&text.replace(['\r', '\n'], " ")).into_owned();
@@ -80,7 +83,7 @@ pub fn text_cell(text: &str) -> String {
     text
 }
 
-/// A line with its line feed. Cells are quoted where RFC 4180 requires it.
+/// Formats cells as one CSV line, with its line feed. Cells are quoted where RFC 4180 requires it.
 pub fn csv_line(cells: impl IntoIterator<Item: AsRef<[u8]>>) -> String {
     let mut writer = csv::Writer::from_writer(Vec::new());
     // Writing to memory cannot fail.

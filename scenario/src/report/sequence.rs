@@ -4,9 +4,11 @@ use crate::state::model::{Delivery, Mark, Sequence, SequenceEntry, SequenceRow};
 use crate::values::format;
 use serde::{Deserialize, Serialize};
 
-/// Some screens of a browser, and several seconds of a small cluster.
+/// How many rows before the failure a sequence diagram shows in full: some screens of a browser,
+/// and several seconds of a small cluster.
 const ROWS: usize = 200;
-/// The rows that lead up to an earlier claim.
+/// How many rows a sequence diagram shows in full before an earlier claim that is evidence of the
+/// failure.
 const BEFORE_CLAIM: usize = 30;
 
 /// A row of a sequence diagram.
@@ -14,23 +16,26 @@ const BEFORE_CLAIM: usize = 30;
 #[serde(default)]
 #[non_exhaustive]
 pub struct DiagramRow {
-    /// In seconds: `4.318`.
+    /// The run time of the row, formatted in seconds: `4.318`.
     pub time: String,
-    /// `message`, `lost`, `under-way`, `late`, `values`, `restart`, `report`, `down`, `evidence`,
-    /// `link`, `timer`, `fault`, `gap` or `failure`.
+    /// What the row shows: `message`, `lost`, `under-way`, `late`, `values`, `restart`, `report`,
+    /// `down`, `evidence`, `link`, `timer`, `fault`, `gap` or `failure`.
     pub kind: String,
-    /// The node of a mark, or the sender of a message and then its receivers.
+    /// The names of the nodes that the row concerns: a single node, or the sender of a message and
+    /// then its receivers.
     pub nodes: Vec<String>,
     pub text: String,
-    /// The data and the times of a message, or a traceback, and then the values of its nodes.
+    /// Extra lines for the row: the data and the times of a message, or a traceback, followed by
+    /// the protocol values of its nodes.
     pub details: Vec<String>,
-    /// For each receiver of a message: `arrived`, `under-way` or `lost`.
+    /// The delivery state of the message for each of its receivers: `arrived`, `under-way` or
+    /// `lost`.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub deliveries: Vec<String>,
 }
 
-/// The rows up to the first failure of a protocol, or else up to the first failure, without
-/// repeated messages. Empty without a failure.
+/// Returns the rows of a sequence diagram up to the first failure of a protocol, or else up to the
+/// first failure, without repeated messages. It is empty without a failure.
 ///
 /// Of the earlier part of the run, it has the faults, and the conflicting claims with what has led
 /// to them.

@@ -9,19 +9,21 @@ use crate::values::format::{bytes, coins, exact, format_duration, id_prefix, mil
 use rumormill_node::util::sanitize;
 use std::time::Duration;
 
-/// A run that ends this soon after its verdict has ended with it. Nodes on sockets take a moment to
-/// report their counters.
+/// How soon after its verdict a run must end to count as having ended with it. Nodes on sockets
+/// take a moment to report their counters.
 const SAME_END: Duration = Duration::from_secs(1);
 
-/// With more nodes, a disagreement is counted instead of listed.
+/// The most nodes for which the summary lists which node has which tip. With more, it only counts
+/// them.
 const LISTED_NODES: u32 = 24;
 
-/// Further faults are only counted.
+/// The most faults that the summary lists. Further ones are only counted.
 const LISTED_FAULTS: usize = 3;
 
 impl Report<'_> {
-    /// What happened, the main figures and the verdict, in several lines. `length` is how long the
-    /// nodes ran, which on a dashboard can be far beyond the verdict.
+    /// Returns the summary for people: what happened, the main figures and the verdict, in several
+    /// lines. `length` is how long the nodes ran, which on a dashboard can be far beyond the
+    /// verdict.
     pub fn summary(&self, length: Duration) -> String {
         let has_gone_on = length > self.outcome.elapsed + SAME_END;
 
@@ -57,7 +59,7 @@ impl Report<'_> {
         lines.join("\n")
     }
 
-    /// What has gone wrong in a failed run, in the words of the [summary](Self::summary).
+    /// Describes what has gone wrong in a failed run, in the words of the [summary](Self::summary).
     #[doc(hidden)]
     pub fn failure(&self) -> String {
         let mut lines = vec![self.verdict()];
@@ -68,21 +70,21 @@ impl Report<'_> {
         lines.join("\n")
     }
 
-    /// What happened, for somebody who has played with the run or watched it, and hasn't asked for
-    /// a verdict.
+    /// Describes what happened in the run, without a verdict, for somebody who has only played with
+    /// it or watched it.
     pub fn account(&self, length: Duration) -> String {
         let mut lines = vec![self.introduction(length, "")];
         lines.extend(self.on_screen().course(length));
         lines.join("\n")
     }
 
-    /// The run as its dashboard has shown it, where an attacker counts as one even if the preset
-    /// doesn't list it.
+    /// Returns the report with the facts as the dashboard has shown them, where an attacker counts
+    /// as one even if the preset doesn't list it.
     fn on_screen(&self) -> Self {
         Self { facts: self.facts.on_screen(), ..*self }
     }
 
-    /// The faults and the figures.
+    /// Returns the lines of the summary that list the run's faults and main figures.
     fn course(&self, length: Duration) -> Vec<String> {
         let data = &self.data();
         let mut lines = faults(&self.facts.faults);
@@ -192,8 +194,8 @@ impl Report<'_> {
         }
     }
 
-    /// The median times. Only the items that got that far were timed, so they are called typical
-    /// only if that's most of them.
+    /// Returns a sentence on the median propagation times of `items`, if any was timed. Only the
+    /// items that reached all nodes were, so they are called typical only if that's most of them.
     fn spread(&self, noun: &str, items: &Propagation) -> Option<String> {
         let [half, _, all] = &items.times;
         let to_all = travel_time(all.median()?);
@@ -222,8 +224,8 @@ impl Report<'_> {
         ))
     }
 
-    /// The tips without those of attackers, unless the run has failed: the tip of an attacker that
-    /// the preset doesn't list may be why.
+    /// Returns the sentence on the nodes' final tips. Attackers are left out unless the run has
+    /// failed, because the tip of an attacker that the preset doesn't list may be the cause.
     fn final_state(&self) -> String {
         let mut tips = self.outcome.tips.clone();
         if !self.outcome.has_failed() {
@@ -292,12 +294,13 @@ impl Report<'_> {
     }
 }
 
-/// Links without latency take microseconds, which would read "0.0 ms".
+/// Formats a propagation time in milliseconds. Links without latency take microseconds, which would
+/// otherwise read "0.0 ms".
 fn travel_time(time: Duration) -> String {
     if time < Duration::from_micros(100) { "under 0.1 ms".to_owned() } else { millis(time) }
 }
 
-/// The length of a run, without the milliseconds by which a real one overshoots.
+/// Formats the length of a run, without the milliseconds by which a real one overshoots.
 fn run_time(length: Duration) -> String {
     format_duration(if length.as_secs() > 0 {
         Duration::from_secs(length.as_secs())
@@ -308,7 +311,8 @@ fn run_time(length: Duration) -> String {
 
 const UNGRADED: &str = "No verdict, because the run was changed by hand.";
 
-/// The same for a recording, as far as it has been played.
+/// Returns the summary of a replay, as far as it has been played: the chain, the reorgs and the
+/// verdict, in several lines.
 pub fn replay_summary(last: &Snapshot) -> String {
     let nodes = plural(last.nodes.len() as u64, "node", "nodes");
     let mut lines = vec![format!(
@@ -414,7 +418,7 @@ fn count(lines: &[ExpectationLine], verdict: Verdict) -> usize {
     lines.iter().filter(|line| line.verdict == verdict).count()
 }
 
-/// `2 of 5 expectations were missed`
+/// Phrases how many expectations have this verdict: `2 of 5 expectations were missed`.
 fn tally(lines: &[ExpectationLine], verdict: Verdict) -> String {
     let word = verdict.into_str();
     match (count(lines, verdict), lines.len()) {
@@ -427,7 +431,7 @@ fn tally(lines: &[ExpectationLine], verdict: Verdict) -> String {
     }
 }
 
-/// A line for each expectation that wasn't met, the missed ones first.
+/// Returns a line for each expectation that wasn't met, the missed ones first.
 fn unmet(lines: &[ExpectationLine]) -> Vec<String> {
     [Verdict::Missed, Verdict::Ungraded, Verdict::Pending]
         .into_iter()

@@ -12,18 +12,18 @@ use rumormill_node::proto::ProtocolValue;
 use std::fmt::Write;
 use std::time::Duration;
 
-/// Links listed in a text report. A JSON report has all.
+/// The most links that a text report lists. A JSON report has all.
 const MAX_TEXT_LINKS: usize = 12;
 
-/// A link is listed if its round trip differs from the configured one by more than a tenth and this
-/// time, which hosts add.
+/// The delay that hosts add to a round trip. A text report lists a link if its round-trip time
+/// differs from the configured one by more than a tenth plus this.
 const LINK_TOLERANCE: Duration = Duration::from_millis(5);
 
-/// What to tell the user of a run that [has checked nothing](Report::has_checked_nothing).
+/// The warning for the user about a run that [has checked nothing](Report::has_checked_nothing).
 pub const NOTHING_CHECKED: &str = "nothing was checked. Add an expectation to the preset, or run \
                                    a protocol whose nodes call `agree` with the same key";
 
-/// One expectation as a line of text.
+/// Formats an expectation as one line, with its verdict and the measured value.
 pub fn format_expectation(line: &ExpectationLine) -> String {
     let verdict = match line.verdict {
         Verdict::Met => "met",
@@ -34,7 +34,7 @@ pub fn format_expectation(line: &ExpectationLine) -> String {
     format!("{verdict}: {} ({})", line.text, line.measured)
 }
 
-/// The program that wrote a report: `rumormill 0.1.1 (4b1b7f4a)`.
+/// Formats the version and commit of the program that wrote a report: `rumormill 0.1.1 (4b1b7f4a)`.
 pub fn format_build(version: &str, commit: Option<&str>) -> String {
     commit.map_or_else(
         || format!("rumormill {version}"),
@@ -209,8 +209,8 @@ impl Report<'_> {
         lines.push(format!("seed {}, {}{trace}", self.preset.seed, self.preset.engine.into_str()));
     }
 
-    /// The verdict in one line: `seed 3: met, 4 of 5 expectations met, 1 not decided; all 16 nodes
-    /// agree on block 42 (2385cc5e)`.
+    /// Formats the verdict as one line: `seed 3: met, 4 of 5 expectations met, 1 not decided; all
+    /// 16 nodes agree on block 42 (2385cc5e)`.
     pub fn line(&self) -> String {
         if let Some(failure) = self.facts.verdicts.failures().next() {
             return format!(
@@ -255,7 +255,7 @@ impl Report<'_> {
     }
 }
 
-/// A line for each value that a protocol has set: `round: mean 4.5, from 4 to 5 (8 nodes)`.
+/// Returns a line for each value that a protocol has set: `round: mean 4.5, from 4 to 5 (8 nodes)`.
 pub(super) fn protocol_values(facts: &RunFacts) -> Vec<String> {
     let mut lines = Vec::new();
     for (name, ValueTotals { nodes, distinct, min, mean, max, .. }, example) in
@@ -273,7 +273,8 @@ pub(super) fn protocol_values(facts: &RunFacts) -> Vec<String> {
     lines
 }
 
-/// `76 messages, 4104 bytes; coverage 100.0%, 52 duplicates`
+/// Formats the figures of custom protocols:
+/// `76 messages, 4104 bytes; coverage 100.0%, 52 duplicates`.
 fn format_protocol(figures: &ProtocolFigures) -> String {
     let spread = match figures.coverage.zip(figures.duplicates) {
         Some((coverage, duplicates)) => {
@@ -300,8 +301,8 @@ fn format_items(items: &Propagation) -> String {
     format!("{} created, {}", items.created, format_propagation(items, ""))
 }
 
-/// Counts all `submitted` transactions, as the summary does, although only those of honest nodes
-/// are `traced`.
+/// Formats the number and the propagation of a run's transactions. It counts all that were
+/// `submitted`, as the summary does, although only those of honest nodes are `traced`.
 fn format_transactions(submitted: u64, traced: &Propagation) -> String {
     // Nodes don't report the ids of those that they only get in a block.
     let mut text = format!("{submitted} created, {}", format_propagation(traced, " by relay"));
@@ -334,7 +335,8 @@ fn format_propagation(items: &Propagation, route: &str) -> String {
     text
 }
 
-/// `to all nodes: mean 40 ms, p10 12.5 ms, p50 38 ms, p90 71 ms, p99 95 ms`
+/// Formats the arrival times of blocks at the nodes called `name`: `blocks to all nodes: mean 40
+/// ms, p10 12.5 ms, p50 38 ms, p90 71 ms, p99 95 ms`.
 fn format_arrivals(name: &str, times: &Histogram) -> String {
     let named = [10, 50, 90, 99].map(|percent| (format!("p{percent}"), times.percentile(percent)));
     let figures = std::iter::once(("mean".to_owned(), times.mean())).chain(named);

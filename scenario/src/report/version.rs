@@ -1,4 +1,4 @@
-//! What tells builds of the same version apart.
+//! The commit of the build, which tells builds of the same version apart.
 
 /// The first eight digits of the commit that this crate was built from, if the build knew it.
 ///

@@ -1,4 +1,5 @@
-//! Tells those who follow a run what the events of its nodes don't.
+//! Publishes to a run's listeners what the events of its nodes don't say: faults, expectations,
+//! failures and progress.
 
 use super::cluster::Cluster;
 use super::failures::Failures;
@@ -11,19 +12,20 @@ use std::sync::Arc;
 use std::time::Duration;
 use web_time::Instant;
 
-/// Entries of a long timeline that are published with each fault: a screenful before the present
-/// and one after it.
+/// The most entries of a long timeline that are published with each fault: a screenful before the
+/// present and one after it.
 const TIMELINE_EXCERPT: usize = 60;
 /// Real time between progress messages without a dashboard.
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(2);
 
 pub(super) struct Audience {
     pub listener: Arc<dyn RunListener>,
-    /// Follows the run on behalf of its report.
+    /// Collects the run's failures for its report, from the events that are published.
     pub failures: Failures,
     last_progress: Instant,
-    /// As they were last published.
+    /// The entry that an undo would take back, as it was last published.
     next_undo: Option<EntryId>,
+    /// Whether sample payments are on, as it was last published.
     sends_payments: bool,
 }
 
@@ -38,7 +40,7 @@ impl Audience {
         }
     }
 
-    /// Whether anybody can see the stage and the expectations, now or in a replay.
+    /// Returns whether anybody can see the stage and the expectations, now or in a replay.
     pub(super) fn follows_state(&self) -> bool {
         self.listener.follows_expectations()
     }
@@ -62,7 +64,8 @@ impl Audience {
         }
     }
 
-    /// The run is behind its own clock by `lag`.
+    /// Tells the listener the run's time, and now and then its progress. `lag` is how far the run
+    /// is behind its own clock.
     pub(super) fn publish_progress(&mut self, cluster: &Cluster<'_>, judge: &Judge, lag: Duration) {
         self.listener.set_time(cluster.now(), lag);
         if self.last_progress.elapsed() >= PROGRESS_INTERVAL {
@@ -71,7 +74,8 @@ impl Audience {
         }
     }
 
-    /// Publishes what follows from the changes in force, which the list of faults doesn't show.
+    /// Publishes whether sample payments are on, and what the next undo would take back, if either
+    /// has changed. The list of faults doesn't show these.
     pub(super) fn publish_changes(&mut self, cluster: &Cluster<'_>) {
         if !self.listener.follows_faults() {
             return;

@@ -13,10 +13,10 @@ use rumormill_node::proto::{Command, State};
 /// The index of the page's node, in its simulation and on its dashboard.
 const NODE: u32 = 0;
 
-/// What the commands of a page's dashboard act on, besides its simulation.
+/// Carries out the commands of a browser page's dashboard on the page's simulated node.
 #[doc(hidden)]
 pub struct BrowserHost {
-    /// What the answers call the node.
+    /// The name by which answers to commands refer to the node.
     name: String,
     /// Reads the messages on the link that the dashboard shows.
     pub conversation: Option<ConversationReader>,
@@ -27,7 +27,8 @@ impl BrowserHost {
         Self { name, conversation: None }
     }
 
-    /// Returns `None` if the command needs no answer.
+    /// Carries out a command on the page's node, and returns the answer, or `None` if the command
+    /// needs none.
     pub fn perform(&mut self, command: HostCommand, simulation: &mut Simulation) -> Option<Answer> {
         let host = Host::browser_node();
         let lacks = |capability| Err(host.refusal(capability));

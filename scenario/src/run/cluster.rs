@@ -24,12 +24,13 @@ pub(super) struct Cluster<'a> {
     pub count: u32,
     pub first_miner: Option<u32>,
     events: Receiver<NodeEvent>,
-    /// Whether nodes have connected that were not linked at the last [`Self::regroup`].
+    /// Whether nodes that weren't linked have connected since the last [`Self::regroup`].
     has_new_links: bool,
 }
 
 impl<'a> Cluster<'a> {
-    /// The events of the nodes also go to `sinks`.
+    /// Creates the cluster for a plan on this backend, and has the nodes' events go to `sinks` as
+    /// well as to the cluster.
     pub(super) fn new(
         mut backend: BackendHandle<'a>,
         plan: &Plan,
@@ -89,8 +90,8 @@ impl<'a> Cluster<'a> {
         });
         self.process_events();
 
-        // It can be stopped right after the last event. What is due must follow in the same turn,
-        // because the run may be paused then.
+        // The backend can be stopped right after the last event. What is due must follow in the
+        // same turn, because the run may be paused then.
         is_reached
             || (self.elapsed() >= until && self.backend.next().is_none_or(|next| next > until))
     }
@@ -100,12 +101,12 @@ impl<'a> Cluster<'a> {
         *has_new_links |= process_events(events, checker, faults, story, user_changes);
     }
 
-    /// Takes an event without processing it.
+    /// Waits up to `timeout` for the next event of a node, and returns it without processing it.
     pub(super) fn await_event(&self, timeout: Duration) -> Option<NodeEvent> {
         self.events.recv_timeout(timeout).ok()
     }
 
-    /// Has all nodes report counters.
+    /// Has all nodes report these counters, and processes the resulting events.
     pub(super) fn read(&mut self, counters: Counters) {
         for node in 0..self.count {
             self.backend.read(node, counters);
@@ -123,7 +124,7 @@ impl<'a> Cluster<'a> {
         has_new_links
     }
 
-    /// The story, and what it knows of the run at this time.
+    /// Returns the story, together with the view of the run that it needs at this run time.
     pub(super) fn story_at(&mut self, elapsed: Duration) -> (&mut Story, RunView<'_>) {
         (&mut self.story, view(&self.checker, &self.faults, elapsed))
     }
@@ -144,7 +145,8 @@ fn view<'a>(
     }
 }
 
-/// Returns whether nodes have connected that were not linked before.
+/// Passes all pending node events to the checker, the story, the user's changes and the fault
+/// scheduler. Returns whether nodes have connected that were not linked before.
 fn process_events(
     events: &Receiver<NodeEvent>,
     checker: &mut ExpectationChecker,

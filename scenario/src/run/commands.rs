@@ -17,7 +17,8 @@ use rumormill_node::proto::Command;
 use rumormill_node::store::{Batch, MemoryStore, SharedStore, Store};
 use std::net::SocketAddr;
 
-/// A command, and who waits for its result: what was done, or why it was not.
+/// A command for a running cluster, optionally with a callback for its result: what was done, or
+/// why it was not.
 pub struct CommandRequest(Request);
 
 type Reply = Box<dyn FnOnce(Answer) + Send + Sync>;
@@ -29,7 +30,7 @@ enum Request {
 }
 
 impl CommandRequest {
-    /// A command from a program, which gets the answer in place of the dashboard.
+    /// Creates a request from a program, whose answer goes to `reply` instead of the dashboard.
     #[doc(hidden)]
     pub fn answering(
         command: HostCommand,
@@ -38,13 +39,14 @@ impl CommandRequest {
         Self(Request::Run(command, Some(Box::new(reply))))
     }
 
-    /// Tells the run of a command that a node has got from its client, so that a saved preset has
-    /// it too.
+    /// Creates a notification that a client has sent `command` straight to a node, so that a saved
+    /// preset includes it too.
     pub fn sent_to(node: u32, command: Command) -> Self {
         Self(Request::Note(node, command))
     }
 
-    /// Tells the run of a change that no preset can express, so that saving one mentions it.
+    /// Creates a notification of a change that no preset can express, so that saving the run as a
+    /// preset mentions the omission.
     pub fn omitted(what: &'static str) -> Self {
         Self(Request::Omit(what))
     }
@@ -56,11 +58,12 @@ impl From<HostCommand> for CommandRequest {
     }
 }
 
-/// What the user may do with a run, and what they have put aside.
+/// What the user may do with a run, how it is saved, and the snapshots of its chains that the user
+/// has taken.
 pub(super) struct Controls {
     pub host: Host,
     pub save: Option<SavePresetAs>,
-    /// The chains of all nodes at the moments that the user saved.
+    /// The snapshots that the user has saved, each with a copy of every node's chain.
     snapshots: Vec<Vec<Option<Batch>>>,
 }
 
@@ -82,7 +85,7 @@ impl ScenarioRunner<'_> {
             }
         };
         let Some(answer) = self.run_command(&command) else { return };
-        // Only programs wait for a reply.
+        // A request that waits for a reply comes from a program, not from the user.
         if answer.is_ok() && reply.is_none() && command.changes_network() {
             self.judge.on_user_change();
             if self.judge.is_waived() {
@@ -143,7 +146,8 @@ impl ScenarioRunner<'_> {
         Ok(Receipt::plain(user_changes::save(&self.cluster, save, name)?))
     }
 
-    /// Returns `None` for commands that only change what is shown.
+    /// Carries out a command and returns its answer, or `None` for commands that only change what
+    /// is shown.
     fn run_command(&mut self, command: &HostCommand) -> Option<Answer> {
         Some(match command {
             HostCommand::Playback(request) => return self.play(request),
@@ -207,8 +211,8 @@ impl ScenarioRunner<'_> {
         match *request {
             FaultRequest::Misbehave { node, how, duration } => {
                 self.cluster.faults.check_misconduct(node, how, duration)?;
-                // Another program's backend may take no such orders. The node is honest, so this
-                // one changes nothing.
+                // Another program's backend may not support misbehavior, so try it first. The node
+                // is honest, so this order changes nothing.
                 self.cluster.backend.set_misconduct(node, None)?;
             }
             // A ban may have been replaced since the last turn.
@@ -245,8 +249,8 @@ impl ScenarioRunner<'_> {
         Ok(self.apply_change(receipt))
     }
 
-    /// Applies a command that has begun no fault, which a story therefore wouldn't notice by
-    /// itself.
+    /// Applies a change that has begun no fault, such as a new hash rate, and tells the story,
+    /// which wouldn't notice it otherwise.
     fn apply_change(&mut self, receipt: Receipt) -> Receipt {
         let receipt = self.apply_command(receipt);
         self.cluster.story.on_command();
@@ -259,8 +263,8 @@ impl ScenarioRunner<'_> {
     }
 }
 
-/// A node of a cluster. Its blocks on request and its mining go through the fault scheduler, so
-/// that a restart and a saved preset have them too.
+/// Access to one node of a cluster, for carrying out requests. Its requested blocks and its mining
+/// go through the fault scheduler, so that a restart and a saved preset have them too.
 struct ClusterNode<'a, 'b> {
     runner: &'a mut ScenarioRunner<'b>,
     node: u32,

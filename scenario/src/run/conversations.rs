@@ -1,5 +1,5 @@
-//! Decides what the nodes of a run capture, and publishes the conversations that are on the stage
-//! or that the user looks at.
+//! Decides which messages the nodes of a run capture, and publishes the *conversations* (the
+//! messages on one link) that are on the stage or that the user looks at.
 
 use super::audience::Audience;
 use super::backend::NodeAction;
@@ -13,14 +13,15 @@ use web_time::Instant;
 
 #[derive(Default)]
 pub(super) struct Conversations {
-    /// A dashboard or an RPC server can ask for any link.
+    /// Whether a dashboard or an RPC server can ask for the messages on any link.
     is_inspectable: bool,
-    /// The links that the preset's stage shows: a node and its peer.
+    /// The links whose messages the preset's stage shows, each as a node and its peer.
     links: BTreeSet<(u32, u32)>,
-    /// Nobody knows in advance which nodes will take part in the punch that the stage shows.
+    /// Whether the stage shows a hole punch. All links are then captured, because nobody knows in
+    /// advance which nodes will take part.
     shows_punch: bool,
     on_stage: Vec<ConversationReader>,
-    /// The one that the user looks at, and when it was last read.
+    /// The reader for the link whose messages the user is looking at, and when it was last polled.
     chosen: Option<(ConversationReader, Instant)>,
 }
 
@@ -29,7 +30,8 @@ impl Conversations {
         Self { is_inspectable, ..Self::default() }
     }
 
-    /// Call it before any node starts, if somebody can see the stage.
+    /// Sets up readers for the links whose messages the stage shows. Call it before any node
+    /// starts, if somebody can see the stage.
     pub(super) fn prepare_stage(&mut self, cluster: &Cluster<'_>) {
         let Some(staging) = &cluster.story.staging else { return };
         self.shows_punch = staging.ever_shows(PanelKind::Punch);
@@ -43,7 +45,7 @@ impl Conversations {
         }
     }
 
-    /// Tells a node that is about to start what to capture.
+    /// Tells a node that is about to start which of its links to capture messages on.
     pub(super) fn prepare_capture(&self, cluster: &mut Cluster<'_>, node: u32) {
         let links = self.links.iter().filter(|(own, _)| *own == node);
         let peers: Vec<_> = links.filter_map(|(_, peer)| cluster.backend.id(*peer)).collect();
@@ -56,7 +58,8 @@ impl Conversations {
         let _ = cluster.backend.control(node, NodeAction::Capture(scope));
     }
 
-    /// The user looks at the conversation of a node with a peer, or at none.
+    /// Starts following the messages between the node and peer that the user has chosen, in place
+    /// of any earlier choice. `None` stops following.
     pub(super) fn choose(
         &mut self,
         cluster: &mut Cluster<'_>,
@@ -77,7 +80,8 @@ impl Conversations {
         }
     }
 
-    /// It goes by real time, because it is only for the screen.
+    /// Publishes new messages on the link that the user is looking at. It polls by real time,
+    /// because they are only for the screen.
     pub(super) fn publish_chosen(&mut self, cluster: &mut Cluster<'_>, audience: &Audience) {
         if let Some((reader, _)) =
             self.chosen.take_if(|(_, read)| read.elapsed() >= ConversationReader::INTERVAL)
@@ -99,7 +103,8 @@ impl Conversations {
         self.chosen = Some((reader, Instant::now()));
     }
 
-    /// It goes by the time of the run, so that recordings of one seed are equal.
+    /// Publishes new messages on the links that the stage shows. It goes by the time of the run, so
+    /// that recordings of one seed are equal.
     pub(super) fn publish_on_stage(&mut self, cluster: &mut Cluster<'_>, audience: &Audience) {
         let now = cluster.now();
         for reader in &mut self.on_stage {

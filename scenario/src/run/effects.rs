@@ -11,7 +11,7 @@ use rumormill_node::proto::{Command, Counters, Time};
 use std::time::Duration;
 
 impl ScenarioRunner<'_> {
-    /// Plays the entries of the story that occur now, with the faults that they trigger.
+    /// Plays the story entries that are due now, and begins the faults that they trigger.
     pub(super) fn tell_story(&mut self, now: Duration) {
         if self.judge.is_overtime(now) {
             self.cluster.story.on_overtime(now);
@@ -47,8 +47,8 @@ impl ScenarioRunner<'_> {
         }
     }
 
-    /// Performs and reports what the fault scheduler has decided for a command, and completes its
-    /// receipt.
+    /// Performs and reports the actions that the fault scheduler has queued for a command, and
+    /// returns the command's receipt, completed with the id of any payment.
     pub(super) fn apply_command(&mut self, mut receipt: Receipt) -> Receipt {
         self.publish_news();
         self.publish(RunEvent::fault(receipt.text.clone()));
@@ -70,7 +70,8 @@ impl ScenarioRunner<'_> {
         }
     }
 
-    /// As in a preset, the node only warns if it can't pay.
+    /// Has a node make a payment, and returns its id for tracking. As in a preset, a node that
+    /// can't pay only warns.
     fn pay(&mut self, Payment { from, to, amount, fee, .. }: Payment) -> Option<Sent> {
         let to = self.cluster.backend.id(to)?.account();
         let id =
@@ -96,7 +97,7 @@ impl ScenarioRunner<'_> {
         }
         for action in &actions {
             if let Action::Control(node, NodeAction::Kill) = action {
-                // Nobody can read them later.
+                // Read the node's counters now, because they are lost when it is killed.
                 self.cluster.backend.read(*node, Counters::Traffic);
             }
         }
@@ -157,7 +158,7 @@ impl ScenarioRunner<'_> {
         }
     }
 
-    /// Reports the nodes that have ended without a fault.
+    /// Reports the nodes that have crashed, which are those that have ended without a fault.
     pub(super) fn notice_crashes(&mut self) {
         for (node, reason) in self.cluster.backend.take_failed() {
             self.cluster.process_events();
@@ -169,8 +170,8 @@ impl ScenarioRunner<'_> {
         }
     }
 
-    /// Goes on after the machine has slept, or the process was suspended. Call it between reading
-    /// the clock and acting on it.
+    /// Resumes the run after the machine has slept, or the process was suspended. Call it between
+    /// reading the clock and acting on it.
     ///
     /// The timeline catches up, which leaves the network as the preset has it at that time. Traffic
     /// and random faults have a rate instead, and catching up would deliver hours of them at once.

@@ -14,12 +14,14 @@ use rumormill_node::wire::{Message, decode};
 use std::iter::successors;
 use std::time::Duration;
 
-/// As many as the panel has room for.
+/// The number of blocks that are copied for the `tamper` panel, which is as many as it has room
+/// for.
 const COPIED_BLOCKS: usize = 3;
-/// The recent blocks among which those with payments are looked for.
+/// The number of recent blocks that are searched for ones with payments, for the `tamper` panel.
 const SEARCHED_BLOCKS: usize = 12;
 
-/// The punch and the blocks are taken once, as soon as the nodes have them.
+/// Fetches from the nodes the data that the stage's `punch`, `tamper` and `mempool` panels show.
+/// The hole punch and the blocks are fetched once, as soon as the nodes have them.
 pub(super) fn collect(cluster: &mut Cluster<'_>) {
     let Some(staging) = &mut cluster.story.staging else { return };
     let facts = cluster.checker.facts();
@@ -50,7 +52,8 @@ struct Captured {
     message: Message,
 }
 
-/// The messages between a node and a peer that are short enough to be captured whole, oldest first.
+/// Returns the captured messages between a node and a peer that are short enough to be captured
+/// whole, oldest first.
 fn messages(backend: &mut dyn Backend, node: u32, peer: NodeId) -> Vec<Captured> {
     let entries = backend
         .captured(node, Query { remote: Some(Remote::Node(peer)), after: 0 })
@@ -64,7 +67,8 @@ fn messages(backend: &mut dyn Backend, node: u32, peer: NodeId) -> Vec<Captured>
     decoded.collect()
 }
 
-/// `None` until the handshake of the first punched connection is complete.
+/// Reconstructs the run's first successful hole punch from captured messages, or returns `None`
+/// until its handshake is complete.
 fn first_punch(backend: &mut dyn Backend, facts: &RunFacts) -> Option<HolePunch> {
     let punch = facts.traversal.as_ref()?.first_punch?;
     let responder = facts.index(&punch.peer)?;
@@ -99,8 +103,8 @@ fn first_punch(backend: &mut dyn Backend, facts: &RunFacts) -> Option<HolePunch>
     })
 }
 
-/// When a node last dialed a peer in vain before a moment. It dials as soon as the peer asks
-/// whether it can be reached.
+/// Returns when a node last dialed a peer in vain before the time `before`. It dials as soon as the
+/// peer asks whether it can be reached.
 fn blocked_dial(with_peer: &[Captured], before: Duration) -> Option<Duration> {
     let answer = with_peer.iter().rfind(|it| {
         it.is_sent && matches!(it.message, Message::AddressChecked { reachable: false, .. })
@@ -112,7 +116,8 @@ fn blocked_dial(with_peer: &[Captured], before: Duration) -> Option<Duration> {
     Some(question.at)
 }
 
-/// The last introduction to `other` that a node received before a moment.
+/// Returns one node's side of a hole punch, from the last introduction to `other` that it received
+/// before the time `before`.
 fn side(with_via: &[Captured], node: u32, other: NodeId, before: Duration) -> Option<PunchSide> {
     with_via.iter().rev().filter(|it| !it.is_sent && it.at <= before).find_map(|it| {
         match it.message {
@@ -125,7 +130,8 @@ fn side(with_via: &[Captured], node: u32, other: NodeId, before: Duration) -> Op
     })
 }
 
-/// Successive blocks of the main chain: the latest among which the most have a payment.
+/// Copies a few successive recent blocks of the main chain for the `tamper` panel, choosing the
+/// latest run in which the most have a payment.
 fn copy_blocks(backend: &dyn Backend, facts: &RunFacts) -> Option<Vec<CopiedBlock>> {
     let (node, height, tip) = facts.public_tip()?;
     let store = backend.stores().get(node as usize)?;

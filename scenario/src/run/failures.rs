@@ -10,9 +10,11 @@ use std::sync::{Arc, Mutex};
 /// The failures of a run so far, and what has led to them.
 pub(super) struct Failures {
     pub announced: Vec<RunFailure>,
-    /// The diagram at the first failure of a protocol, or else at the first one.
+    /// The sequence diagram as it was at the first failure of a protocol, or else at the first
+    /// failure of any kind.
     pub sequence: Option<Sequence>,
-    /// The same state as a dashboard has, if a report needs its sequence diagram.
+    /// A copy of the run's state as a dashboard would have it, kept only if a report needs its
+    /// sequence diagram.
     state: Option<Arc<Mutex<RunState>>>,
 }
 
@@ -27,13 +29,15 @@ impl Failures {
         Self { announced: Vec::new(), sequence: None, state }
     }
 
-    /// A sink for the nodes' events, if they are needed.
+    /// Returns a sink that feeds the nodes' events into the sequence diagram, or `None` if no
+    /// diagram is kept.
     pub(super) fn sink(&self) -> Option<EventSink> {
         let state = Arc::clone(self.state.as_ref()?);
         Some(Arc::new(move |event| lock(&state).observe(&event)))
     }
 
-    /// Takes the controls that a sequence diagram shows: faults, nodes that are down, and failures.
+    /// Adds a run event to the sequence diagram if it is of a kind shown there: a fault, a node
+    /// going down, or a failure.
     pub(super) fn apply(&self, at: Time, control: &RunEvent) {
         if let Some(state) = &self.state
             && matches!(

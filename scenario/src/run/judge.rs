@@ -12,18 +12,18 @@ use crate::preset::{Plan, What};
 use crate::state::model::{ExpectationLine, FailureKind, RunFailure, Verdict};
 use std::time::Duration;
 
-/// By how much a run is extended at a time while it's settling.
+/// By how much a run is extended at a time while it waits for its nodes to agree.
 const EXTENSION: Duration = Duration::from_millis(100);
 
 pub(super) struct Judge {
     phase: Phase,
-    /// `None`: the expectations are never evaluated.
+    /// The run time at which the verdict is due, or `None` if the expectations are never evaluated.
     planned_end: Option<Duration>,
-    /// How long it may be settling.
+    /// How long the run may go on past its planned end while it waits for its nodes to agree.
     grace: Duration,
     after_verdict: AfterVerdict,
-    /// After an error in a protocol, the nodes only seem to run. That's of use only on a dashboard,
-    /// which says why.
+    /// Whether an error in a custom protocol ends the run. After one, the nodes only seem to run,
+    /// which is of use only on a dashboard that says why.
     ends_on_error: bool,
     grading: Grading,
     /// The height that nodes need for their agreement to count.
@@ -53,7 +53,8 @@ impl AfterVerdict {
     }
 }
 
-/// A preset promises nothing about a run that the user has changed.
+/// Whether a run's expectations still count. They can be waived, because a preset promises nothing
+/// about a run that the user has changed.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Grading {
     Always,
@@ -81,7 +82,7 @@ impl Judge {
         self.planned_end
     }
 
-    /// When the run may be ready for its verdict.
+    /// Returns the next run time at which to check whether the run is ready for its verdict.
     pub(super) const fn next_due(&self) -> Option<Duration> {
         match self.phase {
             Phase::Running => self.planned_end,
@@ -115,7 +116,7 @@ impl Judge {
             && (checker.can_decide_all(now) || checker.facts().tips().is_agreed_at(self.min_height))
     }
 
-    /// Whether a protocol has a failure that the outcome doesn't have yet.
+    /// Returns whether a protocol has a failure that the outcome doesn't include yet.
     pub(super) fn has_new_failure(&self, checker: &ExpectationChecker) -> bool {
         let known = match self.phase {
             Phase::Decided { protocol_failures, .. } => protocol_failures,
@@ -124,7 +125,8 @@ impl Judge {
         checker.facts().verdicts.failures().count() > known
     }
 
-    /// Gives the verdict. If a protocol has failed, the expectations that are open stay so.
+    /// Decides the run's outcome. If a protocol has failed, the expectations that are undecided
+    /// stay so.
     pub(super) fn decide(&mut self, cluster: &mut Cluster<'_>, now: Duration) {
         if !self.has_new_failure(&cluster.checker) {
             cluster.checker.finish(now);
@@ -149,7 +151,8 @@ impl Judge {
         }
     }
 
-    /// The outcome, unless a change by the user or a later failure has voided it.
+    /// Returns the run's outcome, unless it has none yet, or a change by the user or a later
+    /// failure has voided it.
     pub(super) fn valid_outcome(&self, checker: &ExpectationChecker) -> Option<&Outcome> {
         if self.is_waived() || self.has_new_failure(checker) {
             return None;
@@ -157,7 +160,7 @@ impl Judge {
         self.outcome()
     }
 
-    /// The outcome of a run that goes on only because it has failed.
+    /// Returns the outcome if the run is being kept alive only because it has failed.
     pub(super) fn kept_outcome(&self) -> Option<&Outcome> {
         self.outcome().filter(|outcome| {
             self.after_verdict == AfterVerdict::KeepIfFailed && outcome.has_failed()
@@ -170,7 +173,7 @@ impl Judge {
             && self.kept_outcome().is_none()
     }
 
-    /// Whether the run goes on after both its verdict and its planned end.
+    /// Returns whether the run goes on after both its verdict and its planned end.
     pub(super) fn is_overtime(&self, now: Duration) -> bool {
         self.outcome().is_some() && !self.is_over() && self.planned_end.is_some_and(|end| now > end)
     }
@@ -181,12 +184,12 @@ impl Judge {
         }
     }
 
-    /// Whether the run gets no verdict, because the user has changed it.
+    /// Returns whether the run gets no verdict, because the user has changed it.
     pub(super) fn is_waived(&self) -> bool {
         self.grading == Grading::Waived
     }
 
-    /// The state of the run now, without a verdict.
+    /// Returns the run's outcome as it stands, without a verdict.
     pub(super) fn outcome_so_far(&self, cluster: &Cluster<'_>) -> Outcome {
         let checker = &cluster.checker;
         Outcome {
@@ -208,12 +211,12 @@ impl Judge {
             }
         }
 
-        // The faults of a user are no excuse for these.
+        // A protocol's failures count even if the user has changed the run.
         lines.extend(checker.protocol_lines().map(|(line, _)| line));
         lines
     }
 
-    /// All failures so far that count against the run.
+    /// Returns all failures so far that count against the run.
     pub(super) fn failures(
         &self,
         Cluster { checker, faults, .. }: &Cluster<'_>,

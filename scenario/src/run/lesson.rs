@@ -26,7 +26,7 @@ pub(super) struct LessonProgress {
     /// The last snapshot of each run that is over.
     finished: Vec<Arc<Snapshot>>,
     has_left_script: bool,
-    /// The number of steps that the second run plans.
+    /// The number of story steps that the lesson's second run plans.
     later_steps: u32,
     generation: u64,
 }
@@ -49,7 +49,8 @@ impl LessonProgress {
         self.runs.prediction = sanitize(text.trim());
     }
 
-    /// Converts the number of a slide to the one that it has in the current run.
+    /// Converts a command to go to a slide from the lesson's numbering to that of the current run.
+    /// Other commands pass unchanged.
     pub(super) fn localize(&self, command: HostCommand) -> HostCommand {
         match command {
             HostCommand::Playback(PlaybackRequest::Slide(slide)) => HostCommand::Playback(
@@ -59,7 +60,7 @@ impl LessonProgress {
         }
     }
 
-    /// Whether a command goes on from the last slide of a run.
+    /// Returns whether a command advances past the last slide of a run, and so ends that run.
     pub(super) fn ends_run(command: &HostCommand, run: &Snapshot) -> bool {
         let HostCommand::Playback(request) = command else { return false };
         let Some(stage) = &run.stage else {
@@ -73,7 +74,8 @@ impl LessonProgress {
         }
     }
 
-    /// Returns the next run, if there is one.
+    /// Records the last snapshot of a lesson's run that has ended, and returns the preset of the
+    /// next run, if there is one.
     pub(super) fn finish_run(&mut self, last: Arc<Snapshot>, was_changed: bool) -> Option<Preset> {
         self.has_left_script |=
             was_changed || last.stage.as_ref().is_none_or(|stage| stage.is_off_script);
@@ -81,7 +83,8 @@ impl LessonProgress {
         (self.part() == Part::After).then(|| self.runs.after.clone())
     }
 
-    /// A snapshot of the current run as a part of the whole lesson.
+    /// Adapts a snapshot of the current run to the whole lesson, with its title, and with slides
+    /// and steps numbered across both runs.
     pub(super) fn present(&mut self, run: Arc<Snapshot>) -> Arc<Snapshot> {
         let (mut snapshot, suffix) = match self.part() {
             Part::Before => (Arc::unwrap_or_clone(run), "before"),
@@ -122,7 +125,8 @@ impl LessonProgress {
         self.finished.iter().map(|run| run.slide).sum()
     }
 
-    /// The second run as it ended, with a single slide.
+    /// Builds the lesson's final snapshot: the second run as it ended, with a single slide that
+    /// compares the two runs.
     fn answer(&self) -> Snapshot {
         let mut snapshot = Snapshot::clone(&self.finished[1]);
         let mut stage = snapshot.stage.as_deref().cloned().unwrap_or_default();
@@ -179,7 +183,7 @@ impl LessonProgress {
     }
 }
 
-/// The run and the figure for a name such as `before.stale-rate`.
+/// Parses a placeholder such as `before.stale-rate` into the index of a lesson's run and a figure.
 fn figure_of(name: &str) -> Option<(usize, StageFigure)> {
     let (run, figure) = match name.split_once('.')? {
         ("before", figure) => (0, figure),
@@ -189,8 +193,8 @@ fn figure_of(name: &str) -> Option<(usize, StageFigure)> {
     Some((run, serde_json::from_value(figure.into()).ok()?))
 }
 
-/// The figures that the answer names for both runs, the others that it names, and then those of the
-/// last panels.
+/// Orders the figures for a lesson's comparison: those that the answer names for both runs, the
+/// others that it names, and then those of the last panels.
 fn by_importance(named: &[(usize, StageFigure)], panels: &[StagePanel]) -> Vec<StageFigure> {
     let mut candidates = Vec::new();
     for &(run, figure) in named {
@@ -210,7 +214,8 @@ fn by_importance(named: &[(usize, StageFigure)], panels: &[StagePanel]) -> Vec<S
     figures
 }
 
-/// The names and numbers in the labels of the figures that a note has too: `n29`, `95%`.
+/// Returns the names and numbers, such as `n29` or `95%`, that occur both in `note` and in the
+/// labels of the compared figures, so that they can be highlighted.
 fn labels_in(note: &str, comparison: &Comparison, run: &Snapshot) -> Vec<Mention> {
     let selected = run.stage.as_ref().and_then(|stage| stage.subject).unwrap_or(0);
     let name = run.node(selected).map_or("", |node| &node.name);

@@ -6,29 +6,35 @@ use crate::state::model::HostReport;
 use rumormill_node::proto::Time;
 use std::time::Duration;
 
-/// Receives the state of a run that its events do not contain.
+/// Callbacks for the state of a run that its nodes' events do not contain, such as faults, scenes
+/// and progress.
 pub trait RunListener: Send + Sync {
+    /// Receives a run event, such as a fault or a scene, that happened at the time `_at`.
     fn control(&self, _at: Time, _control: RunEvent) {}
-    /// What only the dashboard that sends the commands needs to know.
+    /// Receives a report that only the dashboard which sends the commands needs, such as the answer
+    /// to one.
     #[doc(hidden)]
     fn report(&self, _report: HostReport) {}
-    /// Whether [`control`](Self::control) needs the state of the expectations several times a
-    /// second.
+    /// Returns whether [`control`](Self::control) needs the state of the expectations several times
+    /// a second.
     fn follows_expectations(&self) -> bool {
         true
     }
-    /// Whether it needs the active faults, the timeline and the links whenever they change.
+    /// Returns whether the listener needs the active faults, the timeline and the links whenever
+    /// they change.
     fn follows_faults(&self) -> bool {
         true
     }
-    /// The run has reached `_now`, and is behind its own clock by `_lag` of real time.
+    /// Called when the run has reached the time `_now`. It is behind its own clock by `_lag` of
+    /// real time.
     fn set_time(&self, _now: Time, _lag: Duration) {}
     /// Blocks until those who follow the run have processed the events so far, so that virtual time
     /// does not get ahead of them.
     fn wait_until_caught_up(&self) {}
-    /// Reports the state of the run so far, and when its expectations are evaluated.
+    /// Called periodically with the outcome of the run so far, and the time at which its
+    /// expectations are evaluated.
     fn progress(&self, _so_far: &Outcome, _end: Option<Duration>) {}
-    /// The run failed, and its nodes keep running because of
+    /// Called when the run has failed, and its nodes keep running because of
     /// [`keep_if_failed`](super::RunSettings::keep_if_failed).
     fn on_failed_run_kept(&self, _outcome: &Outcome) {}
 }

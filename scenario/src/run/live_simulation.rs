@@ -16,17 +16,21 @@ use std::rc::Rc;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-/// Capacity for events: several times those of one turn.
+/// The capacity of a live simulation's event queue: several times the events of one turn.
 const EVENTS: usize = 1 << 18;
-/// A recording is in memory until it is saved. It ends when it is longer.
+/// The largest recording of a live simulation, in bytes. It is held in memory until it is saved,
+/// and ends at this size.
 const MAX_RECORDING: usize = 256 << 20;
 
-/// Saves a preset together with the user's changes. Returns a message for the user.
+/// A callback that saves a preset together with the user's changes, and returns a message for the
+/// user.
 pub type SaveRun = Rc<dyn Fn(&Preset, &[TimelineEntry]) -> String>;
-/// The same with the name that the user has given it, if any. That name is safe to use for a file.
+/// A callback that saves a preset together with the user's changes, under the name that the user
+/// has chosen, if any, and returns a message for the user. That name is safe to use for a file.
 pub type SaveRunAs = Rc<dyn Fn(&Preset, &[TimelineEntry], Option<&str>) -> String>;
 
-/// Collects what the events do not contain.
+/// The listener of a live simulation, which buffers its run events, reports and current time until
+/// the next snapshot.
 struct Collector {
     lines: Arc<EventQueue>,
     reports: Mutex<Vec<HostReport>>,
@@ -47,16 +51,17 @@ impl RunListener for Collector {
     }
 }
 
-/// One run of a preset, or the two runs of a lesson and its answer.
+/// A simulation for a dashboard that advances only when its caller takes a turn, as in a browser.
+/// It plays one run of a preset, or the two runs of a lesson and its answer.
 pub struct LiveSimulation {
     runner: ScenarioRunner<'static>,
     preset: Preset,
-    /// When the expectations are evaluated.
+    /// The run time at which the expectations are evaluated.
     duration: Duration,
     collector: Arc<Collector>,
     info: RunInfo,
     fold: EventFold,
-    /// The lines of the recording, if there is one.
+    /// The JSON lines of the recording so far, if the run is being recorded.
     recording: Option<Vec<u8>>,
     save: SaveRunAs,
     meter: SpeedMeter,
@@ -68,7 +73,7 @@ pub struct LiveSimulation {
 }
 
 impl LiveSimulation {
-    /// Without a `speed`, the preset and its story set it.
+    /// Starts simulating a preset. Without a `speed`, the preset and its story set it.
     pub fn start(preset: Preset, speed: Option<Speed>, save: SaveRun) -> Self {
         let save_unnamed =
             move |preset: &Preset, changes: &[TimelineEntry], name: Option<&str>| match name {
@@ -134,20 +139,20 @@ impl LiveSimulation {
         }
     }
 
-    /// Replaces the way to save by one that also takes a name.
+    /// Replaces the callback that saves the run with one that also takes a name.
     pub fn on_save_as(&mut self, save: SaveRunAs) {
         self.runner.controls.save = Some(for_preset(&save, &self.preset));
         self.save = save;
     }
 
-    /// Lets time pass for a moment. Returns how long to wait.
+    /// Advances the simulation by one short slice. Returns how long to wait before the next turn.
     pub fn turn(&mut self) -> Duration {
         let wait = self.runner.turn().unwrap_or(Duration::MAX);
         self.collect();
         wait
     }
 
-    /// Folds what has happened into the state.
+    /// Applies the buffered events to the run's state, and appends them to any recording.
     fn collect(&mut self) {
         let now = *lock(&self.collector.now);
         self.fold.catch_up(now, |line| {
@@ -166,18 +171,20 @@ impl LiveSimulation {
         }
     }
 
-    /// Whether the story has reached a slide that no snapshot has shown. A dashboard can only
-    /// return to those that it has seen.
+    /// Returns whether the story has reached a slide that no snapshot has shown. A dashboard can
+    /// only return to the slides that it has seen.
     pub fn has_new_slide(&self) -> bool {
         self.fold.state.base.slide != self.shown_slide
     }
 
-    /// The state now. `interval` is the real time since the last one.
+    /// Returns a snapshot of the run's current state. `interval` is the real time since the last
+    /// snapshot.
     pub fn snapshot(&mut self, interval: Duration) -> Arc<Snapshot> {
         self.run_snapshot(interval).snapshot
     }
 
-    /// The same with the facts that only a dashboard needs.
+    /// Returns a snapshot of the run's current state, with the extra facts that only a dashboard
+    /// needs. `interval` is the real time since the last snapshot.
     pub fn run_snapshot(&mut self, interval: Duration) -> RunSnapshot {
         let now = *lock(&self.collector.now);
         let passed = now.since(std::mem::replace(&mut self.shown, now));
@@ -192,7 +199,7 @@ impl LiveSimulation {
         }
     }
 
-    /// The state of the current run, regardless of any lesson.
+    /// Returns a snapshot of the current run alone, without adapting it to any lesson.
     fn own_snapshot(&mut self) -> RunSnapshot {
         self.collect();
         self.fold.state.run_snapshot(*lock(&self.collector.now))
@@ -226,29 +233,30 @@ impl LiveSimulation {
         self.lesson.is_some()
     }
 
-    /// What the student expects of a lesson. Its answer repeats it.
+    /// Stores what the student predicts that a lesson will show, which the lesson's answer slide
+    /// repeats.
     pub fn set_prediction(&mut self, text: &str) {
         if let Some(lesson) = &mut self.lesson {
             lesson.set_prediction(text);
         }
     }
 
-    /// The preset of the current run.
+    /// Returns the preset of the current run.
     pub const fn preset(&self) -> &Preset {
         &self.preset
     }
 
-    /// When the expectations are evaluated. The run goes on after that.
+    /// Returns the run time at which the expectations are evaluated. The run goes on after that.
     pub const fn duration(&self) -> Duration {
         self.duration
     }
 
-    /// What the user has changed so far, as entries of a timeline.
+    /// Returns the changes that the user has made so far, as entries of a timeline.
     pub fn manual_changes(&self) -> Vec<TimelineEntry> {
         self.runner.manual_changes()
     }
 
-    /// The result, once the expectations have been evaluated.
+    /// Returns the run's outcome, once the expectations have been evaluated.
     pub fn outcome(&self) -> Option<&Outcome> {
         self.runner.outcome()
     }

@@ -31,10 +31,11 @@ use std::net::SocketAddr;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
-/// Separates these keys from other hashes of the same seed.
+/// The domain separator for deriving node keys, which keeps them apart from other hashes of the
+/// same seed.
 const KEY_DOMAIN: &[u8] = b"rumormill/cluster/key/1";
 
-/// The key pair of a node in a cluster with this seed.
+/// Derives the key pair of a node in a cluster with this seed.
 pub fn node_keys(seed: u64, node: u32) -> KeyPair {
     let digest = Sha256::new()
         .chain_update(KEY_DOMAIN)
@@ -43,13 +44,13 @@ pub fn node_keys(seed: u64, node: u32) -> KeyPair {
     KeyPair::from_seed(digest.finalize().into())
 }
 
-/// The seed of a node's random generator in a cluster with this seed.
+/// Derives the seed of a node's random generator in a cluster with this seed.
 pub fn node_seed(seed: u64, node: u32) -> u64 {
     derived_seed(seed, u64::from(node))
 }
 
-/// The chain of a preset's nodes: the lab's, with the preset's block time and an account for each
-/// of these nodes.
+/// Returns the chain specification for a preset: the lab's, with the preset's block time and a
+/// funded account for each of the nodes `ids`.
 pub fn genesis_spec(preset: &Preset, ids: &[NodeId]) -> ChainSpec {
     let chain = &preset.chain;
     let mut spec = ChainSpec::lab();
@@ -106,7 +107,8 @@ pub fn genesis_spec(preset: &Preset, ids: &[NodeId]) -> ChainSpec {
     ChainSpec { seal, block_time_ms, initial_difficulty, more_streams, ..spec }
 }
 
-/// Enough for the transfers that a node submits until they are mined.
+/// Returns each node's balance at genesis, which is enough for the transfers that it submits until
+/// they are mined.
 fn initial_balance(preset: &Preset) -> u64 {
     let block_time =
         preset.nodes.mining.as_ref().map_or(Duration::ZERO, |mining| mining.block_time);
@@ -116,7 +118,8 @@ fn initial_balance(preset: &Preset) -> u64 {
     ALLOCATION.max((transfers as u64).saturating_mul(MAX_PAYMENT + preset.traffic.max_fee))
 }
 
-/// What all plots are divided by, so that the largest one fits into memory and the shares stay.
+/// Returns the factor by which all proof-of-space plots are scaled down, so that the largest fits
+/// into memory and the miners keep their shares.
 fn plot_divisor(preset: &Preset) -> u64 {
     (0..preset.nodes.count)
         .filter_map(|node| preset.hash_rate(node))
@@ -126,8 +129,8 @@ fn plot_divisor(preset: &Preset) -> u64 {
         .max(1)
 }
 
-/// The sum of what follows from the hash rates of all miners that run from the start, or of all
-/// miners if none of them does.
+/// Sums `of_rate` over the hash rates of the miners that run from the start, or of all miners if
+/// none of them does.
 fn initial_total(preset: &Preset, of_rate: impl Fn(u64) -> u64) -> u128 {
     let nodes = || {
         (0..preset.nodes.count)
@@ -165,7 +168,7 @@ fn extend_chain(ledger: &mut Ledger, count: u32, miners: &[AccountId]) -> Vec<Ar
     blocks
 }
 
-/// Mines a block and adds it to the ledger. There is none on a chain without proof of work.
+/// Mines a block and adds it to the ledger. Returns `None` on a chain without proof of work.
 pub(super) fn mine_block(ledger: &mut Ledger, job: &MiningJob, now: u64) -> Option<Arc<Block>> {
     let template = job.build(now);
     let sealed = if template.needs_work() { template.search(0, u64::MAX) } else { None };
@@ -195,14 +198,15 @@ fn group_params(preset: &Preset) -> Vec<Arc<Map<String, Value>>> {
     all
 }
 
-/// Builds the nodes of a preset, and those that are added to its run.
+/// Builds the keys, stores and configurations of a preset's nodes, and of nodes that are added to
+/// its run.
 #[derive(Clone)]
 pub struct NodeFactory {
     pub spec: Arc<ChainSpec>,
     /// How long before the run the preloaded chain begins.
     pub history: Duration,
     pub preset: Preset,
-    /// Custom protocols of all nodes.
+    /// The custom protocols that every node runs.
     pub protocols: ProtocolFactories,
     neighbors: Vec<Vec<u32>>,
     /// An upper bound of the round trip time of all links, without faults.
@@ -212,11 +216,13 @@ pub struct NodeFactory {
     /// The ids of all nodes, by index.
     pub ids: Arc<[NodeId]>,
     possible_ids: OnceLock<Arc<[NodeId]>>,
-    /// The accounts of the selfish miners whose blocks an honest miner prefers, sorted.
+    /// For each honest miner that sides with selfish miners in a tie, the accounts of those miners,
+    /// sorted.
     preferred_miners: SmallMap<u32, Arc<[AccountId]>>,
     /// The parameters of custom protocols, which can be large, so the nodes share them.
     params: Arc<Map<String, Value>>,
-    /// For each group, those with its own added.
+    /// The parameters of custom protocols for each group of nodes: the preset's, with the group's
+    /// own added.
     group_params: Vec<Arc<Map<String, Value>>>,
     /// The preloaded chain. Mined when the first node needs it; all stores share its blocks.
     preloaded: OnceLock<Batch>,
@@ -227,20 +233,21 @@ pub struct NodeFactory {
 #[cfg(feature = "testing")]
 type Adjustment = Arc<dyn Fn(u32, &mut NodePlan) + Send + Sync>;
 
-/// How to start one node.
+/// Everything that is needed to start one node: its configuration, keys, behavior and random seed.
 pub struct NodePlan {
     pub config: Config,
     pub keys: KeyPair,
-    /// Adds custom protocols, and makes the node an adversary.
+    /// The wrapper that adds custom protocols to the node, and makes it an adversary or able to
+    /// become one.
     pub behavior: Option<BehaviorWrapper>,
-    /// The node writes its frames one byte at a time.
+    /// Whether the node writes its frames one byte at a time, as in a slow-loris attack.
     pub slow_writes: bool,
     pub seed: u64,
 }
 
 impl NodeFactory {
-    /// `start_ms` is when the run begins, in Unix milliseconds. Without it the run begins at a
-    /// fixed time, as a simulation does.
+    /// Creates the factory for a preset's nodes. `start_ms` is when the run begins, in Unix
+    /// milliseconds. Without it the run begins at a fixed time, as a simulation does.
     pub fn new(preset: &Preset, start_ms: Option<u64>) -> Self {
         let keys: Vec<_> =
             (0..preset.nodes.count).map(|node| node_keys(preset.seed, node)).collect();
@@ -295,8 +302,8 @@ impl NodeFactory {
         self.adjustment = Some(Arc::new(adjustment));
     }
 
-    /// The ids that the cluster's own nodes can have on sockets, including any that are added
-    /// later.
+    /// Returns the ids that the cluster's own nodes can have on sockets, including any that are
+    /// added later.
     pub fn possible_ids(&self) -> Arc<[NodeId]> {
         let derive =
             || (0..MAX_NODES).map(|node| node_keys(self.preset.seed, node).node_id()).collect();
@@ -306,7 +313,7 @@ impl NodeFactory {
     /// Writes the preloaded chain to a node's new store, if the node starts with it.
     ///
     /// # Errors
-    /// Those of the store.
+    /// If the store cannot be written.
     pub fn preload(&self, node: u32, store: &mut dyn Store) -> Result<(), StoreError> {
         if !self.preset.chain.nodes.contains(node) {
             return Ok(());
@@ -317,8 +324,8 @@ impl NodeFactory {
         if preloaded.blocks.is_empty() { Ok(()) } else { store.commit(preloaded) }
     }
 
-    /// Who has mined the preloaded chain: the miners, except for newcomers, which join later and
-    /// have to download it.
+    /// Returns the accounts that are credited with the preloaded chain: the miners, except for
+    /// newcomers, which join later and have to download it.
     fn earlier_miners(&self) -> Vec<AccountId> {
         let nodes = &self.preset.nodes;
         let mut veterans = Vec::new();
@@ -336,7 +343,7 @@ impl NodeFactory {
         if miners.is_empty() { veterans } else { miners }
     }
 
-    /// A new store in memory, with the preloaded chain if the node starts with it.
+    /// Creates a node's store in memory, with the preloaded chain if the node starts with it.
     pub fn store(&self, node: u32) -> MemoryStore {
         let mut store = MemoryStore::new();
         // A memory store cannot fail.
@@ -344,7 +351,7 @@ impl NodeFactory {
         store
     }
 
-    /// The id of a node, also of one that is added.
+    /// Returns the id of the node with this index, even if it was added during the run.
     pub fn id(&self, node: u32) -> NodeId {
         self.ids
             .get(node as usize)
@@ -352,12 +359,12 @@ impl NodeFactory {
             .unwrap_or_else(|| node_keys(self.preset.seed, node).node_id())
     }
 
-    /// The nodes that the topology links to `node`.
+    /// Returns the nodes that the topology links to `node`.
     pub fn neighbors(&self, node: u32) -> &[u32] {
         self.neighbors.get(node as usize).map_or(&[], Vec::as_slice)
     }
 
-    /// The lowest latency of the topology's links.
+    /// Returns the lowest latency of the topology's links.
     pub fn lowest_latency(&self) -> Duration {
         let table = LinkRules::new(&self.preset);
         let links = (0..)
@@ -366,7 +373,8 @@ impl NodeFactory {
         links.map(|(from, to)| table.conditions(from, to).latency).min().unwrap_or_default()
     }
 
-    /// A node that dials these addresses.
+    /// Returns what is needed to start the node with this index, which will dial the `bootstrap`
+    /// addresses.
     pub fn node(&self, node: u32, bootstrap: Vec<SocketAddr>) -> NodePlan {
         let attack = self.preset.attack(node);
         let seed = node_seed(self.preset.seed, node);
@@ -407,14 +415,15 @@ impl NodeFactory {
         plan
     }
 
-    /// The ids of all nodes with this attack.
+    /// Returns the ids of all nodes with this attack.
     fn colluders(&self, attack: &AttackKind) -> ColluderIds {
         let ids =
             (0..).zip(&*self.ids).filter(|(node, _)| self.preset.attack(*node) == Some(attack));
         Arc::new(ids.map(|(_, id)| *id).collect())
     }
 
-    /// The members are the nodes of the preset, so one that is added to the run is none.
+    /// Returns what a node's custom protocols are told about their run: its name, the members and
+    /// the parameters. The members are the preset's nodes, without any that are added later.
     fn situation(&self, node: u32) -> Situation {
         let situation =
             Situation::new(self.preset.node_name(node), Arc::clone(&self.ids), Map::new());
@@ -459,7 +468,7 @@ impl NodeFactory {
             },
             // Attacks change whole blocks.
             relay: Relay { compact_blocks: self.preset.attack(node).is_none(), ..defaults.relay },
-            // They also decide who gets a block, and when.
+            // Attacks also decide who gets a block, and when.
             has_explicit_fan_out: self.preset.attack(node).is_some(),
             preferred_miners: self.preferred_miners.get(&node).map(Arc::clone).unwrap_or_default(),
             // Without discovery, nodes connect only along the topology's links.
@@ -484,9 +493,9 @@ impl NodeFactory {
     }
 }
 
-/// The honest miners that continue on the blocks of selfish pools when two branches are equally
-/// long, each with the accounts of these pools. A pool has as many followers as have its share of
-/// the honest hash power.
+/// Returns the honest miners that build on the blocks of selfish pools when two branches are
+/// equally long, each with the accounts of these pools. A pool gets as many followers as make up
+/// its configured share of the honest hash power.
 fn preferred_miners(preset: &Preset, ids: &[NodeId]) -> SmallMap<u32, Arc<[AccountId]>> {
     let nodes = || 0..preset.nodes.count;
     let honest: Vec<_> = nodes()

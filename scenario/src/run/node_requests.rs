@@ -12,17 +12,19 @@ use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::pin::pin;
 use std::task::{Context, Poll, Waker};
 
-/// Bytes of the message that a user can publish for a test.
+/// The size in bytes of the test message that a user can publish.
 const TEST_MESSAGE: usize = 1_024;
 
-/// The way to one node. Errors are the reasons that the user is told, after the node's name.
+/// Access to one node, wherever it runs, for sending it commands. Errors are the reasons that the
+/// user is told, after the node's name.
 #[doc(hidden)]
 #[expect(async_fn_in_trait, reason = "only the futures of some hosts have to be `Send`")]
 pub trait NodeAccess {
     /// Whether the node can look up a host name. One that may be simulated can't.
     const RESOLVES_NAMES: bool;
 
-    /// Returns the id of the payment or message that the command has created, if the node tells it.
+    /// Sends the node a command. Returns the id of the payment or message that it has created, if
+    /// the node reports one.
     async fn send(&mut self, command: Command) -> Result<Option<Hash256>, String>;
 
     /// Has the node mine blocks at once. Returns what identifies the first of them.
@@ -32,23 +34,26 @@ pub trait NodeAccess {
     /// to change.
     async fn switch_mining(&mut self, is_on: bool) -> Result<Option<u64>, String>;
 
-    /// Where the node with this index listens, if both are in one cluster.
+    /// Returns the listening address of the node with this index, if it is in the same cluster as
+    /// this node.
     fn address_of(&self, _index: u32) -> Option<SocketAddr> {
         None
     }
 }
 
-/// Runs the requests for one node.
+/// Carries out the user's requests on one node, and words the answers.
 #[doc(hidden)]
 pub struct NodeExecutor<'a, A> {
     pub access: A,
     /// The node's index on the dashboard.
     pub index: u32,
-    /// What the answers call the node.
+    /// The name by which the answers refer to the node.
     pub name: &'a str,
 }
 
 impl<A: NodeAccess> NodeExecutor<'_, A> {
+    /// Carries out a request on the node, and returns a receipt that says what was done.
+    ///
     /// # Errors
     /// Why nothing has changed.
     pub async fn execute(&mut self, request: &NodeRequest) -> Answer {
@@ -105,7 +110,7 @@ fn switched_mining(index: u32, name: &str, is_on: bool, rate: Option<u64>) -> An
     }
 }
 
-/// `n3 stops mining`
+/// Describes a node's mining being switched on or off: `n3 stops mining`.
 pub(super) fn describe_switch(name: &str, is_on: bool) -> String {
     format!("{name} {} mining", if is_on { "starts" } else { "stops" })
 }
@@ -117,21 +122,25 @@ pub(crate) enum Step {
     SwitchMining(bool),
 }
 
-/// A request that the node has a [`Command`] for.
+/// A user's request translated into a [`Command`] for the node, with the text for its receipt.
 pub(crate) struct Translation {
     pub command: Command,
-    /// What the node does, to follow its name: `connects to 127.0.0.1:8081`.
+    /// A phrase for what the node does, to be shown after its name: `connects to 127.0.0.1:8081`.
     pub description: String,
-    /// Goes first if the user accepts only a certain node at an address.
+    /// A command to send first, which pins an address to the only node id that the user accepts
+    /// there.
     pin: Option<Command>,
-    /// What the command sets in motion, unless that depends on the node's answer.
+    /// The effect of the command that the dashboard can track, unless that depends on the node's
+    /// answer.
     began: Began,
 }
 
-/// Finds where a node of the same cluster listens, by its index.
+/// A function that returns the listening address of a node of the same cluster, by its index.
 type Addresses<'a> = &'a dyn Fn(u32) -> Option<SocketAddr>;
 
 impl Step {
+    /// Validates a request, and translates it into the call that carries it out on the node.
+    ///
     /// # Errors
     /// A message for the user, if an address or id is invalid.
     pub(crate) fn of(
@@ -220,7 +229,8 @@ impl Translation {
         Self { command, description: description.into(), pin: None, began: Began::Nothing }
     }
 
-    /// `id` is that of the payment or message that the node with this name has created.
+    /// Builds the receipt for the command, once the node called `name` has run it. `id` is that of
+    /// any payment or message that it has created.
     fn receipt(self, name: &str, id: Option<Hash256>) -> Receipt {
         let began = match (&self.command, id) {
             (Command::Publish { .. }, Some(id)) => {
@@ -256,16 +266,16 @@ fn parse_id(text: &str) -> Result<NodeId, String> {
     text.parse().map_err(|_| "no peer has this id".to_owned())
 }
 
-/// What the user calls a peer. Whole ids are shortened.
+/// Returns the name by which the user knows a peer, or its short id if that name is the whole id.
 fn called(id: &NodeId, name: &str) -> String {
     if name == id.to_string() { id.short() } else { name.to_owned() }
 }
 
-/// A peer that the user has typed.
+/// A peer as the user has typed it: a socket address or a host name.
 enum Peer {
-    /// With the only id that is accepted at this address, if the user has given one.
+    /// A socket address, with the only node id that is accepted there if the user has given one.
     At(SocketAddr, Option<NodeId>),
-    /// The node looks the name up itself.
+    /// A host name and port, which the node resolves itself.
     Named(HostPeer),
 }
 

@@ -4,14 +4,16 @@ use crate::values::Speed;
 use std::time::Duration;
 use web_time::Instant;
 
-/// A run that lags more than this does not catch up, but continues from where it is.
+/// The most real time by which a simulation catches up with its target speed. One that lags further
+/// continues from where it is.
 const MAX_LAG: Duration = Duration::from_secs(1);
 
 /// Computes how far a run should be at a moment of real time.
 pub(super) struct Pace {
     pub(super) speed: Speed,
     pub(super) is_paused: bool,
-    /// A moment of real time and the time of the run that belongs to it.
+    /// A moment of real time and the run time that it corresponds to, from which later targets are
+    /// computed.
     anchor: (Instant, Duration),
     /// By how much real time the run was behind when that was last measured. Always zero at full
     /// speed.
@@ -23,7 +25,7 @@ impl Pace {
         Self { speed, is_paused: false, anchor: (now, Duration::ZERO), lag: Duration::ZERO }
     }
 
-    /// Continues from `elapsed` at this speed.
+    /// Sets the speed and the paused state, and continues from the run time `elapsed`.
     pub(super) fn set(&mut self, speed: Speed, is_paused: bool, now: Instant, elapsed: Duration) {
         *self = Self { speed, is_paused, anchor: (now, elapsed), lag: Duration::ZERO };
     }
@@ -33,7 +35,8 @@ impl Pace {
         self.set(self.speed, self.is_paused, now, elapsed);
     }
 
-    /// The time that the run should have reached by `now`; `None`: as far as it gets.
+    /// Returns the run time that the simulation should have reached by `now`, or `None` at full
+    /// speed.
     pub(super) fn target(&mut self, now: Instant, elapsed: Duration) -> Option<Duration> {
         if self.speed == Speed::FULL {
             return None;

@@ -21,14 +21,17 @@ pub(super) struct Presenter {
     pub audience: Audience,
     pub conversations: Conversations,
     pub pace: Pace,
-    /// The moment to which the run is skipping.
+    /// The run time to which the run is fast-forwarding, if it is.
     goal: Option<Duration>,
     slides: Slides,
-    /// These three apply only to virtual time.
+    /// Whether a scene of the story can pause the run, which is possible only in virtual time.
     pauses_at_scenes: bool,
+    /// Whether a failure pauses the run, which is possible only in virtual time.
     pub pauses_at_failures: bool,
+    /// Whether a scene can change the run's speed, which is possible only in virtual time.
     story_sets_speed: bool,
-    /// The dashboard doesn't show the preset's expectations, so it must not stop for them.
+    /// Whether the dashboard hides the preset's expectations, so that the run must not pause when
+    /// one is missed.
     pub hides_expectations: bool,
 }
 
@@ -36,7 +39,7 @@ pub(super) struct Presenter {
 struct Slides {
     /// The number of the last slide that was shown.
     current: u32,
-    /// A scene has paused the run, and those of the same moment wait behind it.
+    /// Whether a scene has paused the run, so that other scenes of the same moment wait behind it.
     is_held: bool,
     request: SlideRequest,
 }
@@ -45,9 +48,11 @@ struct Slides {
 enum SlideRequest {
     #[default]
     None,
-    /// The user has asked for the next slide, so that one pauses whether its entry says so or not.
+    /// The user has asked for the next slide, so the run pauses there whether its entry says so or
+    /// not.
     Next,
-    /// They have asked again while the run was on its way there.
+    /// The user has asked for the next slide again while the run was on its way there, so it runs
+    /// at full speed until then.
     Hurry,
 }
 
@@ -67,7 +72,7 @@ impl Presenter {
         }
     }
 
-    /// Whether no time may pass.
+    /// Returns whether the run is paused and not fast-forwarding, so that no time may pass.
     pub(super) const fn is_idle(&self) -> bool {
         self.pace.is_paused && !self.is_skipping()
     }
@@ -76,7 +81,8 @@ impl Presenter {
         self.goal.is_some()
     }
 
-    /// The time that a simulation should have reached by `now`; `None`: as far as it gets.
+    /// Returns the run time that a simulation should have reached by `now`, or `None` if it should
+    /// run as fast as it can.
     pub(super) fn target(&mut self, now: Instant, elapsed: Duration) -> Option<Duration> {
         if self.is_skipping() || self.slides.request == SlideRequest::Hurry {
             return self.goal;
@@ -184,8 +190,8 @@ impl Presenter {
         }
     }
 
-    /// The note is for the audience, so the author of the script learns from the log which claim
-    /// has failed.
+    /// Logs which claim has failed, if the next scene says that the story has left its script. That
+    /// scene's note is for the audience, and the log is for the script's author.
     fn log_departure(&self, cluster: &Cluster<'_>) {
         if let Some(departure) = cluster.story.next_departure() {
             let log = RunEvent::Log {
@@ -198,7 +204,8 @@ impl Presenter {
         }
     }
 
-    /// Shows everything that changes from one tick to the next.
+    /// Publishes everything that changes from one tick to the next: the headline, the stage,
+    /// failures and expectations.
     pub(super) fn show_tick(&mut self, cluster: &mut Cluster<'_>, judge: &Judge, now: Duration) {
         let (story, run) = cluster.story_at(now);
         if self.audience.follows_state()
@@ -212,7 +219,8 @@ impl Presenter {
         self.audience.publish_expectations(cluster, judge);
     }
 
-    /// Shows what goes by real time.
+    /// Publishes what is updated by real time rather than by run time: the progress, and the
+    /// messages on the user's chosen link.
     pub(super) fn show_turn(&mut self, cluster: &mut Cluster<'_>, judge: &Judge) {
         self.conversations.publish_chosen(cluster, &self.audience);
         self.audience.publish_progress(cluster, judge, self.pace.lag);
@@ -232,8 +240,8 @@ impl Presenter {
         }
     }
 
-    /// Shows the failures that are new. Unless they pause the run, call it only at fixed times, so
-    /// that recordings of a seed are equal.
+    /// Publishes the failures that are new. Unless they pause the run, call it only at fixed times,
+    /// so that recordings of a seed are equal.
     pub(super) fn show_failures(&mut self, cluster: &Cluster<'_>, judge: &Judge) {
         let mut failures = judge.failures(cluster);
         failures.retain(|failure| self.audience.failures.is_new(failure));

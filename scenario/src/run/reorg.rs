@@ -44,12 +44,12 @@ fn stopped(error: RequestError) -> String {
     error.to_string()
 }
 
-/// How to get the ledger on which the branch begins. A node keeps the states of only some blocks,
-/// and of very few after a restart.
+/// The data for rebuilding the ledger at the fork point of a forced reorg. A node keeps the states
+/// of only some blocks, and of very few after a restart.
 struct Fork {
-    /// Ends with the last block up to the fork whose state is kept.
+    /// The ledger up to the last block, at or before the fork point, whose state the node has kept.
     base: Ledger,
-    /// The blocks from there to the fork.
+    /// The blocks that must be replayed on the base ledger to reach the fork point.
     blocks: Vec<BlockId>,
     miner: AccountId,
 }
@@ -67,7 +67,8 @@ impl Fork {
         Ok(Self { base, blocks, miner: new_miner(ledger.tip().id) })
     }
 
-    /// Blocks the thread.
+    /// Replays the node's stored blocks up to the fork point, and returns an empty branch there. It
+    /// blocks the thread.
     fn replay(self, client: &NodeClient, runtime: &Handle) -> Result<Branch, String> {
         let mut ledger = self.base;
         for id in self.blocks {
@@ -88,7 +89,8 @@ impl Fork {
     }
 }
 
-/// The height of the last block that stays.
+/// Returns the height of the last block that a reorg of this depth leaves in place, or why that
+/// reorg is impossible.
 fn fork_height(ledger: &Ledger, depth: u64) -> Result<u64, String> {
     let tip = ledger.tip();
     let limit = REORG_BLOCKS.min(tip.height);
@@ -119,8 +121,8 @@ fn dropped_blocks() -> String {
         .to_owned()
 }
 
-/// With a new miner each time, the blocks differ from the old ones, and from those of any other
-/// reorg.
+/// Returns a fresh miner account for a reorg's branch, so that its blocks differ from the old ones,
+/// and from those of any other reorg.
 fn new_miner(tip: BlockId) -> AccountId {
     static REORGS: AtomicU64 = AtomicU64::new(0);
 
@@ -130,16 +132,16 @@ fn new_miner(tip: BlockId) -> AccountId {
     KeyPair::from_seed(seed).account_id()
 }
 
-/// The blocks that are to become the main chain.
+/// The branch that is mined to replace the end of a node's main chain.
 struct Branch {
-    /// Ends with them.
+    /// A ledger whose main chain ends with the new branch.
     ledger: Ledger,
     miner: AccountId,
     usual_difficulty: u64,
     blocks: Vec<Arc<Block>>,
 }
 
-/// The node's main chain, which a branch has to outweigh.
+/// The work of a node's main chain, which a new branch has to outweigh, and the node's clock.
 struct Rival {
     work: u128,
     /// The node's clock, in Unix milliseconds.
@@ -147,7 +149,8 @@ struct Rival {
 }
 
 impl Rival {
-    /// `None` if the main chain already has the branch that begins with this block.
+    /// Reads the node's chain work and clock, or returns `None` if its main chain already has the
+    /// branch that begins with the block `first`.
     fn of(state: &State, first: Option<&Block>) -> Option<Self> {
         let ledger = state.ledger();
         if first.is_some_and(|block| ledger.at_height(block.header.height) == Some(block.id())) {
@@ -158,8 +161,8 @@ impl Rival {
 }
 
 impl Branch {
-    /// Stays ahead of the node's chain until the node has switched. Returns what happened, in
-    /// words.
+    /// Keeps the branch ahead of the node's chain until the node has switched to it. Returns a
+    /// description of the reorg.
     async fn replace_main_chain(self, client: &NodeClient) -> Result<String, String> {
         let mut events = client.events();
         let mut branch = self.overtake(client).await?;
@@ -199,7 +202,8 @@ impl Branch {
         Ok(branch)
     }
 
-    /// Blocks the thread.
+    /// Mines blocks on the branch until it has more work than the node's main chain. It blocks the
+    /// thread.
     fn outweigh(mut self, rival: &Rival) -> Result<Self, String> {
         // The old blocks may have a higher difficulty.
         while self.ledger.tip().work <= rival.work {

@@ -37,12 +37,13 @@ const IDLE_WAIT: Duration = Duration::from_millis(50);
 /// Interval between steps of a simulation that runs at a given speed: shorter than a frame of the
 /// dashboard.
 const PACE_INTERVAL: Duration = Duration::from_millis(5);
-/// Interval between ticks, in time of the run.
+/// The interval between a run's ticks, at which it samples, judges and presents, in run time.
 const TICK: Duration = Duration::from_millis(250);
 
-/// Saves the manual changes as a preset. Returns a message for the user.
+/// A callback that saves the user's changes as a preset, and returns a message for the user.
 pub type SavePreset = Box<dyn Fn(&[TimelineEntry]) -> String>;
-/// The same with the name that the user has given it, if any. That name is safe to use for a file.
+/// A callback that saves the user's changes as a preset, under the name that the user has chosen,
+/// if any, and returns a message for the user. That name is safe to use for a file.
 pub type SavePresetAs = Box<dyn Fn(&[TimelineEntry], Option<&str>) -> String>;
 
 /// A run in progress, which takes commands. [`Scenario::into_runner`] creates one.
@@ -53,20 +54,23 @@ pub struct ScenarioRunner<'a> {
     pub(super) judge: Judge,
     pub(super) presenter: Presenter,
     pub(super) controls: Controls,
-    /// `None` unless a later run continues this one.
+    /// Saves the run's nodes and links whenever they change, if a later run is to continue this
+    /// one.
     keeper: Option<Keeper>,
 }
 
-/// A moment up to which everything has happened.
+/// A point in run time that the nodes have reached, at which the runner applies faults, samples,
+/// judges and presents.
 #[derive(Clone, Copy)]
 struct Stop {
     now: Duration,
-    /// A fault, a note, a deadline or the end is due.
+    /// Whether a fault, a note, a deadline or the end of the run is due at this point.
     is_scheduled: bool,
     is_tick: bool,
 }
 
-/// How far a turn has got.
+/// The result of advancing the run's time for one turn: the stop that was reached, if any, and how
+/// long to wait.
 struct Progress {
     stop: Option<Stop>,
     /// The real time until the next turn.
@@ -74,8 +78,8 @@ struct Progress {
 }
 
 impl<'a> ScenarioRunner<'a> {
-    /// The same as setting up a [`Scenario`] with all of these, which is shorter if you need only
-    /// some.
+    /// Creates a runner for a plan on a backend. Setting up a [`Scenario`] does the same, and is
+    /// shorter if you need only some of the arguments.
     pub fn new(
         backend: &'a mut dyn Backend,
         plan: &Plan,
@@ -114,8 +118,8 @@ impl<'a> ScenarioRunner<'a> {
         }
     }
 
-    /// Nobody has asked for a verdict, so the dashboard shows the expectations only if the user
-    /// wrote them. Call it before the run starts.
+    /// Puts the run in free play, where nobody has asked for a verdict, so the dashboard shows the
+    /// expectations only if the user wrote them. Call it before the run starts.
     #[doc(hidden)]
     pub fn play_freely(&mut self, preset: &Preset) {
         if preset.has_built_in_expectations() {
@@ -158,7 +162,8 @@ impl<'a> ScenarioRunner<'a> {
         self.into_result()
     }
 
-    /// Like [`Self::serve`], with the result as a tuple.
+    /// Runs and takes commands until `shutdown` is set or the run ends, like [`Self::serve`], but
+    /// returns the result as a tuple.
     pub fn run(
         self,
         commands: &Receiver<impl Into<CommandRequest>>,
@@ -209,8 +214,8 @@ impl<'a> ScenarioRunner<'a> {
         self.presenter.show_all(&mut self.cluster, &self.judge);
     }
 
-    /// Lets time pass for a moment. Returns how long to wait for the next one; `None` if the run is
-    /// over.
+    /// Advances the run by one short slice. Returns how long to wait before the next turn, or
+    /// `None` if the run is over.
     pub fn turn(&mut self) -> Option<Duration> {
         let Progress { stop, wait } = self.advance();
         if let Some(stop) = stop {
@@ -259,8 +264,8 @@ impl<'a> ScenarioRunner<'a> {
         }
     }
 
-    /// Returns whether the simulation has reached `until`, before its time was up or a failure has
-    /// interrupted it.
+    /// Simulates toward `until` for one slice of real time. Returns whether it got there, before
+    /// the slice was over or a failure interrupted it.
     fn simulate_slice(&mut self, until: Duration) -> bool {
         let start = Instant::now();
         let known_failures =
@@ -274,7 +279,8 @@ impl<'a> ScenarioRunner<'a> {
         is_reached
     }
 
-    /// When the fault scheduler acts, the story goes on, the warm-up is over, or the run ends.
+    /// Returns the next run time at which the fault scheduler acts, the story goes on, the warm-up
+    /// is over, or the run ends.
     fn next_scheduled(&self) -> Option<Duration> {
         let Cluster { faults, story, checker, .. } = &self.cluster;
         [faults.next_due(), story.next_due(), checker.measure_from(), self.judge.next_due()]
@@ -345,7 +351,8 @@ impl<'a> ScenarioRunner<'a> {
         self.presenter.pause_at_goal(&self.cluster, now);
     }
 
-    /// Does what can't wait for the next stop, which may never come in a paused run.
+    /// Does the work at the end of each turn that can't wait for the next stop, which may never
+    /// come in a paused run: reports failures, crashes and progress.
     fn end_turn(&mut self) {
         if self.presenter.pauses_at_failures {
             self.presenter.show_failures(&self.cluster, &self.judge);
@@ -391,17 +398,17 @@ impl<'a> ScenarioRunner<'a> {
         self.presenter.skip_to(&mut self.cluster, moment);
     }
 
-    /// Whether the moment of [`Self::skip_to`] is still ahead.
+    /// Returns whether the run is still fast-forwarding to the moment given to [`Self::skip_to`].
     pub fn is_skipping(&self) -> bool {
         self.presenter.is_skipping()
     }
 
-    /// The faults that the user has injected so far.
+    /// Returns the faults that the user has injected so far.
     pub fn manual_faults(&self) -> &[TimelineEntry] {
         self.cluster.faults.manual_faults()
     }
 
-    /// Everything that the user has changed and a preset can express, in order of time.
+    /// Returns everything that the user has changed and a preset can express, in order of time.
     ///
     /// A payment is there once, as the version that counts, unless it was cancelled. A fault of the
     /// preset that the user has undone is there with the duration that it had.
@@ -409,12 +416,12 @@ impl<'a> ScenarioRunner<'a> {
         user_changes::timeline(&self.cluster)
     }
 
-    /// The result, once the expectations have been evaluated.
+    /// Returns the run's outcome, once the expectations have been evaluated.
     pub fn outcome(&self) -> Option<&Outcome> {
         self.judge.outcome()
     }
 
-    /// Ends the run where it is. The nodes still run afterwards.
+    /// Ends the run where it is, and returns its result. The nodes still run afterwards.
     pub fn into_result(mut self) -> RunResult {
         self.store_network();
         let Self { mut cluster, mut sampler, judge, mut presenter, .. } = self;
@@ -442,7 +449,7 @@ impl<'a> ScenarioRunner<'a> {
         RunResult { outcome, faults, checker }
     }
 
-    /// Like [`Self::into_result`], with the result as a tuple.
+    /// Ends the run where it is, like [`Self::into_result`], but returns the result as a tuple.
     pub fn finish(self) -> (Outcome, ExpectationChecker, FaultScheduler) {
         let RunResult { outcome, checker, faults } = self.into_result();
         (outcome, checker, faults)

@@ -11,29 +11,32 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 use web_time::Instant;
 
-/// Intervals between readings of the nodes' counters, in time of the run.
+/// The interval between readings of the nodes' traffic counters, in run time.
 const TRAFFIC_INTERVAL: Duration = Duration::from_secs(1);
+/// The shortest interval between readings of the nodes' statistics, in run time.
 const STATISTICS_INTERVAL: Duration = Duration::from_secs(10);
 /// Real time between readings of the process's memory.
 const MEMORY_INTERVAL: Duration = Duration::from_millis(500);
 /// How long the end of a run waits for the counters of nodes on sockets.
 const FINAL_READING_TIMEOUT: Duration = Duration::from_secs(1);
-/// Least number of points in the charts of a long run, and most lines with the statistics of a
-/// node.
+/// The least number of points in the charts of a long run, and also the most log lines with one
+/// node's statistics.
 const CHART_POINTS: u32 = 200;
-/// Most lines with statistics in the log of a simulation, unless it has more nodes. More would bury
-/// all other lines.
+/// The most lines with statistics in the log of a simulation, unless it has more nodes. More would
+/// bury all other lines.
 const STATISTICS_LINES: u32 = 2_000;
 
 pub(super) struct Sampler {
-    /// When [`Counters::Traffic`] and [`Counters::Statistics`] are read.
+    /// The timer for reading [`Counters::Traffic`], or `None` if nobody needs regular readings.
     traffic: Option<Interval>,
+    /// The timer for reading [`Counters::Statistics`], or `None` if nobody reads them.
     statistics: Option<Interval>,
-    /// Which readings of the traffic become points of the charts.
+    /// The timer that selects which readings of the traffic become points of the charts.
     chart: Interval,
     /// Whether an expectation depends on traffic.
     expects_traffic: bool,
-    /// When the memory was last read; `None` if neither a report nor an expectation needs it.
+    /// When the memory usage was last read, or `None` if neither a report nor an expectation needs
+    /// it.
     memory_read: Option<Instant>,
 }
 
@@ -90,7 +93,8 @@ impl Sampler {
         }
     }
 
-    /// Brings the traffic up to date, if a deadline or a note at this moment may depend on it.
+    /// Reads the nodes' traffic counters early, if a deadline or a note at this moment may depend
+    /// on them.
     pub(super) fn refresh(&self, cluster: &mut Cluster<'_>, now: Duration) {
         // A note and the metric beside it would otherwise be from different readings.
         let is_on_stage = cluster.story.staging.is_some()
@@ -101,7 +105,7 @@ impl Sampler {
         }
     }
 
-    /// Completes totals and charts.
+    /// Takes a final reading of memory and traffic, so that the totals and charts are complete.
     pub(super) fn complete(&mut self, cluster: &mut Cluster<'_>, now: Duration) {
         self.read_memory(cluster);
         cluster.read(Counters::Traffic);
@@ -114,7 +118,7 @@ impl Sampler {
         }
     }
 
-    /// Reads the memory of this process and of all that run nodes.
+    /// Reads the resident memory of this process and of all that run nodes, if anybody needs it.
     pub(super) fn read_memory(&mut self, cluster: &mut Cluster<'_>) {
         let Some(last) = &mut self.memory_read else { return };
         *last = Instant::now();
@@ -146,7 +150,7 @@ pub(super) fn await_traffic(cluster: &mut Cluster<'_>) {
     }
 }
 
-/// Something that recurs in the time of the run.
+/// A periodic timer in run time.
 pub(super) struct Interval {
     period: Duration,
     pub next: Duration,
@@ -157,7 +161,7 @@ impl Interval {
         Self { period, next: period }
     }
 
-    /// Returns whether it is due. It is then due again one period later.
+    /// Returns whether the timer is due, and if so sets it again for one period later.
     pub(super) fn fire(&mut self, now: Duration) -> bool {
         let is_due = self.next <= now;
         if is_due {

@@ -10,14 +10,14 @@ use std::io::{ErrorKind, Write};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-/// File names tried for a saved preset.
+/// The most numbered file names that are tried when saving a preset whose name is taken.
 const MAX_SAVED_PRESETS: u32 = 100;
 
-/// Characters in the name of a saved preset, which leaves room for a number and the extension on
-/// any file system.
+/// The most characters in the name of a saved preset, which leaves room for a number and the
+/// extension on any file system.
 pub(super) const MAX_NAME: usize = 64;
 
-/// The answer of a program that only has the callback without a name.
+/// The refusal to save under a chosen name, for a program whose save callback takes none.
 pub(super) const NO_NAMES: &str = "this run chooses the name itself: save it without one";
 
 const TITLE_END: &str = ", with manual faults";
@@ -26,8 +26,8 @@ const TITLE_END: &str = ", with manual faults";
 /// minute.
 const TIME_AFTER_LAST_FAULT: Duration = Duration::from_secs(30);
 
-/// A preset with the manual faults on its timeline, as TOML, and a remark for the user about those
-/// that it cannot contain.
+/// Returns a preset with the manual faults added to its timeline, as TOML, and a remark for the
+/// user about the faults that it cannot contain.
 ///
 /// An entry with the time and the fault of one that the preset has already only changes how long
 /// that lasts.
@@ -92,7 +92,8 @@ pub fn preset_with_faults(preset: &Preset, manual: &[TimelineEntry]) -> (String,
     (saved.to_toml(), remark)
 }
 
-/// A manual fault as a preset has it, and the entry that ends it, if it needs one.
+/// Converts a manual fault to the form that a preset allows, and also returns the entry that ends
+/// it, if it needs one.
 fn as_in_preset(manual: &TimelineEntry) -> (TimelineEntry, Option<TimelineEntry>) {
     let mut entry = manual.rounded();
     // A fault that ends after the longest run lasts to the end of any.
@@ -116,7 +117,8 @@ pub fn save_preset(preset: &Preset, manual: &[TimelineEntry], directory: &Path) 
     save_preset_as(preset, manual, directory, None)
 }
 
-/// The same under a name, if there is one.
+/// Saves a preset with the manual faults on its timeline as a new file in `directory`, under `name`
+/// if there is one. Returns a message for the user.
 pub fn save_preset_as(
     preset: &Preset,
     manual: &[TimelineEntry],
@@ -129,7 +131,7 @@ pub fn save_preset_as(
     saved.map_or_else(|error| error, |path| format!("saved as {}{omitted}", path.display()))
 }
 
-/// The name that the user has typed for a preset, without its extension.
+/// Validates the name that the user has typed for a preset, and returns it without its extension.
 ///
 /// # Errors
 /// A message for the user if it is a path, or would look like an option in a command.

@@ -11,22 +11,23 @@ use crate::state::model::LogLevel;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 
-/// What differs from the preset. This is part of the format of a cluster's data directory.
+/// A cluster's nodes, and how its links differ from the preset, as saved for a later run to
+/// continue from. This is part of the format of a cluster's data directory.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SavedNetwork {
     pub(super) nodes: Vec<SavedNode>,
-    /// Each with the node that dials first.
+    /// The links that were added to the preset's, each with the dialing node first.
     pub(super) added_links: BTreeSet<(u32, u32)>,
-    /// Each with its lower node first.
+    /// The links that were removed, each with its lower node index first.
     pub(super) removed_links: BTreeSet<(u32, u32)>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct SavedNode {
     pub state: Membership,
-    /// Where it listened last.
+    /// The port on which the node listened last.
     pub port: Option<u16>,
-    /// Hashes per second; `None`: those of the preset.
+    /// The node's hashes per second, or `None` if it has the preset's rate.
     pub hash_rate: Option<u64>,
 }
 
@@ -34,13 +35,13 @@ pub(super) struct SavedNode {
 #[serde(rename_all = "kebab-case")]
 pub(super) enum Membership {
     Runs,
-    /// It hasn't joined yet.
+    /// The node hasn't joined the run yet.
     Waits,
     Removed,
 }
 
 impl SavedNetwork {
-    /// The port of each node by index, if it should run and has listened before.
+    /// Returns the port of each node by index, if it should run and has listened before.
     pub fn ports(&self) -> Vec<Option<u16>> {
         self.nodes
             .iter()
@@ -48,7 +49,7 @@ impl SavedNetwork {
             .collect()
     }
 
-    /// The nodes that had yet to join.
+    /// Returns the nodes that had yet to join when the network was saved.
     pub fn late_nodes(&self) -> BTreeSet<u32> {
         (0..)
             .zip(&self.nodes)
@@ -57,7 +58,7 @@ impl SavedNetwork {
             .collect()
     }
 
-    /// Whether a run of this preset can have saved it.
+    /// Returns whether a run of this preset can have saved this network.
     pub fn fits(&self, preset: &Preset) -> bool {
         let count = u32::try_from(self.nodes.len()).unwrap_or(u32::MAX);
         let mut links = self.added_links.iter().chain(&self.removed_links);
@@ -67,9 +68,10 @@ impl SavedNetwork {
     }
 }
 
-/// Stores the network durably, or says why it can't.
+/// A callback that stores the network durably, or says why it can't.
 type Store = Box<dyn FnMut(&SavedNetwork) -> Result<(), String>>;
 
+/// Saves a cluster's nodes and links whenever they change, so that a later run can continue.
 pub(super) struct Keeper {
     stored: Option<SavedNetwork>,
     store: Store,
@@ -77,7 +79,8 @@ pub(super) struct Keeper {
 }
 
 impl Keeper {
-    /// Gives the cluster the network of an `earlier` run.
+    /// Restores the network of an `earlier` run in the cluster, if there is one, and returns a
+    /// saver that passes later changes to `store`.
     pub(super) fn resume(
         cluster: &mut Cluster<'_>,
         earlier: Option<SavedNetwork>,

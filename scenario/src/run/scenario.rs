@@ -29,14 +29,14 @@ pub struct Scenario<'a> {
 }
 
 impl<'a> Scenario<'a> {
-    /// Plays a preset in the simulation, whichever engine it names.
+    /// Sets up a run of a preset in the simulation, whichever engine it names.
     pub fn simulated(preset: &Preset) -> Self {
         let backend = SimulationBackend::new(&NodeFactory::new(preset, None));
         Self::with_backend(BackendHandle::Owned(Box::new(backend)), Plan::new(preset))
     }
 
-    /// Plays a plan on a backend of your own, on which no node runs yet. Its nodes still run
-    /// afterwards.
+    /// Sets up a run of a plan on a backend of your own, on which no node runs yet. Its nodes still
+    /// run afterwards.
     pub fn new(backend: &'a mut dyn Backend, plan: &Plan) -> Self {
         Self::with_backend(BackendHandle::Borrowed(backend), plan.clone())
     }
@@ -47,7 +47,7 @@ impl<'a> Scenario<'a> {
         Self { backend, plan, settings, sinks: Vec::new(), listener: Arc::new(()), save: None }
     }
 
-    /// When the run begins, by the clock of its events.
+    /// Returns when the run begins, by the clock of its events.
     pub fn start_time(&self) -> Time {
         self.backend.start_time()
     }
@@ -69,53 +69,57 @@ impl<'a> Scenario<'a> {
         self
     }
 
-    /// Sets the receiver for faults, notes and all else that those events don't contain.
+    /// Sets the listener for faults, notes and everything else that the nodes' events don't
+    /// contain.
     pub fn listener(self, listener: Arc<dyn RunListener>) -> Self {
         Self { listener, ..self }
     }
 
-    /// Lets the user save their changes. Without it, that command is refused.
+    /// Sets the callback that saves the user's changes as a preset. Without one, that command is
+    /// refused.
     pub fn on_save(self, save: SavePreset) -> Self {
         self.on_save_as(Box::new(
             move |changes, name| if name.is_some() { NO_NAMES.to_owned() } else { save(changes) },
         ))
     }
 
-    /// The same, also under a name of their choice.
+    /// Sets a callback that saves the user's changes as a preset, and that also accepts a name of
+    /// their choice.
     pub fn on_save_as(self, save: SavePresetAs) -> Self {
         Self { save: Some(save), ..self }
     }
 
-    /// Runs to the end.
+    /// Runs the scenario to its end, and returns the result.
     pub fn run(self) -> RunResult {
         self.run_until(&AtomicBool::new(false))
     }
 
-    /// Runs to the end, or until `cancelled` is set.
+    /// Runs the scenario to its end, or until `cancelled` is set, and returns the result.
     pub fn run_until(self, cancelled: &AtomicBool) -> RunResult {
         let (_, commands) = mpsc::channel::<CommandRequest>();
         self.into_runner().serve(&commands, cancelled)
     }
 
-    /// For a run that takes commands, or that goes turn by turn.
+    /// Turns the scenario into a runner, for a run that takes commands, or that is advanced turn by
+    /// turn.
     pub fn into_runner(self) -> ScenarioRunner<'a> {
         ScenarioRunner::of(self)
     }
 }
 
-/// What has come of a run.
+/// The result of a finished run: its outcome, its faults and its measurements.
 #[non_exhaustive]
 pub struct RunResult {
     /// The verdict on each expectation, and where the nodes ended up.
     pub outcome: Outcome,
-    /// Knows which faults occurred, and when.
+    /// The run's fault scheduler, which knows which faults occurred, and when.
     pub faults: FaultScheduler,
-    /// Holds the [facts](Self::facts).
+    /// The checker of the run's expectations, which holds the measured [facts](Self::facts).
     pub checker: ExpectationChecker,
 }
 
 impl RunResult {
-    /// Everything that was measured.
+    /// Returns everything that was measured during the run.
     pub fn facts(&self) -> &RunFacts {
         self.checker.facts()
     }

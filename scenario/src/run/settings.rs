@@ -3,34 +3,38 @@
 use crate::values::Speed;
 use std::time::Duration;
 
+/// The settings of a run: its speed, when it ends, and who watches and controls it.
 #[derive(Clone, Debug)]
 pub struct RunSettings {
-    /// When the expectations are evaluated; `None`: never.
+    /// The run time at which the expectations are evaluated, or `None` for never.
     pub duration: Option<Duration>,
-    /// End the run once its expectations have been evaluated.
+    /// Whether the run ends once its expectations have been evaluated.
     pub end_after_verdict: bool,
-    /// Continue even if the run failed.
+    /// Whether a run that has failed keeps going after its verdict, so that it can be inspected.
     pub keep_if_failed: bool,
     /// The speed of virtual time.
     pub speed: Speed,
-    /// Reject commands that change the run.
+    /// Whether commands that change the run are rejected.
     pub readonly: bool,
-    /// Who reads the counters of the nodes.
+    /// Who consumes the nodes' counters during the run, which decides how often they are read.
     pub readers: Readers,
-    /// Pause a simulation where its story asks for it, and at a failure: somebody can continue it.
+    /// Whether a simulation pauses where its story asks for it, and at a failure. Set it only if
+    /// somebody can resume the run.
     pub pauses: bool,
-    /// Give no verdict once the user has changed the run on the dashboard.
+    /// Whether the run gets no verdict once the user has changed it on the dashboard.
     pub allows_play: bool,
-    /// A scene with a speed changes `speed`: nobody has asked for a certain one.
+    /// Whether a story's scene can change the run's speed, as it should if nobody has asked for a
+    /// certain one.
     pub story_sets_speed: bool,
-    /// A dashboard or an RPC server can ask for the messages on a link, so the nodes capture them.
+    /// Whether a dashboard or an RPC server can ask for the messages on a link, so that the nodes
+    /// must capture them.
     pub is_inspectable: bool,
-    /// A report shows the peak memory. Otherwise it's measured only for an expectation, because
-    /// some systems start a process for it.
+    /// Whether a report shows the peak memory. Otherwise it's measured only for an expectation,
+    /// because some systems start a process for it.
     pub reports_memory: bool,
 }
 
-/// Runs as fast as it can, until the verdict.
+/// By default, a run goes as fast as it can, until the verdict.
 impl Default for RunSettings {
     fn default() -> Self {
         Self {
@@ -49,14 +53,15 @@ impl Default for RunSettings {
     }
 }
 
-/// Who reads the counters of the nodes during a run. A simulation in which nobody does is faster.
-/// At the end they are always read.
+/// The kinds of consumers that need the nodes' counters during a run. A simulation without any is
+/// faster. At the end the counters are always read.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Readers {
-    /// A dashboard, a recording, an RPC server, or whoever reads all events.
+    /// Whether a dashboard, a recording, an RPC server or anything else reads all events of the
+    /// run.
     pub observers: bool,
-    /// People who read log lines up to level info.
+    /// Whether people read the run's log lines, up to level info.
     pub lines: bool,
-    /// A report with charts.
+    /// Whether a report with charts is made of the run.
     pub charts: bool,
 }

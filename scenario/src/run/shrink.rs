@@ -2,8 +2,8 @@
 
 use std::ops::{ControlFlow, Range};
 
-/// Returns the smallest failing case that it finds, and whether that is minimal: none of the cases
-/// that are one step smaller fails.
+/// Shrinks a failing test case. Returns the smallest failing case that it finds, and whether that
+/// is minimal: none of the cases that are one step smaller fails.
 ///
 /// `smaller` lists those cases, the largest steps first. Each must be smaller by some measure, so
 /// that the search ends.

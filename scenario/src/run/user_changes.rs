@@ -16,22 +16,25 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::{Ipv4Addr, SocketAddr};
 use std::time::Duration;
 
-/// The longest wait for the first change that is saved as it was. A simulation then repeats from
-/// its seed.
+/// The longest idle time before the user's first change that a saved preset keeps unchanged. A
+/// simulation then repeats from its seed.
 const MAX_IDLE: Duration = Duration::from_secs(60);
-/// What remains of a longer wait: enough for the nodes to connect and to mine their first blocks.
+/// The idle time before the user's first change that a saved preset keeps of a longer wait: enough
+/// for the nodes to connect and to mine their first blocks.
 const SHORTENED_IDLE: Duration = Duration::from_secs(10);
 /// Blocks that are requested within this time are saved as one entry.
 const SAME_REQUEST: Duration = Duration::from_secs(1);
 
 pub(super) struct UserChanges {
-    /// The payments and blocks on request.
+    /// The payments and blocks that the user has requested, as entries of a timeline.
     entries: Vec<TimelineEntry>,
-    /// What a preset cannot contain, in words.
+    /// Descriptions of the user's commands that a preset cannot express, and that saving one
+    /// therefore omits.
     pub omitted: BTreeSet<&'static str>,
     /// The first version of each waiting payment of a node, by node and nonce.
     waiting: BTreeMap<(u32, u64), Transfer>,
-    /// The first version of each payment that was replaced, and the one that counts.
+    /// For each payment that was bumped or cancelled, by node and nonce: its first version, and the
+    /// one that counts.
     replaced: BTreeMap<(u32, u64), [Transfer; 2]>,
     /// The last time that the preset names for a fault, a scene or the start of its measurements.
     script_end: Duration,
@@ -61,8 +64,8 @@ impl UserChanges {
         self.entries.push(TimelineEntry { at, fault: TimedFault { kind, duration: None } });
     }
 
-    /// Adds a block to the last entry, if that has just had the same node mine. Returns whether it
-    /// has.
+    /// Adds a block to the last entry, if that is a recent request for the same node to mine.
+    /// Returns whether it was.
     fn extend_mining(&mut self, miner: u32, now: Duration) -> bool {
         let Some(TimelineEntry { at, fault }) = self.entries.last_mut() else { return false };
         match &mut fault.kind {
@@ -108,8 +111,10 @@ pub(super) fn note_command(cluster: &mut Cluster<'_>, node: u32, command: &Comma
     }
 }
 
+/// Records a command to a node among the user's changes, for a saved preset.
+///
 /// # Errors
-/// What a preset cannot contain of the command, in words.
+/// A description of the command, if a preset cannot express it.
 fn record_command(
     cluster: &mut Cluster<'_>,
     node: u32,
@@ -155,7 +160,7 @@ fn record_command(
     Ok(())
 }
 
-/// The node of this run that listens at the address in a command.
+/// Returns the node of this run that listens at the address in a connect or forget command.
 fn addressed_node(cluster: &Cluster<'_>, command: &Command) -> Option<u32> {
     let address = match command {
         Command::Connect(address) | Command::Forget(address) => canonical(*address),
@@ -170,13 +175,14 @@ fn addressed_node(cluster: &Cluster<'_>, command: &Command) -> Option<u32> {
     (0..cluster.count).find(|node| cluster.backend.address(*node) == Some(address))
 }
 
-/// The node that has this account.
+/// Returns the node that owns this account.
 fn owner(cluster: &Cluster<'_>, account: AccountId) -> Option<u32> {
     (0..cluster.count)
         .find(|node| cluster.backend.id(*node).is_some_and(|id| id.account() == account))
 }
 
-/// See [`ScenarioRunner::manual_changes`](super::ScenarioRunner::manual_changes).
+/// Returns the user's changes that a preset can express, in order of time. See
+/// [`ScenarioRunner::manual_changes`](super::ScenarioRunner::manual_changes).
 pub(super) fn timeline(cluster: &Cluster<'_>) -> Vec<TimelineEntry> {
     let mut changes = [
         cluster.faults.undone_faults(),
@@ -208,7 +214,8 @@ pub(super) fn timeline(cluster: &Cluster<'_>) -> Vec<TimelineEntry> {
     changes
 }
 
-/// Saves the changes as a preset. Returns a message for the user.
+/// Saves the user's changes as a preset, through the callback `save`. Returns a message for the
+/// user.
 pub(super) fn save(
     cluster: &Cluster<'_>,
     save: &SavePresetAs,
@@ -234,10 +241,10 @@ pub(super) fn save(
     Ok(if omitted.is_empty() { message } else { format!("{message}; without {omitted}") })
 }
 
-/// Moves the changes forward if nothing has happened for minutes before the first one. Returns by
-/// how much.
+/// Moves the user's changes earlier if nothing has happened for minutes before the first one.
+/// Returns by how much.
 ///
-/// They stay behind all that the preset does by itself, because they may depend on it.
+/// They stay after all that the preset does by itself, because they may depend on it.
 fn remove_idle_time(cluster: &Cluster<'_>, changes: &mut [TimelineEntry]) -> Duration {
     let is_undone = |entry: &TimelineEntry| cluster.faults.undone_faults().contains(entry);
     let first = changes

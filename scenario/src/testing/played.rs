@@ -22,13 +22,15 @@ impl RunListener for Audience {
     }
 }
 
-/// What the dashboard of a preset has at a moment.
+/// Simulates the built-in preset `name` up to the time `until`, and returns the snapshot that its
+/// dashboard would have.
 pub fn played(name: &str, until: Duration) -> Arc<Snapshot> {
     let (_, text) = BUILT_IN.iter().find(|(known, _)| *known == name).expect("a built-in preset");
     played_preset(&Preset::parse(name, text).expect("a valid preset"), until).snapshot
 }
 
-/// The same for any preset, with the facts that only a dashboard needs.
+/// Simulates a preset up to the time `until`, and returns its snapshot with the extra facts that
+/// only a dashboard needs.
 pub fn played_preset(preset: &Preset, until: Duration) -> RunSnapshot {
     let scenario = Scenario::simulated(preset);
     let start = scenario.start_time();

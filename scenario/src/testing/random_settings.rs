@@ -7,10 +7,12 @@ use rand::rngs::ChaCha8Rng;
 use rand::seq::IndexedRandom;
 use serde_json::{Value, json};
 
-/// Keys that only take time, or are rejected here.
+/// The keys that get no random value, because they only make a run slower or would be rejected
+/// here.
 const OMITTED: [&str; 4] = ["count", "blocks", "starts", "cut"];
 
-/// Some keys of a table in the schema, with random values, as lines of TOML.
+/// Returns a random subset of the keys of a table in the schema, with random values, as lines of
+/// TOML.
 pub fn random_table(table: &Value, rng: &mut ChaCha8Rng) -> String {
     let keys = table["properties"]
         .as_object()

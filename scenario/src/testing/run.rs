@@ -10,7 +10,7 @@ use rumormill_node::proto::{
 use std::sync::Arc;
 use std::time::Duration;
 
-/// All times are milliseconds since its start.
+/// A fake run for tests, which is fed events by hand. All times are milliseconds since its start.
 pub struct Run {
     pub run_state: RunState,
     pub start: u64,
@@ -22,7 +22,8 @@ pub fn id(node: u32) -> NodeId {
     NodeId(bytes)
 }
 
-/// Its short id is `b` and the last seven digits of the number.
+/// Returns the id of the test block with this number. Its short id is `b` and the last seven hex
+/// digits of the number.
 pub fn block(number: u64) -> BlockId {
     let mut bytes = [0; 32];
     bytes[..8].copy_from_slice(&(number | 0xb << 28).to_be_bytes());
@@ -36,7 +37,7 @@ pub fn transaction(number: u64) -> TxId {
 }
 
 impl Run {
-    /// Starts `count` nodes without connections.
+    /// Creates a run with `count` started nodes, without connections.
     pub fn new(count: u32) -> Self {
         let start = 1_700_000_000_000_000;
         let info = RunInfo {
@@ -54,7 +55,7 @@ impl Run {
         run
     }
 
-    /// The same without miners and blocks.
+    /// Creates a run with `count` started nodes, without connections, miners or blocks.
     pub fn without_miners(count: u32) -> Self {
         let mut run = Self::new(0);
         run.run_state.base.is_chainless = true;
@@ -62,7 +63,8 @@ impl Run {
         run
     }
 
-    /// A run of real nodes that begins at a time in seconds. No node has started.
+    /// Creates a run of real nodes with these names that begins at `second` of Unix time. No node
+    /// has started.
     pub fn of_kind(kind: RunKind, names: &[&str], second: u64) -> Self {
         let (start, nodes) =
             (second * 1_000_000, names.iter().map(|name| (*name).to_owned()).collect());
@@ -95,7 +97,7 @@ impl Run {
         self.run_state.snapshot(now)
     }
 
-    /// The same with the facts that only a dashboard needs.
+    /// Returns the snapshot at this time, with the extra facts that only a dashboard needs.
     pub fn run_snapshot(&mut self, millis: u64) -> RunSnapshot {
         let now = self.now(millis);
         self.run_state.run_snapshot(now)
@@ -123,7 +125,7 @@ impl Run {
         );
     }
 
-    /// The protocol `raft` reports something.
+    /// Feeds in a report with this text from the custom protocol `raft` on a node.
     pub fn report(&mut self, millis: u64, node: u32, text: &str) {
         self.event(
             millis,
@@ -132,7 +134,8 @@ impl Run {
         );
     }
 
-    /// It sends a message.
+    /// Feeds in the event that the custom protocol `raft` has sent a message from one node to
+    /// another.
     pub fn sent(
         &mut self,
         millis: u64,
@@ -162,7 +165,7 @@ impl Run {
         self.event(millis, node, Event::Value { name: name.to_owned(), value: value.into() });
     }
 
-    /// The runner reports that two nodes, each at its time, have claimed to be the leader.
+    /// Feeds in a protocol violation: two nodes, each at its time, have claimed to be the leader.
     pub fn violation(&mut self, millis: u64, claims: [(u64, u32); 2]) {
         let marks = claims.map(|(at, node)| FailureMark {
             at: Duration::from_millis(at),
@@ -180,7 +183,8 @@ impl Run {
         );
     }
 
-    /// `node` dials `peer`. Both ends report it with the same connection number.
+    /// Feeds in the events of `node` dialing `peer`. Both ends report it with the same connection
+    /// number.
     pub fn connect(&mut self, millis: u64, node: u32, peer: u32, connection: u64) {
         for (at, other, direction) in
             [(node, peer, Direction::Outbound), (peer, node, Direction::Inbound)]
@@ -209,7 +213,8 @@ impl Run {
         );
     }
 
-    /// `node` takes five points from `peer` for spam, twice.
+    /// Feeds in two penalties for spam, with each of which `node` takes five points of reputation
+    /// from `peer`.
     pub fn penalize(&mut self, millis: u64, node: u32, peer: u32, connection: u64) {
         let connection = ConnectionId(connection);
         let reason = ReputationReason::Misbehavior(Misbehavior::Spam);
@@ -254,7 +259,8 @@ impl Run {
         self.event(millis, node, Event::TipChanged { id, height, balance, transactions });
     }
 
-    /// Mines the block after `number - 1`, which becomes the tip.
+    /// Feeds in the events of a node mining block `number` on top of block `number - 1`, which
+    /// makes it the tip.
     pub fn mined(&mut self, millis: u64, node: u32, number: u64, height: u64) {
         self.event(
             millis,
@@ -274,7 +280,8 @@ impl Run {
         self.tip(millis, node, number, height);
     }
 
-    /// Receives a block that does not become the tip. `from` is a peer and its connection.
+    /// Feeds in the event of a node receiving a block that does not become its tip. `from` is a
+    /// peer and its connection.
     pub fn body(&mut self, millis: u64, node: u32, number: u64, height: u64, from: (u32, u64)) {
         self.event(
             millis,
@@ -301,7 +308,8 @@ impl Run {
         self.tip(millis, node, number, height);
     }
 
-    /// Reports counters of connections: number and received bytes.
+    /// Feeds in a node's traffic counters. `counts` has the number of each connection and its
+    /// received bytes.
     pub fn traffic(&mut self, millis: u64, node: u32, counts: &[(u64, u64)]) {
         let peers = counts
             .iter()
@@ -330,7 +338,7 @@ impl Run {
         );
     }
 
-    /// The peer on a connection reports the height of its tip.
+    /// Feeds in the event that the peer on a connection has reported the height of its tip.
     pub fn peer_tip(&mut self, millis: u64, node: u32, connection: u64, height: u64) {
         self.event(
             millis,

@@ -6,12 +6,14 @@ use rumormill_node::chain::NodeId;
 use rumormill_node::link::LinkConditions;
 use rumormill_node::proto::{Command, Mining};
 
-/// Carries out orders on the node of a member.
+/// Applies the orders of a class's dashboard (links, bans, mining and neighbors) to a student's
+/// node.
 pub struct Follower {
-    /// How the user lets the node mine.
+    /// The mining settings that the node's user chose, which are restored when an ordered pause
+    /// ends.
     mining: Option<Mining>,
     current: Orders,
-    /// The dashboard, while the node takes no blocks from it.
+    /// The id of the dashboard's node, while the member is ordered to take no blocks from it.
     ignored: Option<NodeId>,
 }
 
@@ -20,7 +22,7 @@ impl Follower {
         Self { mining, current: Orders::default(), ignored: None }
     }
 
-    /// Changes the node as far as the orders have changed.
+    /// Sends the node the commands for whatever differs between the previous orders and `orders`.
     pub fn follow(&mut self, node: &Node, dashboard: NodeId, orders: Orders) {
         let before = std::mem::replace(&mut self.current, orders);
         let now = &self.current;

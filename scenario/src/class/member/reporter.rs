@@ -16,17 +16,20 @@ use serde_json::value::RawValue;
 use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
 
-/// Messages that a node sends at a time. With 64 KiB each, this limits a node to 1 MB per second.
+/// The most event messages that a class member sends per timer tick. With 64 KiB each, this limits
+/// a node to 1 MB per second.
 const MESSAGES: usize = 4;
-/// Names that a member remembers: also those of members that left.
+/// The most names of class members that a node remembers, including those of members that have
+/// left.
 const KNOWN_NAMES: usize = 10 * MAX_MEMBERS;
-/// Longest name that a member shows, in characters. The dashboard sends shorter ones.
+/// The longest name that a class member displays, in characters. The dashboard sends shorter ones.
 const LONGEST_NAME: usize = 24;
 
-/// What a member has to do for the dashboard.
+/// A request from the class protocol to the program around a member's node: show an event, or apply
+/// orders.
 #[expect(clippy::large_enum_variant, reason = "a box would change a released type")]
 pub enum Instruction {
-    /// Show something.
+    /// Shows an event, such as a log line or new peer names, on the member's own display.
     Show(RunEvent),
     Follow {
         dashboard: NodeId,
@@ -34,19 +37,21 @@ pub enum Instruction {
     },
 }
 
-/// Runs on a node that joined: sends its events to the dashboard.
+/// The protocol that runs on a class member's node: it sends the node's events to the teacher's
+/// dashboard, and receives names and orders.
 pub struct Reporter {
     feed: Arc<dyn Feed>,
-    /// Whether it carries out orders.
+    /// Whether this member carries out the dashboard's orders.
     follows: bool,
-    /// Where the user joined the dashboard; `None`: at any given peer.
+    /// The address of the dashboard that the user joined. With `None`, any peer that the user has
+    /// configured can be the dashboard.
     joined: Option<PeerAddress>,
     /// Connected nodes that ask for events. Anybody can ask, but only the dashboard that the user
     /// joined gets an answer.
     asking: BTreeSet<NodeId>,
     dashboard: Option<Subscription>,
     names: SmallMap<NodeId, String>,
-    /// The current orders, who gave them, and until when they are valid.
+    /// The orders in force, the dashboard that gave them, and when their lease expires.
     orders: Option<(Orders, NodeId, Time)>,
     instruct: Box<dyn Fn(Instruction) + Send>,
 }
@@ -57,22 +62,25 @@ struct Subscription {
     next: NextLine,
 }
 
-/// More lines followed than are kept for a reader.
+/// The error of a subscriber that has fallen behind: more lines were produced than are buffered for
+/// it.
 #[derive(Debug)]
 pub struct Missed;
 
 /// Returns the next line of a recording, if there is one.
 pub type NextLine = Box<dyn FnMut() -> Result<Option<Arc<RawValue>>, Missed> + Send>;
 
-/// Where the lines for the dashboard come from.
+/// A source of a node's events, as the lines of a recording, for sending to a class's dashboard.
 pub trait Feed: Send + Sync {
-    /// The lines that describe the current state, the header of a recording first, and those that
-    /// follow.
+    /// Starts a subscription. Returns the lines that describe the current state, beginning with the
+    /// header of a recording, and a function that yields the lines that follow.
     fn subscribe(&self) -> (Vec<Arc<RawValue>>, NextLine);
 }
 
 impl Reporter {
-    /// `joined` is where the user joined the dashboard.
+    /// Creates the protocol of a class member, which sends the lines of `feed` to the dashboard and
+    /// passes the dashboard's requests to `instruct`. `joined` is the address at which the user
+    /// joined the dashboard.
     pub fn new(
         feed: Arc<dyn Feed>,
         joined: Option<PeerAddress>,
@@ -83,7 +91,7 @@ impl Reporter {
         Self { feed, follows: true, joined, asking, dashboard: None, names, orders: None, instruct }
     }
 
-    /// The node carries out no orders.
+    /// Makes the member ignore orders, so that it only sends events and receives names.
     #[must_use]
     pub fn without_orders(self) -> Self {
         Self { follows: false, ..self }
@@ -94,7 +102,7 @@ impl Reporter {
         self.dashboard = Some(Subscription { to, waiting: current.into(), next });
     }
 
-    /// Whether the user joined this node.
+    /// Returns whether `peer` is the dashboard that the user asked to join.
     fn is_joined(&self, cx: &ProtocolContext<'_>, peer: &NodeId) -> bool {
         let Some(joined) = &self.joined else { return cx.is_given(peer) };
         match joined.socket_address() {
@@ -110,7 +118,8 @@ impl Reporter {
         (self.instruct)(Instruction::Show(RunEvent::Log { level, node: Some(0), target, text }));
     }
 
-    /// The dashboard sent names of members.
+    /// Handles a message from the dashboard with the names of class members. `own` is this node's
+    /// id.
     pub fn on_names(&mut self, own: NodeId, data: &[u8]) {
         let Ok(new) = serde_json::from_slice::<Vec<(NodeId, String)>>(data) else { return };
         for (id, name) in new {
@@ -131,14 +140,15 @@ impl Reporter {
         (self.instruct)(Instruction::Show(RunEvent::PeerNames { names }));
     }
 
-    /// The dashboard sent orders.
+    /// Handles a message from the dashboard with new orders, as JSON. Invalid data is ignored.
     pub fn on_orders(&mut self, now: Time, dashboard: NodeId, data: &[u8]) {
         if let Ok(orders) = serde_json::from_slice(data) {
             self.follow(now, Some((orders, dashboard)));
         }
     }
 
-    /// Follows orders for a limited time; `None`: they ended.
+    /// Puts orders in force for the length of a lease, and logs what changes. `None` ends the
+    /// current orders.
     fn follow(&mut self, now: Time, orders: Option<(Orders, NodeId)>) {
         let (before, last) = match self.orders.take() {
             Some((orders, dashboard, _)) => (orders, dashboard),
@@ -155,7 +165,7 @@ impl Reporter {
         }
     }
 
-    /// Ends orders that were not repeated.
+    /// Ends the current orders if their lease has expired without a renewal.
     fn check_lease(&mut self, now: Time) {
         if self.orders.as_ref().is_some_and(|(.., until)| *until <= now) {
             self.follow(now, None);

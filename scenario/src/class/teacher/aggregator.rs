@@ -15,18 +15,19 @@ use std::net::SocketAddr;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-/// Interval at which the difference between two clocks is measured again, because each of them can
-/// be changed.
+/// How often the offset of a remote clock is measured afresh, because either clock can be changed.
 const CLOCK_INTERVAL: Duration = Duration::from_secs(10);
 
-/// A server on this machine has its clock if events arrive within this time. A simulation has not.
+/// The longest delay of events at which a server on this machine is taken to share its clock. A
+/// simulation doesn't share it.
 const SAME_CLOCK: Duration = Duration::from_secs(3);
 
-/// The same for a single node, which is never simulated. On a busy machine, its history can take
-/// many seconds to arrive.
+/// The longest delay of events at which a single node on this machine is taken to share its clock.
+/// Such a node is never simulated, but on a busy machine its history can take many seconds to
+/// arrive.
 const SAME_CLOCK_OF_NODE: Duration = Duration::from_secs(60);
 
-/// Where events come from.
+/// Identifies a remote source of events for a dashboard: an RPC server or a member of a class.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum SourceName {
     /// An RPC server, as the user has named it. It can have many nodes.
@@ -45,7 +46,8 @@ impl fmt::Display for SourceName {
 }
 
 impl SourceName {
-    /// Limit of its nodes. Otherwise a member that claims thousands would keep all later ones out.
+    /// Returns the most nodes that this source may add to the dashboard. Without a limit, a member
+    /// that claims thousands would keep all later ones out.
     fn most(&self) -> usize {
         match self {
             Self::Server(_) => NODES,
@@ -54,34 +56,35 @@ impl SourceName {
     }
 }
 
-/// A run elsewhere: a node, or a cluster.
+/// What the aggregator knows about one remote run, which is a node or a cluster.
 #[derive(Default)]
 struct Source {
-    /// When it began, by its own clock.
+    /// When the remote run began, by its own clock.
     start: Time,
-    /// The names of its nodes.
+    /// The names of the source's nodes, by their index at the source.
     names: Vec<String>,
-    /// The numbers of its nodes on this dashboard.
+    /// The dashboard index of each of the source's nodes, by its index at the source.
     nodes: SmallMap<u32, u32>,
-    /// The least differences between the arrival of an event and its time, in microseconds: in this
-    /// [`CLOCK_INTERVAL`] and in the one before. They correct clocks that are wrong.
+    /// The smallest difference between the arrival of an event and its timestamp, in microseconds,
+    /// in the current [`CLOCK_INTERVAL`] and in the previous one. It corrects a remote clock that
+    /// is wrong.
     offsets: [Option<i64>; 2],
-    /// The number of this interval.
+    /// The number of the [`CLOCK_INTERVAL`] in which the clock offset was last measured.
     interval: u128,
-    /// It runs on this machine.
+    /// Whether the source runs on this machine.
     is_local: bool,
-    /// It is a single node that has sent its history.
+    /// Whether the source is a single node that has sent its history.
     has_history: bool,
-    /// The network of its nodes, if it tells.
+    /// The name of the network that the source's nodes are on, if the source reports it.
     network: Option<String>,
 }
 
 impl Source {
-    /// How far its clock is behind that of this machine, in microseconds.
+    /// Returns how far the source's clock is behind that of this machine, in microseconds.
     fn offset(&self) -> i64 {
         let offset = self.offsets.into_iter().flatten().min().unwrap_or(0);
-        // A measured offset contains the way of the events, which would distort the times from node
-        // to node.
+        // A measured offset includes the events' transit time, which would distort the propagation
+        // times between nodes.
         let longest_way = if self.has_history { SAME_CLOCK_OF_NODE } else { SAME_CLOCK };
         if self.is_local && (0..longest_way.as_micros() as i64).contains(&offset) {
             0
@@ -91,19 +94,19 @@ impl Source {
     }
 }
 
-/// What a node has left in its data directory.
+/// What is known about a node that isn't running, from the files in its data directory.
 #[derive(Clone, Debug)]
 pub struct OfflineNode {
     pub id: NodeId,
     pub address: SocketAddr,
-    /// Its journal, oldest first.
+    /// The incidents in the node's journal, oldest first.
     pub incidents: Vec<Incident>,
-    /// The last lines of its log file.
+    /// The last lines of the node's log file, each with its time and level.
     pub log: Vec<(Time, LogLevel, String)>,
 }
 
-/// The name of a source's network. Each cluster is one, and the members of a class all share their
-/// teacher's.
+/// Returns the name of the network that a source is on. Each cluster is a network of its own.
+/// Members of a class get `None`, because they all share their teacher's.
 fn network_of(source: &SourceName, run: &RunInfo) -> Option<String> {
     let SourceName::Server(server) = source else { return None };
     match (&run.chain, &run.network) {
@@ -116,13 +119,13 @@ fn network_of(source: &SourceName, run: &RunInfo) -> Option<String> {
 /// All sources of a dashboard.
 struct SourceTable {
     sources: SmallMap<SourceName, Source>,
-    /// Number of nodes so far.
+    /// The number of nodes on the dashboard so far, which is the index of the next one.
     count: u32,
 }
 
 impl SourceTable {
-    /// The name of a node on this dashboard. The source is added if another one has a node with
-    /// this name.
+    /// Returns the name to show for a source's node. It ends in `#` and the source if another
+    /// source has a node with the same name.
     fn name(&self, source: &SourceName, node: u32) -> String {
         let name = |entry: &Source| entry.names.get(node as usize).cloned();
         let name = match self.sources.get(source).and_then(name) {
@@ -139,17 +142,19 @@ impl SourceTable {
     }
 }
 
-/// Puts the events of several runs on one dashboard.
+/// Merges the events of several remote runs into one stream for a dashboard, renumbering their
+/// nodes and correcting their clocks.
 #[derive(Clone)]
 pub struct Aggregator {
     state: Arc<Mutex<SourceTable>>,
-    /// Receives the events and controls of all nodes.
+    /// The callback that receives the merged records of all nodes.
     output: Arc<dyn Fn(Record) + Send + Sync>,
     now: fn() -> Time,
 }
 
 impl Aggregator {
-    /// `first` is the number of nodes that the dashboard shows already.
+    /// Creates an aggregator that passes the merged records to `output`. `first` is the number of
+    /// nodes that the dashboard shows already.
     pub fn new(
         output: impl Fn(Record) + Send + Sync + 'static,
         first: u32,
@@ -163,12 +168,12 @@ impl Aggregator {
         (self.output)(Record::Control { at: (self.now)(), control });
     }
 
-    /// Shows a source that has not answered yet.
+    /// Adds a row to the dashboard for a source that has not answered yet.
     pub fn add(&self, source: &SourceName) {
         self.node(source, 0);
     }
 
-    /// A source takes the place of another one, which is gone.
+    /// Gives the dashboard rows of a source that is `gone` to a `new` one.
     pub(super) fn replace(&self, gone: &SourceName, new: SourceName) {
         let sources = &mut lock(&self.state).sources;
         if let Some(Source { nodes, .. }) = sources.remove(gone) {
@@ -176,7 +181,7 @@ impl Aggregator {
         }
     }
 
-    /// Handles a line of a recording from a source: the header, an event or a control.
+    /// Handles a line of a recording from a source: the header, a node's event or a run event.
     pub fn on_line(&self, source: &SourceName, json: &str) {
         if json.as_bytes().starts_with(RunInfo::HEADER_START) {
             if let Ok(run) = RunInfo::read(json.as_bytes()) {
@@ -190,8 +195,8 @@ impl Aggregator {
     }
 
     /// Handles the lines with which a subscription begins: the header, the current state, and the
-    /// history if there is one. The events keep their age. `is_local`: the source runs on this
-    /// machine.
+    /// history if there is one. The events keep their age. `is_local` says whether the source runs
+    /// on this machine.
     pub fn attach(&self, source: &SourceName, lines: &[&str], is_local: bool) {
         let Some((header, lines)) = lines.split_first() else { return };
         self.on_line(source, header);
@@ -230,8 +235,8 @@ impl Aggregator {
         }
     }
 
-    /// [`Aggregator::add`] expects node 0, but that may have been removed from its cluster, or the
-    /// user may have named another.
+    /// Gives the placeholder row that [`Aggregator::add`] made for a source's node 0 to `node`
+    /// instead. Node 0 may have been removed from its cluster, or the user may have named another.
     fn give_first_row_to(&self, source: &SourceName, node: u32) {
         let mut state = lock(&self.state);
         let Some(entry) =
@@ -320,8 +325,8 @@ impl Aggregator {
         }
     }
 
-    /// Shows a single node that cannot be reached by what it has left on this machine. `run`
-    /// describes its last run.
+    /// Shows a single node that cannot be reached, using the journal and log that it has left on
+    /// this machine. `run` describes its last run.
     pub fn on_offline(&self, source: &SourceName, run: RunInfo, offline: OfflineNode) {
         self.on_header(source, run);
         let Some(node) = self.node(source, 0) else { return };
@@ -350,14 +355,14 @@ impl Aggregator {
         });
     }
 
-    /// The nodes of a source have ended.
+    /// Reports all nodes of a source as down, for the given reason.
     pub fn on_lost(&self, source: &SourceName, reason: &str) {
         self.nodes_of(source)
             .into_iter()
             .for_each(|node| self.control(RunEvent::Down { node, reason: reason.to_owned() }));
     }
 
-    /// A source does not answer, but may still run.
+    /// Reports all nodes of a source as silent: the source does not answer, but may still run.
     pub fn on_silent(&self, source: &SourceName, reason: &str) {
         self.nodes_of(source)
             .into_iter()
@@ -371,7 +376,8 @@ impl Aggregator {
             .map_or_else(Vec::new, |source| source.nodes.values().copied().collect())
     }
 
-    /// The source of a node on this dashboard, and its number there.
+    /// Returns the source of the node with this dashboard index, and the node's index at that
+    /// source.
     pub fn find(&self, index: u32) -> Option<(SourceName, u32)> {
         let state = lock(&self.state);
         state.sources.iter().find_map(|(name, source)| {
@@ -380,7 +386,8 @@ impl Aggregator {
         })
     }
 
-    /// The number of a node on this dashboard; `None` if there are too many.
+    /// Returns the dashboard index of a source's node, adding the node if it is new. Returns `None`
+    /// if there are too many nodes.
     fn node(&self, source: &SourceName, node: u32) -> Option<u32> {
         let mut state = lock(&self.state);
         let SourceTable { sources, count } = &mut *state;
@@ -401,7 +408,8 @@ impl Aggregator {
         Some(index)
     }
 
-    /// The time of an event by the clock of this machine.
+    /// Converts the timestamp of an event that has just arrived to this machine's clock, and
+    /// updates the estimate of the source's clock offset.
     fn local_time(&self, source: &SourceName, at: Time) -> Time {
         let now = (self.now)();
         let difference = (now.0 as i64).saturating_sub(at.0 as i64);
@@ -416,8 +424,8 @@ impl Aggregator {
         Time(at.0.saturating_add_signed(source.offset()).min(now.0))
     }
 
-    /// The same for a past moment that a source has been asked about, which says nothing about its
-    /// clock.
+    /// Converts a past timestamp from a source's clock to this machine's. It leaves the estimated
+    /// offset alone, because an old timestamp says nothing about the clock.
     pub fn past_time(&self, source: &SourceName, at: Time) -> Time {
         let offset = lock(&self.state).sources.get(source).map_or(0, Source::offset);
         Time(at.0.saturating_add_signed(offset))

@@ -13,13 +13,14 @@ use rumormill_node::small_map::SmallMap;
 use rumormill_node::util::{Rate, TokenBucket};
 use std::time::Duration;
 
-/// Names in a message. They take less than 100 bytes each.
+/// The most member names in one message. They take less than 100 bytes each.
 const NAMES_SENT: usize = 500;
-/// Lines that the dashboard takes from a member. A new member sends its state, and a busy one a few
-/// hundred lines per second.
+/// The rate limit for the lines that the dashboard accepts from one member. A new member sends its
+/// whole state, and a busy one a few hundred lines per second.
 const LINES: Rate = Rate { burst: 3 * WAITING as u64, count: 2_000, per: Duration::from_secs(1) };
 
-/// Runs on the node of the dashboard: asks all peers for their events.
+/// The protocol that runs on the teacher's node: it asks all peers for their events, and sends the
+/// members names and orders.
 pub struct Collector {
     aggregator: Aggregator,
     members: Members,
@@ -32,20 +33,20 @@ pub struct Collector {
 #[derive(Default)]
 struct ConnectedPeer {
     is_member: bool,
-    /// It would be a member if there was a place.
+    /// Whether the peer is waiting to join because the class is full.
     waits: bool,
     follows: bool,
     reads_names: bool,
-    /// The last version of the names that it got.
+    /// The version of the list of member names that the peer was last sent.
     names: u64,
-    /// The orders that it got, and when.
+    /// The orders that the peer was last sent, and when.
     orders: Option<(Orders, Time)>,
     lines: TokenBucket,
     has_flooded: bool,
 }
 
 impl ConnectedPeer {
-    /// Takes a line if the member does not send too many.
+    /// Counts one line against the member's rate limit, and returns whether the line is allowed.
     fn take_line(&mut self, now: Time) -> bool {
         self.lines.take(1, &LINES, now)
     }
@@ -116,7 +117,7 @@ impl Protocol for Collector {
             }
             FOLLOWS => {
                 self.members.set_follows(&from, true);
-                // Its first events may follow later.
+                // The peer may not be a member yet, because its first events can arrive later.
                 self.connected.get_or_default(from).follows = true;
             }
             READS => self.connected.get_or_default(from).reads_names = true,
@@ -130,7 +131,7 @@ impl Protocol for Collector {
         for (id, connected) in &mut self.connected {
             if connected.waits && self.members.has_room() {
                 connected.waits = false;
-                // It begins with its state.
+                // The peer answers with its header and current state, and so joins.
                 cx.send(*id, REQUEST, Vec::new());
             }
             let follows = followers.get(id) == Some(&true);

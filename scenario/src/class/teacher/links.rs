@@ -11,12 +11,14 @@ use rumormill_node::util::FixedHasher;
 use std::collections::BTreeSet;
 use std::hash::{Hash, Hasher};
 
-/// Links of each member in a mesh. A smaller class is linked completely.
+/// The number of links of each member in a mesh topology. A smaller class is linked completely.
 const MESH: u32 = 32;
-/// Links that each member makes in a random topology. With three, all are connected in practice.
+/// The number of links that each member makes in a random topology. With three, all members are
+/// connected in practice.
 const RANDOM: usize = 3;
 
-/// The links between members as pairs of positions; `None` if they find their peers themselves.
+/// Returns the links of a topology as pairs of positions in `members`, or `None` if members find
+/// their peers themselves.
 pub(super) fn edges(topology: ClassTopology, members: &[NodeId]) -> Option<Vec<(usize, usize)>> {
     let count = u32::try_from(members.len()).unwrap_or(u32::MAX);
     let regular = match topology {
@@ -30,8 +32,8 @@ pub(super) fn edges(topology: ClassTopology, members: &[NodeId]) -> Option<Vec<(
     Some(regular.edges(count, 0).into_iter().map(|(a, b)| (a as usize, b as usize)).collect())
 }
 
-/// Each member is linked with those that a hash of both ids selects. So the other links stay when a
-/// member comes or goes.
+/// Returns random links, as pairs of positions in `members`. A hash of both ids selects each
+/// member's neighbors (rendezvous hashing), so the other links stay when a member comes or goes.
 fn random(members: &[NodeId]) -> Vec<(usize, usize)> {
     let mut edges = BTreeSet::new();
     for (position, id) in members.iter().enumerate() {
@@ -49,9 +51,9 @@ fn random(members: &[NodeId]) -> Vec<(usize, usize)> {
     edges.into_iter().collect()
 }
 
-/// The members that take blocks from the dashboard, although it would be a shortcut: one in each
-/// group of linked members, as far as no fault separates the groups. Members whose network allows
-/// no connections between them, or with an older program, are groups of their own.
+/// Returns the members that take blocks from the dashboard although it is a shortcut: one in each
+/// group of linked members, unless a fault separates the groups. Members whose network allows no
+/// connections between them, or with an older program, are groups of their own.
 pub(super) fn relays(
     members: &BTreeSet<u32>,
     links: &BTreeSet<(u32, u32)>,

@@ -11,15 +11,16 @@ use std::sync::{Arc, Mutex};
 
 #[derive(Clone, Debug, Default)]
 struct Member {
-    /// The name that it asked for.
+    /// The name that the member asked for, which may differ from the one that it got.
     requested: String,
     name: String,
-    /// Rises with each new name of any member.
+    /// The version of the roster at which this member got its current name.
     version: u64,
     is_connected: bool,
-    /// When it left, in the order of all that did. The dashboard's own node never leaves.
+    /// The member's position in the order of departures, if it has left. The dashboard's own node
+    /// never leaves.
     left: Option<u64>,
-    /// Whether it carries out orders. Older versions do not.
+    /// Whether the member carries out orders. Older versions do not.
     follows: bool,
     orders: Orders,
 }
@@ -28,16 +29,17 @@ struct Member {
 struct Roster {
     members: SmallMap<NodeId, Member>,
     version: u64,
-    /// Number of members that left so far.
+    /// The number of times that a member has left so far.
     left: u64,
 }
 
-/// Shared by the dashboard's node and the program around it.
+/// A shared handle to the roster of a class: each member's name, connection state and orders. Both
+/// the dashboard's node and the program around it use it.
 #[derive(Clone, Default)]
 pub struct Members(Arc<Mutex<Roster>>);
 
 impl Members {
-    /// Keeps a name for the dashboard's own node.
+    /// Reserves a name for the dashboard's own node, so that no member gets it.
     pub fn reserve(&self, id: NodeId, name: &str) {
         let state = &mut *lock(&self.0);
         state.version += 1;
@@ -50,15 +52,16 @@ impl Members {
         state.members.insert(id, member);
     }
 
-    /// Whether a node could become a member now.
+    /// Returns whether the class has room for another member, counting the places of members that
+    /// have left.
     pub fn has_room(&self) -> bool {
         let state = lock(&self.0);
         state.members.len() < MAX_MEMBERS
             || state.members.values().any(|member| member.left.is_some())
     }
 
-    /// Makes room for a new member, if there is none. Returns the one whose place it gets: the
-    /// first that left.
+    /// Makes room for a new member in a full class by evicting the member that left first. Returns
+    /// the evicted member, if any.
     pub fn replace(&self, new: &NodeId) -> Option<NodeId> {
         let members = &mut lock(&self.0).members;
         if members.len() < MAX_MEMBERS || members.contains_key(new) {
@@ -70,9 +73,11 @@ impl Members {
         Some(gone)
     }
 
-    /// A member reports the name that it would like. A name belongs to the first member that uses
-    /// it, also after that has disconnected, until another one gets its place; others get a number
-    /// behind it. Returns the name, or `None` if there are too many members.
+    /// Adds or reconnects a member, and returns the name that it gets, or `None` if the class is
+    /// full.
+    ///
+    /// A name belongs to the first member that requests it, even after it has disconnected, until
+    /// another member takes its place. Others who request it get a number appended.
     pub fn join(&self, id: NodeId, requested: &str) -> Option<String> {
         let state = &mut *lock(&self.0);
         if state.members.len() >= MAX_MEMBERS && !state.members.contains_key(&id) {
@@ -96,12 +101,12 @@ impl Members {
         }
     }
 
-    /// Whether it is a member, connected or not.
+    /// Returns whether the node is a member of the class, connected or not.
     pub fn contains(&self, id: &NodeId) -> bool {
         lock(&self.0).members.contains_key(id)
     }
 
-    /// A member disconnected. Returns whether it was one.
+    /// Records that a node has disconnected. Returns whether it was a member.
     pub fn leave(&self, id: &NodeId) -> bool {
         let state = &mut *lock(&self.0);
         let Some(member) = state.members.get_mut(id) else { return false };
@@ -111,14 +116,14 @@ impl Members {
         true
     }
 
-    /// The members that are connected, and whether they carry out orders.
+    /// Returns the connected members, each with whether it carries out orders.
     pub fn connected(&self) -> BTreeMap<NodeId, bool> {
         let state = lock(&self.0);
         let connected = state.members.iter().filter(|(_, member)| member.is_connected);
         connected.map(|(id, member)| (*id, member.follows)).collect()
     }
 
-    /// The names that were given after `version`, and the latest version.
+    /// Returns the member names that were assigned after `version`, and the latest version.
     pub fn names_after(&self, version: u64) -> (Vec<(NodeId, String)>, u64) {
         let state = lock(&self.0);
         let new = state.members.iter().filter(|(_, member)| member.version > version);
@@ -129,7 +134,8 @@ impl Members {
         lock(&self.0).members.get(id).map(|member| member.orders.clone()).unwrap_or_default()
     }
 
-    /// Replaces the orders of all members. Those without new ones are free.
+    /// Replaces the orders of all members. A member that isn't in `orders` gets the default, which
+    /// imposes nothing.
     pub fn set_orders(&self, mut orders: BTreeMap<NodeId, Orders>) {
         for (id, member) in &mut lock(&self.0).members {
             member.orders = orders.remove(id).unwrap_or_default();

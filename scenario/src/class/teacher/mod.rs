@@ -33,16 +33,17 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-/// The longest fault. Nobody has to remember to undo one.
+/// The longest that a fault or ban lasts in a class, so that nobody has to remember to undo one.
 const MAX_FAULT: Duration = Duration::from_secs(600);
-/// A ban without a duration.
+/// How long a ban lasts in a class if the teacher gives no duration.
 const BAN: Duration = Duration::from_secs(60);
-/// The number of the dashboard's own node.
+/// The node index of the teacher's own node on the dashboard.
 const DASHBOARD: u32 = 0;
 
-/// A member, or all of them, refuse another one.
+/// A ban that the teacher has ordered: one member, or all of them, must refuse another member.
 struct Ban {
-    /// See [`Orders::ban_numbers`].
+    /// The serial number of the ban, which lets members tell a new ban from repeated orders. See
+    /// [`Orders::ban_numbers`].
     number: u64,
     by: Option<NodeId>,
     peer: NodeId,
@@ -50,21 +51,22 @@ struct Ban {
     until: Time,
 }
 
-/// The state of a class that the teacher has chosen. Nodes have the numbers that they have on the
-/// dashboard.
+/// The topology, faults and bans that the teacher has chosen for a class, from which each member's
+/// orders follow. Nodes are identified by their index on the dashboard.
 pub struct Class {
     members: Members,
     topology: ClassTopology,
     faults: FaultScheduler,
-    /// What the faults do to links, by sender and receiver.
+    /// The link conditions that the active faults impose, by sending and receiving node.
     links: BTreeMap<(u32, u32), LinkConditions>,
     /// The members that a fault keeps from mining.
     paused: BTreeSet<u32>,
-    /// In the order in which they end.
+    /// The bans that the teacher has ordered, sorted by when they end.
     bans: Vec<Ban>,
     last_ban: u64,
     start: Time,
-    /// The last controls about faults.
+    /// The events that last described the faults and links to the dashboard, kept so that only
+    /// changes are sent.
     published: Vec<RunEvent>,
     ranking: Arc<Mutex<Ranking>>,
 }
@@ -87,7 +89,8 @@ impl Class {
         }
     }
 
-    /// Carries out a command; `None` if it does not concern the members.
+    /// Carries out a command of the teacher's, or returns `None` if it does not concern the
+    /// members.
     #[doc(hidden)]
     pub fn perform(
         &mut self,
@@ -123,7 +126,8 @@ impl Class {
         }
     }
 
-    /// Returns `None` for what the program around the class may be able to do.
+    /// Carries out a request about the whole run, such as a new topology. Returns `None` for a
+    /// request that the program around the class may be able to handle.
     fn perform_on_run(&mut self, request: &RunRequest) -> Option<Answer> {
         match *request {
             RunRequest::Topology(topology) => {
@@ -143,7 +147,7 @@ impl Class {
         }
     }
 
-    /// What the teacher would undo next.
+    /// Returns the fault or change that the teacher's next undo would take back.
     #[doc(hidden)]
     pub fn next_undo(&self) -> Option<Undoable> {
         self.faults.next_undo()
@@ -157,7 +161,8 @@ impl Class {
         self.faults.perform(elapsed, &FaultRequest::inject(fault.kind.clone(), Some(duration)))
     }
 
-    /// Returns `None` if the request is for another node.
+    /// Carries out or refuses a request for a member's node. Returns `None` if the request is for
+    /// another node, such as the dashboard's own.
     fn perform_on_member(
         &mut self,
         node: u32,
@@ -194,7 +199,8 @@ impl Class {
                     until: now + duration,
                 });
                 self.bans.shared_sort_by_key(|ban| ban.until);
-                // The dashboard's own node bans it too.
+                // A ban by the whole class is passed on, so that the dashboard's own node applies
+                // it too.
                 by?;
                 Ok(format!(
                     "{} bans {} for {}",
@@ -249,7 +255,8 @@ impl Class {
         Some(result.map(Receipt::plain).map_err(Refusal::Impossible))
     }
 
-    /// Makes the faults apply to all members and their links.
+    /// Tells the fault scheduler about all current members and their links, so that faults apply to
+    /// them.
     fn add_links(&mut self, snapshot: &Snapshot) {
         self.faults.add_nodes(snapshot.nodes.last().map_or(0, |node| node.index + 1));
         for (from, to) in links(snapshot) {
@@ -257,13 +264,14 @@ impl Class {
         }
     }
 
-    /// The id of a node that joined.
+    /// Returns the id of the node with this dashboard index, if it is a member of the class.
     fn member(&self, node: u32, snapshot: &Snapshot) -> Option<NodeId> {
         let id = snapshot.node(node).filter(|node| node.index != DASHBOARD)?.id.parse().ok()?;
         self.members.contains(&id).then_some(id)
     }
 
-    /// Whether the members can carry out a fault.
+    /// Checks that the class's members can carry out a fault, and otherwise returns the reason for
+    /// the user.
     fn check(&self, fault: &Fault, snapshot: &Snapshot) -> Result<(), String> {
         let nodes = match fault {
             Fault::Kill(_) | Fault::Restart(_) | Fault::Join(_) | Fault::Leave(_) => {
@@ -298,8 +306,8 @@ impl Class {
         Ok(())
     }
 
-    /// Ends faults whose time is over, and gives the members their orders. Returns what has changed
-    /// for the dashboard. Call it every second, and after a command.
+    /// Ends faults whose time is over, and gives the members their orders. Returns the events that
+    /// tell the dashboard what has changed. Call it every second, and after a command.
     pub fn update(&mut self, snapshot: &Snapshot, now: Time) -> Vec<RunEvent> {
         let elapsed = now.since(self.start);
         self.faults.names = names(snapshot);
@@ -345,7 +353,7 @@ impl Class {
         controls
     }
 
-    /// What each member has to do now.
+    /// Computes the current orders for each connected member that follows orders.
     fn orders(&self, snapshot: &Snapshot) -> BTreeMap<NodeId, Orders> {
         let connected = self.members.connected();
         let ids: SmallMap<u32, NodeId> = snapshot
@@ -363,7 +371,7 @@ impl Class {
         let mut orders: BTreeMap<NodeId, Orders> =
             followers.iter().map(|id| (*id, Orders::default())).collect();
 
-        // Where the dashboard's node sees them.
+        // The address of each member, as the dashboard's node sees it.
         let peers = snapshot.node(DASHBOARD).into_iter().flat_map(|dashboard| &dashboard.peers);
         let addresses: SmallMap<&str, _> =
             peers.filter_map(|peer| Some((&*peer.id, peer.address.parse().ok()?))).collect();
@@ -394,7 +402,8 @@ impl Class {
                 .collect();
             let bans =
                 self.bans.iter().filter(|ban| ban.peer != *id && ban.by.is_none_or(|by| by == *id));
-            // Of its own ban and one by all members, the one that ends later counts.
+            // If a peer is banned both by this member and by the whole class, the ban that ends
+            // later counts.
             for ban in bans {
                 orders.banned.insert(ban.peer, ban.duration.as_secs());
                 orders.ban_numbers.insert(ban.peer, ban.number);
@@ -405,7 +414,8 @@ impl Class {
         orders
     }
 
-    /// The ranking on the chain of the dashboard's node; `None` if that has stopped.
+    /// Ranks the members by their blocks on the chain of the dashboard's node. The future yields
+    /// `None` if that node has stopped.
     pub fn ranking(
         &self,
         snapshot: &Snapshot,
@@ -434,7 +444,8 @@ fn describe(topology: ClassTopology) -> &'static str {
     }
 }
 
-/// The links between nodes other than the dashboard's own that work, the smaller number first.
+/// Returns the links that aren't cut and don't involve the dashboard's own node, each with the
+/// lower index first.
 fn links(snapshot: &Snapshot) -> impl Iterator<Item = (u32, u32)> {
     let links = snapshot.links.iter().filter(|link| !link.cut && link.from != DASHBOARD);
     links.filter_map(
@@ -451,7 +462,7 @@ fn name(id: &NodeId, snapshot: &Snapshot) -> String {
         .map_or_else(|| id.short(), |node| node.name.clone())
 }
 
-/// What the nodes are called on the dashboard.
+/// Returns the name that each node has on the dashboard, by index.
 pub(super) fn names(snapshot: &Snapshot) -> NameTable {
     snapshot.nodes.iter().map(|node| (node.index, node.name.clone())).collect()
 }

@@ -23,29 +23,32 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
+/// Replays a recording, with pausing, stepping, seeking and a variable speed.
 pub struct Player {
     index: Index,
     playhead: Playhead,
-    /// Reads ahead to create checkpoints.
+    /// A second playhead that reads ahead of the visible one to create checkpoints.
     read_ahead: Playhead,
-    /// The run time that is shown.
+    /// The current playback position, in run time.
     at: Duration,
-    /// The target of a seek.
+    /// The run time that a seek in progress is heading for.
     seeking_to: Option<Duration>,
-    /// The slide at which playing or seeking ends.
+    /// The number of the slide at which playing or seeking stops.
     awaited_slide: Option<u32>,
     paused: bool,
     pub speed: Speed,
-    /// The player's own notice, shown instead of the recorded one.
+    /// The player's own message for the user and when it was set, shown instead of the recorded
+    /// notice.
     notice: Option<(Duration, String)>,
-    /// Whether a scene with a speed changes `speed`.
+    /// Whether a story's scene that specifies a speed changes the playback speed.
     pub story_sets_speed: bool,
     speed_meter: SpeedMeter,
-    /// Run time played since the speed was measured.
+    /// The run time played since the playback speed was last measured.
     unmeasured: Duration,
-    /// By the number of the next line. The first one is at the start.
+    /// The saved states to seek from, by the number of the line that follows each. The first is at
+    /// the start of the recording.
     checkpoints: BTreeMap<u64, Checkpoint>,
-    /// Lines between two checkpoints.
+    /// The number of lines between two checkpoints.
     interval: u64,
 }
 
@@ -58,8 +61,9 @@ impl Player {
         Self::new(|| Reader::open(path), log_level)
     }
 
-    /// The same for what `open` reads. It is called several times, because the player reads at
-    /// several places.
+    /// Creates a player for the recording that `open` reads. `open` is called several times,
+    /// because the player reads at several positions. Omits log lines that are more verbose than
+    /// `log_level`.
     ///
     /// # Errors
     /// See [`RecordingError`].
@@ -109,13 +113,13 @@ impl Player {
         self.seeking_to.is_none() && self.at >= self.index.length
     }
 
-    /// Whether [`Player::advance`] continues a seek.
+    /// Returns whether a seek is in progress, which [`Player::advance`] will continue.
     pub fn is_seeking(&self) -> bool {
         self.seeking_to.is_some()
     }
 
-    /// Measures the speed, and sets the load, for the next snapshot. `real` is the real time since
-    /// the last call.
+    /// Measures the playback speed, and sets the load, for the next snapshot. `real` is the real
+    /// time since the last call.
     pub fn measure(&mut self, real: Duration, load: Load) {
         let played = std::mem::take(&mut self.unmeasured);
         let target = (!self.is_seeking() && !self.paused).then(|| self.speed.percent());
@@ -124,7 +128,8 @@ impl Player {
         (base.clock.measured_percent, base.load) = (percent, load);
     }
 
-    /// Handles a command of the user.
+    /// Applies a user's playback command, such as a pause or a seek. Any other command is refused
+    /// with a notice.
     ///
     /// # Errors
     /// [`RecordingError::Io`].
@@ -140,7 +145,8 @@ impl Player {
         Ok(())
     }
 
-    /// A recording has no host, so the replay stands for the one that would have made it.
+    /// Returns the host of the replay. A recording doesn't name its host, so the kind is deduced
+    /// from the state.
     fn host(&self) -> Host {
         Host::replay(Host::deduced_from(&self.playhead.run_state.base).kind)
     }
@@ -217,7 +223,7 @@ impl Player {
         Ok(())
     }
 
-    /// Seeks without interruption.
+    /// Seeks to a run time, and returns only when it has got there.
     ///
     /// # Errors
     /// [`RecordingError::Io`].
@@ -260,7 +266,8 @@ impl Player {
         self.run_snapshot().snapshot
     }
 
-    /// The same with the facts that only a dashboard needs.
+    /// Returns a snapshot of the run at the playback position, with the extra facts that only a
+    /// dashboard needs.
     pub fn run_snapshot(&mut self) -> RunSnapshot {
         let recording = self.recording();
         let mode = match self.seeking_to {
@@ -290,7 +297,8 @@ impl Player {
         self.playhead.run_state.base.slide
     }
 
-    /// Plays up to the next slide. Seeks to any other, and to that one if it is asked for again.
+    /// Goes to a slide. The next slide is reached by playing; any other, or the next one if it is
+    /// asked for again, by seeking.
     fn go_to_slide(&mut self, slide: u32) -> Result<(), RecordingError> {
         let is_ahead = slide > self.slide();
         if is_ahead && slide > self.index.slides {
@@ -333,7 +341,8 @@ impl Player {
         Ok(())
     }
 
-    /// Plays up to `max` lines until a moment. Returns whether the moment is reached.
+    /// Plays at most `max` lines, up to the run time `to`. Returns whether playing has stopped, at
+    /// that time or at a pause.
     fn play(&mut self, to: Duration, max: u64) -> Result<bool, RecordingError> {
         for _ in 0..max {
             if self.playhead.next_time()?.is_none_or(|next| next > to) {
@@ -366,11 +375,11 @@ impl Player {
     }
 }
 
-/// The state after some line.
+/// A position in a recording, with the state of the run that results from all lines before it.
 struct Playhead {
     reader: Reader,
     run_state: RunState,
-    /// The end of the last valid line.
+    /// The file position at the end of the last valid line.
     end: Position,
     /// The highest run time of the played lines.
     played: Duration,
@@ -378,11 +387,12 @@ struct Playhead {
     next: Option<(Position, Duration, Record)>,
 }
 
-/// A copy of the state before some line.
+/// A copy of the run's state before some line of a recording, from which a seek can resume.
 struct Checkpoint {
     position: Position,
     played: Duration,
-    /// Seeks to earlier moments cannot use the checkpoint.
+    /// The latest run time that the saved state reflects. Seeks to earlier times cannot use the
+    /// checkpoint.
     updated_until: Duration,
     run_state: RunState,
 }
@@ -395,7 +405,8 @@ impl Playhead {
         Self { reader, run_state, end, played: Duration::ZERO, next: None }
     }
 
-    /// The run time of the next line; `None` at the end.
+    /// Reads the next line if necessary, and returns its run time, or `None` at the end of the
+    /// recording.
     fn next_time(&mut self) -> Result<Option<Duration>, RecordingError> {
         if self.next.is_none() && self.reader.position.offset < self.end.offset {
             let position = self.reader.position;
@@ -445,7 +456,7 @@ impl Playhead {
         self.reader.seek(checkpoint.position)?;
         let generation = self.run_state.base.generation;
         self.run_state.clone_from(&checkpoint.run_state);
-        // Must rise even after a seek back.
+        // The generation must rise even after a seek back.
         self.run_state.base.generation = generation;
         self.played = checkpoint.played;
         self.next = None;

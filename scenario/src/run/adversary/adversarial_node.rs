@@ -15,17 +15,18 @@ use rumormill_node::wire::{Message, encoded_len};
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-/// What an attack can see and use.
+/// The context passed to an attack's callbacks: the honest node's state and peers, the time,
+/// randomness, and the means to send messages and set a timer.
 pub(super) struct BehaviorContext<'a> {
     pub(super) now: Time,
-    /// The wrapped node.
+    /// The state of the honest node that the attack wraps.
     pub(super) node: &'a State,
-    /// Connections whose handshake completed.
+    /// The node's connections whose handshake has completed.
     pub(super) peers: &'a SmallSet<ConnectionId>,
     pub(super) rng: &'a mut ChaCha8Rng,
-    /// Outputs for the driver.
+    /// The outputs for the driver to carry out, to which the attack can add its own.
     pub(super) out: &'a mut Vec<Output>,
-    /// Inputs for the wrapped node, which [`Attack::on_input`] does not get.
+    /// Inputs that the attack injects into the wrapped node. They bypass [`Attack::on_input`].
     pub(super) inputs: &'a mut VecDeque<Input>,
     deadline: &'a mut Time,
 }
@@ -59,7 +60,7 @@ impl BehaviorContext<'_> {
     }
 }
 
-/// Sends only the header of a block that is too large for the message, as an honest node does.
+/// Replaces a block that is too large for its message with just its header, as an honest node does.
 fn within_limits(message: Message) -> Message {
     match shortened(&message) {
         Some(brief) if encoded_len(&message) > FRAME_HEADER + message.kind().max_payload() => brief,
@@ -67,19 +68,22 @@ fn within_limits(message: Message) -> Message {
     }
 }
 
-/// Changes the behavior of a node. By default, the node behaves honestly.
+/// Hooks through which an adversary intercepts and changes a node's inputs and outputs. By default,
+/// the node behaves honestly.
 pub(super) trait Attack: Send {
-    /// The wrapped node has started. By default, [`Attack::on_deadline`] is called immediately.
+    /// Called when the wrapped node has started. By default, it schedules an immediate call of
+    /// [`Attack::on_deadline`].
     fn on_start(&mut self, context: &mut BehaviorContext<'_>) {
         context.wake_at(context.now);
     }
 
-    /// Returns whether the wrapped node receives the input.
+    /// Called with each input before the wrapped node sees it. Returns whether that node receives
+    /// the input.
     fn on_input(&mut self, _context: &mut BehaviorContext<'_>, _input: &Input) -> bool {
         true
     }
 
-    /// The wrapped node has processed a message.
+    /// Called after the wrapped node has processed a received message.
     fn after_message(
         &mut self,
         _context: &mut BehaviorContext<'_>,
@@ -88,39 +92,42 @@ pub(super) trait Attack: Send {
     ) {
     }
 
-    /// Can change an output of the wrapped node. Returns whether the driver receives it.
+    /// Called with each output of the wrapped node, which it may change. Returns whether the driver
+    /// receives the output.
     fn on_output(&mut self, _context: &mut BehaviorContext<'_>, _output: &mut Output) -> bool {
         true
     }
 
-    /// The time of [`BehaviorContext::wake_at`] has come.
+    /// Called when the timer set with [`BehaviorContext::wake_at`] expires.
     fn on_deadline(&mut self, _context: &mut BehaviorContext<'_>) {}
 
-    /// What the attack mines on the tip of the wrapped node, which then mines only on request.
+    /// Returns the block that the attack itself mines on the wrapped node's tip, if it mines. The
+    /// wrapped node then mines only on request.
     fn mining_job(&self, _node: &State) -> Option<MiningJob> {
         None
     }
 
-    /// How fast it does so, in percent of the network's hash rate.
+    /// Returns how fast the attack mines its own blocks, in percent of the network's hash rate.
     fn hash_rate_percent(&self) -> u64 {
         HASH_RATE_PERCENT
     }
 
-    /// The block of [`Attack::mining_job`] was found.
+    /// Called when the attack has found the block of its [`Attack::mining_job`].
     fn on_block(&mut self, _context: &mut BehaviorContext<'_>, _block: Arc<Block>) {}
 }
 
-/// Searches for the proof of work of one block.
+/// An attack's own miner, which searches for the proof of work of one block in short time slices.
 pub(super) struct AttackMiner {
     template: Template,
     nonce: u64,
     tries_per_slice: u64,
-    /// When the next slice is due.
+    /// When the next time slice of mining is due.
     pub(super) next: Time,
 }
 
 impl AttackMiner {
-    /// Mines with `percent` of the network's hash rate, which follows from the job's difficulty.
+    /// Creates a miner for `job` with `percent` of the network's hash rate, which follows from the
+    /// job's difficulty.
     pub(super) fn new(job: &MiningJob, percent: u64, now: Time) -> Self {
         let network_tries = u128::from(job.difficulty(0)) * MINING_SLICE.as_millis()
             / u128::from(job.spec.block_time_ms.max(1));
@@ -134,7 +141,7 @@ impl AttackMiner {
         }
     }
 
-    /// Searches for one slice. Returns the block if it is found.
+    /// Tries one time slice's worth of nonces, and returns the block if it is found.
     pub(super) fn search(&mut self, now: Time) -> Option<Arc<Block>> {
         self.next = now + MINING_SLICE;
         self.template.set_time(now.as_millis());
@@ -149,10 +156,10 @@ pub(super) struct AdversarialNode<N = State> {
     attack: Box<dyn Attack>,
     peers: SmallSet<ConnectionId>,
     rng: ChaCha8Rng,
-    /// When the attack is called next.
+    /// When the attack's timer expires, or `Time::MAX` if none is set.
     deadline: Time,
     miner: Option<AttackMiner>,
-    /// Inputs of the attack for the wrapped node.
+    /// The inputs that the attack has injected, and the wrapped node has yet to process.
     inputs: VecDeque<Input>,
     /// Bytes and messages sent on each connection. The counters of the wrapped node do not include
     /// what the attack sends or suppresses.
@@ -173,7 +180,8 @@ impl<N: NodeBehavior> AdversarialNode<N> {
         }
     }
 
-    /// Learns the connections of a node that has run without this wrapper so far.
+    /// Learns the connections and traffic counters of a node that has run without this wrapper so
+    /// far.
     pub(super) fn take_over(&mut self, now: Time, out: &mut Vec<Output>) {
         self.peers = self.node.state().ready_connections().into_iter().collect();
 
@@ -199,13 +207,13 @@ impl<N: NodeBehavior> AdversarialNode<N> {
         if self.replaces_mining() {
             out.push(Output::Mine(None));
         } else if had_miner {
-            // The driver has missed the node's jobs since then.
+            // The driver has missed the node's mining jobs while the attack mined in its place.
             self.handle(now, Input::Command(Command::Mine(self.node.state().mining())), out);
         }
     }
 
-    /// Whether the attack mines in place of the wrapped node. That node still mines the blocks that
-    /// a user requests, and its driver stops with the last of them.
+    /// Returns whether the attack mines in place of the wrapped node. That node still mines the
+    /// blocks that a user requests, and its driver stops with the last of them.
     fn replaces_mining(&self) -> bool {
         self.miner.is_some() && !self.node.state().has_block_request()
     }
@@ -223,7 +231,7 @@ impl<N: NodeBehavior> AdversarialNode<N> {
         )
     }
 
-    /// Restarts the attack's own mining, if it has any.
+    /// Restarts the attack's own mining on the wrapped node's current tip, if the attack mines.
     fn mine_on_tip(&mut self, now: Time) {
         let job = self.attack.mining_job(self.node.state());
         self.miner = job.map(|job| AttackMiner::new(&job, self.attack.hash_rate_percent(), now));

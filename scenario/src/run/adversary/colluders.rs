@@ -17,17 +17,18 @@ use std::ops::Bound;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// What one of several colluding nodes knows of the others.
+/// What one of several colluding attackers knows of the others: their ids, addresses and signed
+/// records.
 #[derive(Default)]
 pub(super) struct Colluders {
     ids: ColluderIds,
     addresses: BTreeMap<NodeId, SocketAddr>,
-    /// The newest signed record of each colluder.
+    /// The newest signed node record of each colluder.
     records: SmallMap<NodeId, NodeRecord>,
     peers: SmallMap<ConnectionId, NodeId>,
-    /// The target of the `FindNode` that the wrapped node is answering.
+    /// The lookup target of the `FindNode` request that the wrapped node is answering.
     target: Option<NodeId>,
-    /// The last colluder of the previous gossip.
+    /// The last colluder whose address was gossiped, after which the next round continues.
     last_gossiped: Option<NodeId>,
 }
 
@@ -40,8 +41,8 @@ impl Colluders {
         self.peers.get(&connection).is_some_and(|peer| self.ids.contains(peer))
     }
 
-    /// Learns from an output of the wrapped node. Replaces the records in its answers with those of
-    /// colluders.
+    /// Learns peers and colluders from an output of the wrapped node, and replaces the node records
+    /// in its lookup answers with those of colluders.
     pub(super) fn on_output(&mut self, output: &mut Output) {
         match output {
             Output::Event(Event::Connected { connection, peer, .. }) => {
@@ -70,8 +71,8 @@ impl Colluders {
         }
     }
 
-    /// Learns from an input. Addresses of colluders are accepted from colluders only, and their
-    /// signed records from any node.
+    /// Learns about colluders from a received message. Their addresses are accepted from colluders
+    /// only, and their signed records from any node.
     pub(super) fn on_input(&mut self, input: &Input) {
         let Input::Received { connection, message, .. } = input else { return };
         if let Message::FindNode { target, .. } = &**message {
@@ -104,7 +105,8 @@ impl Colluders {
         }
     }
 
-    /// The colluders' records closest to the current target, without the receiver's own.
+    /// Returns the colluders' records that are closest to the current lookup target, without the
+    /// receiver's own.
     fn closest_records(&mut self, receiver: Option<NodeId>) -> Vec<NodeRecord> {
         let target = self.target.take().unwrap_or_default();
         let mut records: Vec<_> =
@@ -117,7 +119,7 @@ impl Colluders {
         records
     }
 
-    /// The colluders' addresses for an answer to `GetPeers`.
+    /// Returns the colluders' addresses, for an answer to `GetPeers`.
     pub(super) fn addresses(&self) -> Vec<PeerAddress> {
         self.addresses
             .iter()
@@ -126,7 +128,7 @@ impl Colluders {
             .collect()
     }
 
-    /// Sends addresses to all peers, solicited or not.
+    /// Sends the next few colluders' addresses to all peers, unsolicited.
     fn gossip(&mut self, context: &mut BehaviorContext<'_>) {
         let addresses = self.next_addresses();
         if !addresses.is_empty() {
@@ -134,7 +136,7 @@ impl Colluders {
         }
     }
 
-    /// The addresses to send unsolicited next: a few at a time, all in turn.
+    /// Returns the next few colluders' addresses to gossip, taking all of them in turn.
     pub(super) fn next_addresses(&mut self) -> Vec<PeerAddress> {
         let count = self.addresses.len().min(GOSSIP_ADDRESSES);
         let next: Vec<_> = all_after(&self.addresses, self.last_gossiped).take(count).collect();
@@ -143,7 +145,8 @@ impl Colluders {
     }
 }
 
-/// The addresses behind that of `last`, then all from the beginning.
+/// Iterates over the addresses that follow that of `last`, and then over all from the beginning,
+/// for a round robin.
 fn all_after(
     addresses: &BTreeMap<NodeId, SocketAddr>,
     last: Option<NodeId>,
@@ -155,14 +158,15 @@ fn all_after(
         .map(|(node, address)| (*node, *address))
 }
 
-/// Tries to connect honest nodes only to itself and its colluders: it sends only their addresses,
-/// solicited or not.
+/// The eclipse attack, which tries to connect honest nodes only to the attacker and its colluders
+/// by sending only their addresses, solicited or not.
 ///
 /// After Heilman et al., "Eclipse Attacks on Bitcoin's Peer-to-Peer Network" (2015). Otherwise it
 /// serves its peers well, so that only their selection of addresses protects them.
 pub(super) struct Eclipse {
     colluders: Colluders,
-    /// The node that learns nothing of the chain, and how long after the start that begins.
+    /// The node from which the attacker withholds all blocks and transactions, and how long after
+    /// the start that begins.
     victim: Option<(NodeId, Duration)>,
     started: Time,
 }
@@ -180,8 +184,8 @@ fn hide_tip(message: &mut Arc<Message>) {
     }
 }
 
-/// Whether a message tells its receiver of blocks or transactions. Handshakes and pongs keep
-/// connections open.
+/// Returns whether a message tells its receiver of blocks or transactions. Handshakes and pongs
+/// don't, and keep connections open.
 fn is_about_the_chain(message: &Message) -> bool {
     use Message::{Announce, Block, Headers, NewBlock, Transactions};
     matches!(
@@ -232,15 +236,15 @@ impl Attack for Eclipse {
     }
 }
 
-/// One of many identities of a single operator: takes every slot that it can get, spreads its
-/// colluders' addresses, and relays nothing.
+/// The Sybil attack, as one of many identities of a single operator: it takes every connection slot
+/// that it can get, spreads its colluders' addresses, and relays nothing.
 ///
 /// After Douceur, "The Sybil Attack" (2002): identities cost nothing, so their number must not
 /// matter.
 #[derive(Default)]
 pub(super) struct Sybil {
     colluders: Colluders,
-    /// Nodes that it dials to take their slots.
+    /// The nodes that the attacker dials in order to fill their connection slots.
     targets: BTreeMap<NodeId, SocketAddr>,
     connected: BTreeSet<NodeId>,
     last_dialed: Option<NodeId>,

@@ -21,32 +21,33 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// Of the payment and of its rival, in the smallest unit.
+/// The fee of both conflicting payments of a double spend, in hundredths of a coin.
 const FEE: u64 = 1;
 
-/// Attempts that follow each other.
+/// A series of double-spend attempts that follow each other.
 #[derive(Clone, Copy)]
 pub(crate) struct Series {
     pub attempt: DoubleSpend,
-    /// `None`: no limit.
+    /// The number of attempts that remain, or `None` for no limit.
     pub count: Option<u32>,
-    /// The time between two attempts.
+    /// The time between two double-spend attempts.
     pub pause: Duration,
 }
 
-/// A node that makes these attempts from its start.
+/// Returns a wrapper that makes a node attempt this series of double spends from its start.
 pub(crate) fn wrapper(keys: KeyPair, series: Series) -> BehaviorWrapper {
     let keys = Arc::new(keys);
     Arc::new(move |node| Box::new(DoubleSpender::new(node, Arc::clone(&keys), Some(series))))
 }
 
-/// An attempt after the victim was paid.
+/// The state of a double spend once the victim was paid, while the secret branch races the public
+/// one.
 struct Race {
-    /// The secret branch.
+    /// The attacker's own ledger, whose main chain is the secret branch.
     ledger: Ledger,
     blocks: Vec<Arc<Block>>,
     payment: TxId,
-    /// Height of the public block with the payment.
+    /// The height of the public block that contains the payment to the victim, once there is one.
     confirmed: Option<u64>,
     /// When the victim hands over the goods, once it has its confirmations.
     delivery: Option<Time>,
@@ -56,7 +57,7 @@ struct Race {
     public_tip: Event,
 }
 
-/// The event that reports the tip of a ledger, for the node with this account.
+/// Returns the event that reports the tip of a ledger, for the node with this account.
 fn tip_event(ledger: &Ledger, account: &AccountId) -> Event {
     let tip = ledger.tip();
     let balance = ledger.state().get(account).map_or(0, |account| account.balance);
@@ -83,7 +84,7 @@ impl Race {
         Some([Some(mined), content, Some(tip)].into_iter().flatten().collect())
     }
 
-    /// The blocks of the secret branch, and those of the public one since the fork.
+    /// Returns the lengths of the secret and the public branch, in blocks since the fork.
     fn lengths(&self, public: &Ledger) -> (u64, u64) {
         let secret = self.blocks.len() as u64;
         (secret, public.tip().height.saturating_sub(self.ledger.tip().height - secret))
@@ -103,22 +104,26 @@ impl Race {
     }
 }
 
-/// Makes an attempt for each [`Command::DoubleSpend`], besides those of its series.
+/// A node wrapper that attempts a double spend for each [`Command::DoubleSpend`], besides any
+/// series that it was created with, and is otherwise honest.
 pub(super) struct DoubleSpender {
     node: State,
-    /// Most nodes never attack, and then no input has to look at the other fields.
+    /// Whether the node has ever begun a double spend. Most never do, and their inputs then bypass
+    /// the wrapper.
     has_attacked: bool,
-    /// The attempt under way is that of a command, so observers have to be told when the node is
-    /// honest again.
+    /// Whether a command began the current attempt, so that observers have to be told when the node
+    /// is honest again.
     is_requested: bool,
     keys: Arc<KeyPair>,
-    /// `None` while the node is honest.
+    /// The double-spend attempts in progress, or `None` while the node is honest.
     series: Option<Series>,
-    /// The rest of the series between two attempts, and when it goes on.
+    /// During a pause between two attempts, when the pause ends and the rest of the series.
     paused: Option<(Time, Series)>,
-    /// `None` until the first block of an attempt is found.
+    /// The race against the public chain, or `None` until the first secret block of an attempt is
+    /// found.
     race: Option<Box<Race>>,
-    /// Published blocks, which the wrapped node would report a second time.
+    /// The ids of secret blocks that have been published, whose mining the wrapped node would
+    /// otherwise report a second time.
     reported: BTreeSet<BlockId>,
 }
 
@@ -136,7 +141,7 @@ impl DoubleSpender {
         }
     }
 
-    /// Ends the attempt that is under way, if there is one.
+    /// Abandons the double spend that is under way, if there is one.
     pub(super) fn give_up(&mut self, now: Time, out: &mut Vec<Output>) {
         let Some(Series { attempt, .. }) = self.series.take() else { return };
         if let Some(race) = self.race.take() {
@@ -154,7 +159,8 @@ impl DoubleSpender {
         }
     }
 
-    /// The next payment of the node's account: to the victim, or as its rival back to that account.
+    /// Signs the next payment of the node's account: to the victim, or, if `is_rival`, the
+    /// conflicting one back to that account.
     fn payment(&self, attempt: &DoubleSpend, is_rival: bool) -> Transaction {
         let (chain, from) = (self.node.ledger().spec().chain, self.node.id().account());
         let to = if is_rival { from } else { attempt.victim };
@@ -169,7 +175,8 @@ impl DoubleSpender {
         .sign(&self.keys)
     }
 
-    /// Turns a job of the wrapped node into that of the attack; `None` if there is nothing to mine.
+    /// Turns a mining job of the wrapped node into one for the secret branch, or returns `None` if
+    /// there is nothing to mine.
     fn change_job(
         &self,
         now: Time,
@@ -177,7 +184,8 @@ impl DoubleSpender {
         attempt: &DoubleSpend,
     ) -> Option<Box<MiningJob>> {
         let Some(race) = &self.race else {
-            // The rival needs the earlier payments of its account, and room in the block.
+            // The conflicting payment needs the earlier payments of its account, and room in the
+            // block.
             job.transactions.retain(|transaction| transaction.transfer.from == job.miner);
             job.transactions.push(self.payment(attempt, true));
             return Some(job);
@@ -191,8 +199,8 @@ impl DoubleSpender {
             );
             *job = MiningJob { tries_per_second: job.tries_per_second, ..secret };
         } else {
-            // The node also hurries for other reasons, until its own chain grows. No secret block
-            // would end that.
+            // The node also mines faster for other reasons, until its own chain grows. No secret
+            // block would end that, so use its normal rate.
             let tries_per_second = self.node.mining()?.tries_per_second;
             *job = MiningJob {
                 tries_per_second,
@@ -246,7 +254,8 @@ impl DoubleSpender {
         self.forward(now, outputs, out);
     }
 
-    /// Takes a block that the driver has found. Returns false if it is not a part of the attack.
+    /// Adds a block that the driver has mined to the secret branch. Returns false if the block is
+    /// not a part of the attack.
     fn keep_secret(&mut self, now: Time, block: &Arc<Block>, out: &mut Vec<Output>) -> bool {
         let Some(Series { attempt, .. }) = self.series else { return false };
         if let Some(race) = &mut self.race {
@@ -264,7 +273,8 @@ impl DoubleSpender {
         true
     }
 
-    /// Pays the victim, if the block continues the public chain and has the rival of that payment.
+    /// Starts the race and pays the victim, if `block` extends the public chain and contains the
+    /// conflicting payment. Returns `None` otherwise.
     fn begin_race(
         &mut self,
         now: Time,
@@ -312,7 +322,8 @@ impl DoubleSpender {
         Some(())
     }
 
-    /// Ends the race if it is won or lost.
+    /// Ends the race if it is decided: publishes the secret branch if it has won, and gives up if
+    /// it is too far behind.
     fn decide(&mut self, now: Time, out: &mut Vec<Output>) {
         let (Some(series @ Series { attempt, .. }), Some(race)) = (self.series, &mut self.race)
         else {
@@ -393,7 +404,7 @@ impl NodeBehavior for DoubleSpender {
             Input::Mined(block) if self.keep_secret(now, &block, out) => {}
             input => self.pass_on(now, input, out),
         }
-        // Whoever reads counters has no effect on what happens.
+        // Reading counters must have no effect on what happens.
         if !is_reading {
             self.decide(now, out);
             self.report_end(out);

@@ -9,11 +9,11 @@ use rumormill_node::wire::Message;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// A block that is held back until its sibling is found.
+/// A mined block that is held back until a sibling with the same parent is found.
 struct PendingBlock {
     block: Arc<Block>,
     sibling: AttackMiner,
-    /// When the search for the sibling is given up.
+    /// When the search for the sibling block is given up.
     timeout: Time,
 }
 
@@ -21,7 +21,8 @@ struct PendingBlock {
 pub(super) struct Equivocation {
     job: Option<MiningJob>,
     pending: Option<PendingBlock>,
-    /// Published siblings, which the wrapped node does not have.
+    /// The sibling blocks that were published, kept to serve requests because the wrapped node does
+    /// not have them.
     siblings: Vec<Arc<Block>>,
 }
 

@@ -11,8 +11,8 @@ use rumormill_node::wire::Message;
 use rumormill_node::wire::limits::MAX_HEADERS;
 use std::collections::BTreeMap;
 
-/// A header that follows all rules except that its proof of work is missing. Its block does not
-/// exist.
+/// Returns a child of `parent` that follows all rules except that its proof of work is missing. Its
+/// block does not exist.
 fn unsealed_child(
     context: &mut BehaviorContext<'_>,
     parent: &Header,
@@ -40,14 +40,14 @@ fn unsealed_child(
     }
 }
 
-/// Floods its peers with headers of low work: a chain from genesis whose block times are stretched
-/// until a header takes a single try.
+/// An attack that floods its peers with headers of low work: a chain from genesis whose block times
+/// are stretched until a header takes a single try.
 #[derive(Default)]
 pub(super) struct HeaderFlood {
     chain: Vec<Header>,
     /// The index of each header in the chain, because computing an id takes two hashes.
     indices: BTreeMap<BlockId, usize>,
-    /// Messages sent so far. Each holds the next part of the chain.
+    /// The number of flood messages sent so far. Each holds the next part of the header chain.
     messages: usize,
 }
 
@@ -122,8 +122,8 @@ impl Attack for HeaderFlood {
     }
 }
 
-/// Announces a chain of valid headers with more work than the main chain, but never delivers the
-/// blocks.
+/// An attack that announces a chain of valid headers with more work than the main chain, but never
+/// delivers the blocks.
 #[derive(Default)]
 pub(super) struct WithheldBodies {
     chain: Vec<Header>,
@@ -132,7 +132,8 @@ pub(super) struct WithheldBodies {
 }
 
 impl WithheldBodies {
-    /// The next header of the chain, which begins on the tip of the wrapped node.
+    /// Builds the next header of the announced chain, still without proof of work. The chain begins
+    /// on the tip of the wrapped node.
     fn next_header(&self, context: &mut BehaviorContext<'_>) -> Option<Header> {
         let ledger = context.node.ledger();
         let spec = ledger.spec();
@@ -148,7 +149,7 @@ impl WithheldBodies {
         Some(unsealed_child(context, parent, grandparent.time, time))
     }
 
-    /// Mines for one slice. Returns true once the chain is complete.
+    /// Mines headers for one time slice. Returns true once the chain to announce is complete.
     fn mine(&mut self, context: &mut BehaviorContext<'_>) -> bool {
         for _ in 0..MAX_SLICE_TRIES {
             let Some(mut header) = self.unsealed.take().or_else(|| self.next_header(context))

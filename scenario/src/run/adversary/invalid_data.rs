@@ -11,8 +11,8 @@ use rumormill_node::proto::{Event, Input, Output, State};
 use rumormill_node::wire::Message;
 use std::sync::Arc;
 
-/// A block on the node's tip that pays its miner twice the reward. Its header is valid, but its
-/// state root is not.
+/// Returns a job for an invalid block on the node's tip that pays its miner twice the reward. Its
+/// header is valid, but its state root is not.
 fn job_with_excessive_reward(node: &State) -> MiningJob {
     let job = node.ledger().mining_job(node.id().account());
     let mut spec = ChainSpec::clone(&job.spec);
@@ -24,8 +24,8 @@ fn job_with_excessive_reward(node: &State) -> MiningJob {
     MiningJob { spec: Arc::new(spec), ..job }
 }
 
-/// Mines blocks that pay their miner too much, and removes a transaction from blocks that it
-/// relays.
+/// An attack that mines blocks which pay their miner too much, and removes a transaction from the
+/// blocks that it relays.
 pub(super) struct InvalidBlocks {
     pub(super) hash_rate_percent: u64,
 }
@@ -53,7 +53,7 @@ impl Attack for InvalidBlocks {
     }
 }
 
-/// Sends transfers from other accounts with random signatures.
+/// An attack that sends forged transfers from other accounts, with random signatures.
 pub(super) struct InvalidTransactions;
 
 fn forged_transaction(context: &mut BehaviorContext<'_>) -> Transaction {
@@ -78,7 +78,7 @@ impl Attack for InvalidTransactions {
     }
 }
 
-/// Tries to get honest peers penalized.
+/// An attack that tries to get honest peers penalized.
 ///
 /// It claims work that it does not have, announces invalid blocks, and gives each of their bodies
 /// to one peer only. The others then request them from peers that never had them.

@@ -26,9 +26,9 @@ use std::sync::Arc;
 /// The ids of all nodes that take part in an attack together.
 pub(super) type ColluderIds = Arc<BTreeSet<NodeId>>;
 
-/// Turns a node into an adversary. `colluders` are all nodes with the same attack, including this
-/// one, and `ids` are those of all nodes of the run. A restarted node repeats its attack from
-/// `seed`.
+/// Returns a wrapper that turns a node into an adversary. `colluders` are all nodes with the same
+/// attack, including this one, and `ids` are those of all nodes of the run. A restarted node
+/// repeats its attack from `seed`.
 ///
 /// [`AttackKind::SlowLoris`] delays each message by the time that its bytes would take. On sockets,
 /// the driver also writes them one by one.
@@ -43,7 +43,7 @@ pub(super) fn wrapper(
     })
 }
 
-/// Changes nothing.
+/// The null attack, which leaves a node's inputs and outputs unchanged.
 struct Honest;
 
 impl Attack for Honest {}
@@ -65,9 +65,9 @@ fn attack(kind: &AttackKind, colluders: &ColluderIds, ids: &[NodeId]) -> Box<dyn
         AttackKind::SelfishMining { strategy, .. } => {
             Box::new(selfish_mining::SelfishMining::new(colluders, strategy.clone()))
         }
-        // It has a wrapper of its own.
+        // A double spend has a wrapper of its own.
         AttackKind::DoubleSpend { .. } => Box::new(Honest),
-        // Its protocol does the lying.
+        // A liar's custom protocol does the lying.
         AttackKind::Liar => Box::new(Honest),
         AttackKind::Equivocation => Box::new(equivocation::Equivocation::default()),
         AttackKind::StaleAnnouncer => Box::new(spam::StaleAnnouncer),

@@ -17,15 +17,16 @@ use std::sync::Arc;
 pub(super) struct SelfishMining {
     strategy: Vec<String>,
     pool: ColluderIds,
-    /// Connections with other members of the pool.
+    /// The connections with other members of the mining pool.
     members: SmallSet<ConnectionId>,
     /// The last block of the longest public branch, with its height.
     public: (BlockId, u64),
-    /// Height up to which the main chain of the wrapped node is published.
+    /// The height up to which the wrapped node's main chain is published. Blocks above it are
+    /// secret.
     published: u64,
     fork: Fork,
-    /// Announcements of public blocks that would make the wrapped node leave its shorter branch,
-    /// each with the last header.
+    /// Announcements of public blocks that are held back because they would make the wrapped node
+    /// leave its shorter branch, each with its last header and that header's id.
     held: Vec<(BlockId, Header, Input)>,
 }
 
@@ -50,14 +51,14 @@ impl SelfishMining {
         header.height > self.published && self.is_of_pool(context, &header.miner)
     }
 
-    /// Removes receivers outside the pool. Returns whether there are others.
+    /// Removes the receivers that are outside the mining pool. Returns whether any remain.
     fn keep_in_pool(&self, receivers: &mut Vec<ConnectionId>) -> bool {
         receivers.retain(|connection| self.members.contains(connection));
         !receivers.is_empty()
     }
 
-    /// The lengths of the wrapped node's branch and of the one that ends with `public`, since they
-    /// forked.
+    /// Returns the lengths of the wrapped node's branch and of the one that ends with `public`, in
+    /// blocks since they forked.
     fn lengths(&self, ledger: &Ledger, public: BlockId) -> Option<(u64, u64)> {
         let held = |id: &BlockId| {
             self.held.iter().find(|(held, ..)| held == id).map(|(_, header, _)| header)
@@ -75,7 +76,7 @@ impl SelfishMining {
         }
     }
 
-    /// Does what the strategy says after a new block.
+    /// Applies the selfish-mining strategy after a new block: override, match, adopt or wait.
     fn act(&mut self, context: &mut BehaviorContext<'_>) {
         let ledger = context.node.ledger();
         let Some((private, public)) =
@@ -123,12 +124,12 @@ impl SelfishMining {
         }
     }
 
-    /// Shows the wrapped node what was held.
+    /// Passes the held-back announcements of public blocks on to the wrapped node.
     fn release(&mut self, context: &mut BehaviorContext<'_>) {
         context.inputs.extend(self.held.drain(..).map(|(.., input)| input));
     }
 
-    /// The wrapped node has a new tip.
+    /// Updates the selfish miner's view of the race after the wrapped node has changed its tip.
     fn on_tip(&mut self, context: &mut BehaviorContext<'_>, id: BlockId, height: u64) {
         if context.node.ledger().header(&id).is_some_and(|header| self.is_secret(context, header)) {
             if self.fork == Fork::Relevant {
@@ -143,7 +144,7 @@ impl SelfishMining {
         self.release(context);
     }
 
-    /// Reports the last published block as the tip.
+    /// Rewrites a handshake so that it reports the last published block as the tip.
     fn hide_secret_blocks(&self, hello: &mut Hello, context: &BehaviorContext<'_>) {
         let ledger = context.node.ledger();
         let last =
@@ -154,7 +155,7 @@ impl SelfishMining {
     }
 }
 
-/// The last header in a message with blocks or headers.
+/// Returns the last header in a message that carries blocks or headers.
 fn last_header(message: &Message) -> Option<&Header> {
     match message {
         Message::NewBlock { block } | Message::Block { block } => Some(&block.header),
@@ -165,7 +166,8 @@ fn last_header(message: &Message) -> Option<&Header> {
 }
 
 impl Attack for SelfishMining {
-    /// Holds the announcement of a longer public branch if the pool continues on its own.
+    /// Holds back the announcement of a longer public branch if the pool continues on its own
+    /// branch.
     fn on_input(&mut self, context: &mut BehaviorContext<'_>, input: &Input) -> bool {
         let Input::Received { connection, message, bytes } = input else { return true };
         let is_answer = message.is_answer() || matches!(**message, Message::Block { .. });

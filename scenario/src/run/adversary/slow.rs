@@ -8,12 +8,13 @@ use rumormill_node::wire::{Message, encoded_len};
 use std::collections::VecDeque;
 use std::time::Duration;
 
-/// Handshake messages are never delayed: without them there is no connection.
+/// Returns whether a message is a part of the handshake. Those are never delayed, because without
+/// them there is no connection.
 fn is_handshake(message: &Message) -> bool {
     matches!(message, Message::Handshake { .. } | Message::HandshakeAck { .. })
 }
 
-/// Sends nothing after the handshake.
+/// An attack that sends nothing after the handshake.
 pub(super) struct Silent;
 
 impl Attack for Silent {
@@ -22,9 +23,10 @@ impl Attack for Silent {
     }
 }
 
-/// Delays all messages after the handshake.
+/// An attack that delays all messages after the handshake.
 pub(super) struct Slow {
-    /// `None` to send frames one byte at a time. Each message arrives when its last byte would.
+    /// The fixed delay of each message, or `None` for a slow loris, whose messages arrive when
+    /// their last byte would if sent one at a time.
     delay: Option<Duration>,
     /// Delayed messages of each connection, in the order in which they are sent.
     queues: SmallMap<ConnectionId, VecDeque<(Time, Output)>>,

@@ -9,7 +9,7 @@ use rumormill_node::wire::Message;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// Floods its peers with messages.
+/// An attack that floods its peers with messages.
 pub(super) struct Spam {
     /// Messages per second to each peer.
     rate: u32,
@@ -18,19 +18,20 @@ pub(super) struct Spam {
 }
 
 impl Spam {
-    /// Pings, requests, and announcements of transactions that do not exist.
+    /// Creates a spammer that sends a mix of pings, requests, and announcements of transactions
+    /// that do not exist, at `rate` messages per second.
     pub(super) const fn mixed(rate: u32) -> Self {
         Self { rate, bursts: 0, next_message: random_message }
     }
 
-    /// Pings alone, which cost the same reputation, but hardly load the machine that runs both
-    /// sides.
+    /// Creates a spammer that sends only pings, at `rate` per second. They cost the same reputation
+    /// as other spam, but hardly load the machine that runs both sides.
     pub(super) const fn pings(rate: u32) -> Self {
         Self { rate, bursts: 0, next_message: ping }
     }
 
-    /// The number of messages in the next burst. The remainder of the division comes in later
-    /// bursts.
+    /// Returns the number of messages in the next burst. The remainder of the division comes in
+    /// later bursts.
     fn next_burst_size(&mut self) -> u64 {
         let total = |bursts: u64| bursts * u64::from(self.rate) / u64::from(BURSTS_PER_SECOND);
         let size = total(self.bursts + 1) - total(self.bursts);
@@ -39,8 +40,8 @@ impl Spam {
     }
 }
 
-/// Only the first id is random, the others follow it: generating them would cost a simulation as
-/// much as processing them.
+/// Returns made-up transaction ids. Only the first is random, and the others count up from it:
+/// generating them would cost a simulation as much as processing them.
 fn unknown_ids(context: &mut BehaviorContext<'_>) -> Vec<TxId> {
     let mut bytes = context.random_bytes();
     let next = |_| {
@@ -76,11 +77,11 @@ impl Attack for Spam {
     }
 }
 
-/// Announces blocks and transactions but never delivers them.
+/// An attack that announces blocks and transactions but never delivers them.
 pub(super) struct StaleAnnouncer;
 
 impl Attack for StaleAnnouncer {
-    /// Ignores requests.
+    /// Drops requests for blocks and transactions, so that they are never answered.
     fn on_input(&mut self, _context: &mut BehaviorContext<'_>, input: &Input) -> bool {
         let Input::Received { message, .. } = input else { return true };
         !matches!(**message, Message::GetBlock { .. } | Message::GetData { .. })

@@ -15,28 +15,30 @@ use rumormill_node::proto::{
 use rumormill_node::wire::{GoodbyeReason, Message};
 use std::sync::Arc;
 
-/// How a node is to behave from now on; `None`: honestly. Either way, it gives up any double spend.
+/// The payload of an order that sets how a node misbehaves from now on, or with `None` makes it
+/// honest. Either way, it gives up any double spend.
 struct Conduct(Option<Misconduct>);
 
-/// The order that changes the conduct of a node with the [`wrapper`].
+/// Returns the order that makes a node with the [`wrapper`] misbehave in this way, or with `None`
+/// behave honestly again.
 pub(crate) fn order(misconduct: Option<Misconduct>) -> Order {
     Order::Wrapper(Box::new(Conduct(misconduct)))
 }
 
-/// When a misbehaving node dials a peer that has dropped it for its reputation.
+/// How soon a misbehaving node redials a peer that has dropped it for its low reputation.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Redial {
     AfterBackOff,
     AtOnce,
 }
 
-/// A node of a cluster that is honest until it gets an [`order`].
+/// Returns the wrapper for a cluster's node that is honest until it gets an [`order`] to misbehave.
 pub(crate) fn wrapper(keys: KeyPair, seed: u64) -> BehaviorWrapper {
     switchable(keys, seed, Redial::AfterBackOff)
 }
 
-/// A single node that is honest until it gets an [`order`], and then keeps coming back until it is
-/// banned.
+/// Returns the wrapper for a single node that is honest until it gets an [`order`] to misbehave,
+/// and then keeps reconnecting until it is banned.
 ///
 /// A ban takes several visits. Unlike those in a cluster, its peers may never dial it, and after
 /// the usual back-off it would earn reputation with its blocks almost as fast as it loses it.
@@ -54,7 +56,8 @@ fn switchable(keys: KeyPair, seed: u64, redial: Redial) -> BehaviorWrapper {
 }
 
 struct Switchable {
-    /// Most nodes never do, and their inputs then bypass the adversary.
+    /// Whether the node has ever been told to misbehave. Most never are, and their inputs then
+    /// bypass the adversary.
     has_misbehaved: bool,
     adversary: AdversarialNode<DoubleSpender>,
     misconduct: Option<Misconduct>,
@@ -77,8 +80,8 @@ impl Switchable {
         self.adversary.set_attack(now, attack(misconduct), out);
     }
 
-    /// The dial of a peer that has dropped the node, if an output reports that and the peer is
-    /// known to listen.
+    /// Returns the output that redials a peer, if `output` reports that the peer has dropped the
+    /// node for its reputation, and its listening address is known.
     fn redial_after(&self, output: &Output) -> Option<Output> {
         let Output::Event(Event::Disconnected { peer, reason, .. }) = output else { return None };
         if *reason != DisconnectReason::Goodbye(GoodbyeReason::Reputation) {

@@ -9,12 +9,12 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
-/// The part of the node that fails.
+/// The name of the component that a node reports as failing when its data directory is deleted.
 const PART: &str = "directory";
 const POLL: Duration = Duration::from_secs(1);
 
-/// Follows a file of a data directory. It is kept open, so a rename is no deletion, and a new file
-/// at its path hides none.
+/// Detects the deletion of a data directory by watching one of its files. The file is kept open, so
+/// a rename doesn't count as a deletion, and a new file at its path doesn't hide one.
 #[derive(Clone, Debug)]
 pub struct DeletionWatch {
     directory: PathBuf,
@@ -22,13 +22,14 @@ pub struct DeletionWatch {
 }
 
 impl DeletionWatch {
-    /// `None` if the file can't be opened.
+    /// Starts watching the file `file_name` in `directory`, or returns `None` if it can't be
+    /// opened.
     pub fn new(directory: &Path, file_name: &str) -> Option<Self> {
         let file = File::open(directory.join(file_name)).ok()?;
         Some(Self { directory: directory.to_owned(), file: Arc::new(file) })
     }
 
-    /// Whether the file is gone.
+    /// Returns whether the watched file has been deleted.
     pub fn is_deleted(&self) -> bool {
         match self.file.metadata() {
             #[cfg(unix)]
@@ -40,7 +41,8 @@ impl DeletionWatch {
         }
     }
 
-    /// Waits for the deletion, and makes it one of the node's problems.
+    /// Waits until the data directory is deleted, and then reports that to the node as one of its
+    /// problems.
     pub async fn report_to(self, node: NodeClient) {
         while !self.is_deleted() {
             tokio::time::sleep(POLL).await;

@@ -13,7 +13,8 @@ use std::time::{Duration, Instant};
 
 const BEAT: Duration = Duration::from_secs(1);
 
-/// Notices when this process sleeps or is frozen. Its thread ends after it is dropped.
+/// Detects when the machine sleeps or this process is frozen, with a thread that wakes every
+/// second. The thread ends after the heartbeat is dropped.
 #[derive(Debug)]
 pub struct Heartbeat(Arc<Mutex<Beats>>);
 
@@ -44,7 +45,8 @@ impl Heartbeat {
         Self(beats)
     }
 
-    /// The sleeps and freezes since the last call.
+    /// Returns the periods since the last call in which the machine slept or this process was
+    /// frozen.
     pub fn take_absences(&self) -> Vec<Incident> {
         let mut beats = lock(&self.0);
         // The caller may have woken up before the thread.

@@ -25,23 +25,26 @@ use std::time::{Duration, Instant};
 use tokio::runtime::Handle;
 use tokio::task::JoinSet;
 
-/// Makes the random seeds of a node's runs differ.
+/// An odd constant that the count of a node's starts is multiplied by, so that each start gets a
+/// different random seed.
 const RUN_SEED_FACTOR: u64 = 0xd1b5_4a32_d192_ed03;
-/// How often a locked data directory is tried.
+/// How long to wait before trying again to lock a data directory that is in use.
 const LOCK_RETRY: Duration = Duration::from_millis(20);
 
-/// Where a node keeps its data; outlives the node.
+/// A node's chain store and address book, which outlive the node so that it can restart from them.
 #[derive(Clone)]
 pub(super) struct Storage {
     pub store: SharedStore,
     pub addresses: AddressFile,
     pub disk: DiskSwitch,
-    /// `None` in memory.
+    /// The watch that notices if the node's data directory is deleted, or `None` if the data is in
+    /// memory.
     deletion: Option<DeletionWatch>,
 }
 
 impl Storage {
-    /// Errors name the store by its `path`.
+    /// Bundles a store and an address file behind a switch that simulates a full disk. Errors name
+    /// the store by its `path`.
     pub(super) fn new(store: Box<dyn Store>, addresses: AddressFile, path: PathBuf) -> Self {
         let disk = DiskSwitch::default();
         let store = SharedStore::new(store).with_disk(disk.clone(), path);
@@ -64,7 +67,8 @@ impl Storage {
     }
 }
 
-/// The process of a node outlives a killed launcher for a moment.
+/// Locks a data directory, and retries for a while if it is in use, because the process of a node
+/// outlives a killed launcher for a moment.
 fn lock_when_free(path: &Path) -> Result<DataDirectory, StoreError> {
     let deadline = Instant::now() + STOP;
     loop {
@@ -85,7 +89,7 @@ pub(super) struct LocalNode {
     /// The seed of the run, from which the ids of added nodes follow.
     seed: u64,
     disk: DiskSwitch,
-    /// They end with the node.
+    /// Background tasks that serve the node, and are aborted when it is dropped.
     _tasks: JoinSet<()>,
 }
 
@@ -146,7 +150,8 @@ impl LocalNode {
         Ok(node)
     }
 
-    /// [`RunningNode::originate`] within the runtime.
+    /// Has the node pay or publish, and waits briefly for the id. This is the async form of
+    /// [`RunningNode::originate`].
     pub(super) async fn await_id(&self, command: Command) -> Result<Option<Hash256>, String> {
         match tokio::time::timeout(ANSWER_TIMEOUT, self.handle.originate(command)).await {
             Ok(Err(RequestError::Rejected(reason))) => Err(reason.to_string()),
@@ -167,7 +172,7 @@ impl RunningNode for LocalNode {
                     .unwrap_or_else(|| node_keys(self.seed, to).node_id());
                 self.handle.set_link(peer, conditions);
             }
-            // The backend does that.
+            // The backend handles these itself.
             NodeAction::Start | NodeAction::Kill | NodeAction::Capture(_) => {}
             NodeAction::ReleaseCapture(peer) => {
                 if let Some(capture) = self.handle.capture() {
@@ -215,12 +220,12 @@ impl RunningNode for LocalNode {
     }
 }
 
-/// Sends queries to the nodes of this process, by index.
+/// A shared map from node index to the client through which that node of this process is queried.
 #[derive(Clone, Default)]
 pub struct NodeClients(Arc<Mutex<SmallMap<u32, NodeClient>>>);
 
 impl NodeClients {
-    /// Adds a node that has started, in place of the one before.
+    /// Stores the client of a node that has started, replacing that of its previous start.
     pub fn insert(&self, node: u32, client: NodeClient) {
         lock(&self.0).insert(node, client);
     }
@@ -233,16 +238,17 @@ impl NodeClients {
         lock(&self.0).iter().map(|(node, client)| (*node, client.clone())).collect()
     }
 
-    /// Whether no node has ever started.
+    /// Returns whether no node has ever started.
     pub fn is_empty(&self) -> bool {
         lock(&self.0).is_empty()
     }
 }
 
-/// The data of all nodes, by index. Nodes are added while the launcher has it.
+/// The in-memory storage of all nodes, by index. It is shared, because nodes are added while the
+/// launcher holds it.
 pub(super) type AllStorage = Rc<RefCell<Vec<Storage>>>;
 
-/// Creates the data of a node in memory.
+/// Creates in-memory storage for a node.
 pub(super) fn storage(factory: &NodeFactory, node: u32) -> Storage {
     Storage::new(
         Box::new(factory.store(node)),
@@ -251,7 +257,7 @@ pub(super) fn storage(factory: &NodeFactory, node: u32) -> Storage {
     )
 }
 
-/// Finds the data of a node, or says why it can't be opened.
+/// A function that returns the storage of a node, or says why it can't be opened.
 pub(super) type StorageSource = Box<dyn Fn(&NodeFactory, u32) -> Result<Storage, String>>;
 
 pub(super) fn in_memory(all: AllStorage) -> StorageSource {
@@ -260,8 +266,8 @@ pub(super) fn in_memory(all: AllStorage) -> StorageSource {
     })
 }
 
-/// Gives each node a directory within this one. It stays open while the node is down, because a
-/// killed node may not have let go yet.
+/// Returns a storage source that gives each node a directory within `directory`. The storage stays
+/// open while the node is down, because a killed node may not have let go of it yet.
 pub(super) fn on_disk(directory: PathBuf) -> StorageSource {
     let opened = RefCell::new(SmallMap::new());
     Box::new(move |factory, node| {
@@ -279,7 +285,7 @@ pub(super) fn node_directory(cluster: &Path, node: u32) -> PathBuf {
     cluster.join(format!("n{node}"))
 }
 
-/// Starts nodes in this process.
+/// Returns a launcher that starts nodes in this process.
 pub(super) fn launcher(
     source: StorageSource,
     clients: NodeClients,

@@ -39,8 +39,8 @@ use std::ops::{Deref, DerefMut};
 use std::time::Duration;
 use web_time::SystemTime;
 
-/// The time of runs in real time, as in the events of their nodes. It never goes back, unlike the
-/// system clock.
+/// Returns the current time for runs in real time, by the clock that their nodes' events use. It
+/// never goes back, unlike the system clock.
 pub fn system_time() -> Time {
     #[cfg(feature = "tcp")]
     return rumormill_node::net::node_time();
@@ -48,39 +48,40 @@ pub fn system_time() -> Time {
     clock_time()
 }
 
-/// How far [`system_time`] is ahead of the system clock, because that was set back.
+/// Returns how far [`system_time`] is ahead of the system clock, because that was set back.
 pub fn clock_lead() -> Duration {
     system_time().since(clock_time())
 }
 
-/// The system clock, for the times of blocks.
+/// Returns the time by the system clock, which the timestamps of blocks use.
 pub(crate) fn clock_time() -> Time {
     let since_epoch = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
     Time(u64::try_from(since_epoch.as_micros()).unwrap_or(u64::MAX))
 }
 
-/// What the fault scheduler has a backend do. Nodes are named by index.
+/// An operation that the fault scheduler asks a backend to perform on the nodes, which are
+/// identified by index.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Action {
     Control(u32, NodeAction),
-    /// A transfer of the generated traffic.
+    /// Makes a payment of the preset's generated traffic.
     Transfer(Payment),
-    /// A single payment, which its node keeps.
+    /// Makes a single payment, which its node keeps track of, unlike those of generated traffic.
     Pay(Payment),
-    /// The first node dials the second one, now and whenever it has to.
+    /// Has the first node dial the second, now and whenever it has to reconnect.
     Connect(u32, u32),
-    /// The first node closes its connections with the second one.
+    /// Has the first node close its connections with the second.
     Disconnect(u32, u32),
-    /// A node begins an attempt to spend coins twice.
+    /// Has a node begin a double-spend attempt.
     DoubleSpend(u32, DoubleSpend),
-    /// The run gets another node, with the next index. It does not run yet.
+    /// Adds another node to the run, with the next index, without starting it.
     AddNode,
-    /// A node that has stopped is no longer a part of the run.
+    /// Marks a node that has stopped as no longer a part of the run.
     Removed(u32),
 }
 
 impl Action {
-    /// Whether nodes may reach other ones afterwards than before.
+    /// Returns whether the action may change which nodes can reach each other.
     pub(super) fn changes_network(&self) -> bool {
         !matches!(
             self,
@@ -110,45 +111,47 @@ pub enum NodeAction {
     Pause(bool),
     /// Makes the node's store fail every commit, or work again.
     DiskFull(bool),
-    /// [`Command::Shutdown`] resumes a paused node first.
+    /// Sends the node a command. [`Command::Shutdown`] resumes a paused node first.
     Command(Command),
     /// Has the node capture its messages from its next start on.
     Capture(Scope),
-    /// Stops capturing a peer that nobody looks at any more.
+    /// Stops capturing the messages of a peer that nobody looks at any more.
     ReleaseCapture(NodeId),
 }
 
-/// What a node is told besides a [`NodeAction`], in a form that can be sent to its process.
+/// An instruction for a node that isn't a [`NodeAction`], in a form that can be sent to its
+/// process.
 #[derive(Clone, Copy, Debug, PartialEq, serde::Serialize, serde::Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(super) enum NodeOrder {
-    /// See [`Backend::set_misconduct`].
+    /// Makes the node misbehave, or with `None` behave again. See [`Backend::set_misconduct`].
     Conduct(Option<Misconduct>),
-    /// See [`Backend::pardon`].
+    /// Has the node forget a peer's penalties. See [`Backend::pardon`].
     Pardon(NodeId),
 }
 
-/// Runs a cluster's nodes. Operations on a node that does not exist are ignored.
+/// Runs a cluster's nodes, in simulation or on sockets. Operations on a node that does not exist
+/// are ignored.
 pub trait Backend {
     fn kind(&self) -> EngineKind;
 
     /// Sets where the nodes' events go. Call it before any node starts.
     fn set_events(&mut self, events: EventSink);
 
-    /// Sets what decides on the threads of the nodes which events are reported. Without it, and in
-    /// real time, all are.
+    /// Sets a filter that decides, on the nodes' threads, which events are reported. Without one,
+    /// and in real time, all are.
     fn set_event_filter(&mut self, _filter: EventFilter) {}
 
-    /// When the run began, by the clock of its events.
+    /// Returns when the run began, by the clock of its events.
     fn start_time(&self) -> Time;
 
-    /// The time from which the genesis block of a run on sockets follows, in Unix milliseconds; see
-    /// [`NodeFactory::new`](super::NodeFactory::new).
+    /// Returns the time from which the genesis block of a run on sockets is derived, in Unix
+    /// milliseconds; see [`NodeFactory::new`](super::NodeFactory::new).
     fn start_ms(&self) -> Option<u64> {
         None
     }
 
-    /// How long the run has lasted; virtual time in a simulation.
+    /// Returns how long the run has lasted, which in a simulation is virtual time.
     fn elapsed(&self) -> Duration;
 
     /// Simulates up to `until`. Calls `_proceed` every few milliseconds, while other threads
@@ -159,7 +162,7 @@ pub trait Backend {
         self.elapsed() >= until
     }
 
-    /// When the next simulated event is due.
+    /// Returns the run time at which the next simulated event is due, if there is one.
     fn next(&self) -> Option<Duration> {
         None
     }
@@ -169,7 +172,8 @@ pub trait Backend {
         false
     }
 
-    /// Changes a node. Everything except commands also applies to a node that is not running.
+    /// Starts, ends or changes a node. Everything except commands also applies to a node that is
+    /// not running.
     ///
     /// # Errors
     /// Why the node could not start.
@@ -191,8 +195,8 @@ pub trait Backend {
         Err("the nodes of this run cannot be made to misbehave".to_owned())
     }
 
-    /// Has a node start with so many hashes per second instead of the preset's. In real time, a
-    /// [`Command::Mine`] after the start can come too late to prevent a block. In virtual time,
+    /// Has a node start with `_rate` hashes per second instead of the preset's rate. In real time,
+    /// a [`Command::Mine`] after the start can come too late to prevent a block. In virtual time,
     /// that command is enough.
     #[doc(hidden)]
     fn set_starting_hash_rate(&mut self, _node: u32, _rate: u64) {}
@@ -215,46 +219,48 @@ pub trait Backend {
         Ok(None)
     }
 
-    /// Has a node report counters. In a simulation, their events follow at once.
+    /// Has a node report these counters as events. In a simulation, the events follow at once.
     fn read(&mut self, node: u32, counters: Counters) {
         // Only a start can fail.
         let _ = self.control(node, NodeAction::Command(Command::Read(counters)));
     }
 
-    /// Reads a node's capture. `None` if the node is not running, or captures nothing.
+    /// Returns the captured messages of a node that match a query, or `None` if the node is not
+    /// running or captures nothing.
     fn captured(&mut self, _node: u32, _query: Query) -> Option<Vec<Entry>> {
         None
     }
 
-    /// A node's id, whether it runs or not.
+    /// Returns a node's id, whether it runs or not.
     fn id(&self, node: u32) -> Option<NodeId>;
 
-    /// Where a node listens, or listened last.
+    /// Returns the address on which a node listens, or listened last.
     fn address(&self, node: u32) -> Option<SocketAddr>;
 
-    /// The times since the last call in which the machine slept or this process was frozen. Virtual
-    /// time has none.
+    /// Returns the periods since the last call in which the machine slept or this process was
+    /// frozen. Virtual time has none.
     fn take_absences(&mut self) -> Vec<Incident> {
         Vec::new()
     }
 
-    /// Nodes that ended unexpectedly since the last call, with the reason. After [`Backend::stop`],
-    /// those that couldn't save everything.
+    /// Returns the nodes that ended unexpectedly since the last call, each with the reason. After
+    /// [`Backend::stop`], it returns those that couldn't save everything.
     fn take_failed(&mut self) -> Vec<(u32, String)> {
         Vec::new()
     }
 
-    /// Resident memory of other processes that run nodes, in bytes.
+    /// Returns the resident memory of the other processes that run nodes, in bytes.
     fn memory(&self) -> u64 {
         0
     }
 
-    /// The hash of the whole history, if the backend is deterministic.
+    /// Returns the hash of everything that has happened in the run, if the backend is
+    /// deterministic.
     fn trace_hash(&self) -> Option<Hash256> {
         None
     }
 
-    /// The stored chains of all nodes, by index; empty if they are not in this process.
+    /// Returns the chain stores of all nodes, by index, or none if they are not in this process.
     fn stores(&self) -> &[SharedStore] {
         &[]
     }
@@ -262,7 +268,7 @@ pub trait Backend {
     /// Answers the requests of [`Backend::clients`], if the nodes do not run by themselves.
     fn serve_clients(&mut self) {}
 
-    /// Access to the nodes of this process.
+    /// Returns the clients through which the nodes of this process can be queried.
     #[cfg(feature = "tcp")]
     fn clients(&self) -> NodeClients {
         NodeClients::default()
@@ -274,7 +280,7 @@ pub trait Backend {
     /// Performs one action of the fault scheduler.
     ///
     /// # Errors
-    /// Those of [`Backend::control`].
+    /// Why a node could not start.
     fn apply(&mut self, action: &Action) -> Result<(), String> {
         let (node, command) = match *action {
             Action::Control(node, ref control) => return self.control(node, control.clone()),
@@ -302,7 +308,8 @@ pub trait Backend {
     }
 }
 
-/// The backend of a runner. The caller keeps it if its nodes outlive the run.
+/// A runner's backend, either owned or borrowed. The caller keeps ownership if the nodes outlive
+/// the run.
 pub(super) enum BackendHandle<'a> {
     Borrowed(&'a mut dyn Backend),
     Owned(Box<dyn Backend>),

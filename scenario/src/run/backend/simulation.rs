@@ -17,12 +17,13 @@ use rumormill_node::store::SharedStore;
 use std::net::SocketAddr;
 use std::time::Duration;
 
-/// Nodes in virtual time: the same seed gives the same history.
+/// The backend that runs nodes in virtual time, where the same seed gives the same history.
 pub struct SimulationBackend {
     simulation: Simulation,
     factory: NodeFactory,
     stores: Vec<SharedStore>,
-    /// The last order for each node, which it gets again when it restarts.
+    /// The misbehavior that each node was last ordered to show, which it is ordered again when it
+    /// restarts.
     misconduct: SmallMap<u32, Option<Misconduct>>,
     start: Time,
     #[cfg(feature = "tcp")]
@@ -32,7 +33,7 @@ pub struct SimulationBackend {
 }
 
 impl SimulationBackend {
-    /// Creates the nodes; none of them is running yet.
+    /// Creates a simulation with all nodes of the preset, none of which is running yet.
     pub fn new(factory: &NodeFactory) -> Self {
         let mut simulation = Simulation::new(factory.spec.clone(), factory.preset.seed);
         if factory.preset.nodes.count > MAX_MESHED {
@@ -64,7 +65,7 @@ impl SimulationBackend {
         backend
     }
 
-    /// Sets the number of threads, which does not change the results.
+    /// Sets the number of threads that the simulation uses, which does not change the results.
     pub fn set_threads(&mut self, count: usize) {
         self.simulation.set_threads(count);
     }

@@ -24,42 +24,46 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::runtime::Handle;
 
-/// Why a node that hasn't completed its shutdown may have lost something.
+/// The error message for a node that didn't complete its shutdown in time.
 pub(super) const UNFINISHED: &str =
     "it didn't finish shutting down, so its last blocks may not be stored";
 
-/// How long the run waits for the id of a payment or message. A node that takes longer still sends
-/// it.
+/// How long the run waits for a node to return the id of a payment or message. A node that takes
+/// longer still sends the payment or message.
 pub(super) const ANSWER_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// How to start a node this time.
+/// The settings for one start of a node on sockets, which carry its state over from earlier starts.
 #[derive(Clone, Debug, Default, PartialEq, serde::Serialize, serde::Deserialize)]
 pub struct NodeStart {
     pub node: u32,
-    /// How often the node has been started, this time included: each time it gets another random
-    /// seed.
+    /// How many times the node has been started, including this time. Each start gets another
+    /// random seed.
     pub run: u64,
-    /// Where the node listened first, so that it listens there again; `None`: on any free port.
+    /// The address on which the node listened before, so that it listens there again. With `None`,
+    /// it takes any free port.
     pub address: Option<SocketAddr>,
-    /// Neighbors that were listening when this node first started.
+    /// The addresses to dial at the start: those of the neighbors that were listening when this
+    /// node first started.
     pub bootstrap: Vec<SocketAddr>,
     /// Link conditions for what the node sends, by receiver.
     pub links: BTreeMap<u32, LinkConditions>,
     pub disk_full: bool,
     pub capture: Option<Scope>,
-    /// See [`SocketBackend::set_realm`].
+    /// The realm that keeps the node apart from other runs with the same chain. See
+    /// [`SocketBackend::set_realm`].
     #[serde(default)]
     pub realm: Option<String>,
-    /// See [`SocketBackend::open_realm`].
+    /// Whether the node also accepts outside peers that have no realm. See
+    /// [`SocketBackend::open_realm`].
     #[serde(default)]
     pub is_realm_open: bool,
-    /// Hashes per second, if they differ from the preset's. With 0, it doesn't mine.
+    /// The node's hashes per second, if they differ from the preset's. With 0, it doesn't mine.
     #[serde(default)]
     pub hash_rate: Option<u64>,
 }
 
-/// Starts a node. Returns it and the address on which it listens, or the reason why it cannot
-/// start.
+/// A function that starts a node, and returns it with its listening address, or the reason why it
+/// cannot start.
 pub(super) type Launcher = Box<
     dyn Fn(
         &NodeFactory,
@@ -72,15 +76,16 @@ pub(super) type Launcher = Box<
 pub(super) trait RunningNode {
     fn control(&self, control: NodeAction);
     fn order(&self, order: NodeOrder);
-    /// Waits for up to [`ANSWER_TIMEOUT`]; see [`Backend::originate`].
+    /// Has the node pay or publish, and waits up to [`ANSWER_TIMEOUT`] for the id. See
+    /// [`Backend::originate`].
     fn originate(&self, command: Command) -> Result<Option<Hash256>, String>;
-    /// `None` if the node captures nothing.
+    /// Returns the node's captured messages that match the query, or `None` if it captures nothing.
     fn captured(&self, query: Query) -> Option<Vec<Entry>>;
-    /// How the node's process ended, if it has.
+    /// Returns how the node's process ended, if it has.
     fn exit_reason(&mut self) -> Option<String> {
         None
     }
-    /// The id of the node's own process, if it has one.
+    /// Returns the id of the node's own process, if it has one.
     fn process_id(&self) -> Option<u32> {
         None
     }
@@ -95,18 +100,19 @@ struct Slot {
     running: Option<Box<dyn RunningNode>>,
     start: NodeStart,
     misconduct: Option<Misconduct>,
-    /// The node is shutting down, so its end is expected.
+    /// Whether the node is shutting down, so that its end is expected and not a failure.
     shutting_down: bool,
 }
 
-/// Where nodes listen when they first start.
+/// How the listening ports of nodes are chosen when they first start.
 enum Ports {
     From(u16),
     Preferred(Vec<Option<u16>>),
 }
 
 impl Ports {
-    /// `None`: on any free port.
+    /// Returns the loopback address on which a node should first listen, or `None` for any free
+    /// port.
     fn address(&self, node: u32) -> Option<SocketAddr> {
         let port = match self {
             Self::From(first) => first.checked_add(node.try_into().ok()?)?,
@@ -116,7 +122,7 @@ impl Ports {
     }
 }
 
-/// Nodes on loopback ports, in real time.
+/// The backend that runs nodes on loopback ports, in real time.
 ///
 /// Do not use it inside the runtime: it blocks. Dropping it ends all nodes and removes their
 /// temporary data.
@@ -128,7 +134,7 @@ pub struct SocketBackend {
     realm: Option<String>,
     is_realm_open: bool,
     factory: NodeFactory,
-    /// Of nodes that keep their data in memory.
+    /// The storage of all nodes, if they keep their data in memory.
     storage: Option<AllStorage>,
     stores: Vec<SharedStore>,
     clients: NodeClients,
@@ -141,7 +147,8 @@ pub struct SocketBackend {
 }
 
 impl SocketBackend {
-    /// Creates nodes in this process; none of them is running yet.
+    /// Creates a backend whose nodes run in this process, with their data in memory. None of them
+    /// is running yet.
     pub fn in_process(
         preset: &Preset,
         protocols: ProtocolFactories,
@@ -160,8 +167,8 @@ impl SocketBackend {
         Self { clients, ..backend }
     }
 
-    /// The same with data that stays in `directory`. `start_ms` is when its first run began; see
-    /// [`Backend::start_ms`].
+    /// Creates a backend whose nodes run in this process, with data that stays in `directory` after
+    /// the run. `start_ms` is when the first run there began; see [`Backend::start_ms`].
     pub fn in_process_at(
         directory: PathBuf,
         start_ms: u64,
@@ -185,7 +192,8 @@ impl SocketBackend {
         Self::new(preset, start_ms, None, processes::launcher(preset, start_ms, program, directory))
     }
 
-    /// The same with data that stays in `directory`, as in [`SocketBackend::in_process_at`].
+    /// Creates a backend whose nodes run as processes of `program`, with data that stays in
+    /// `directory` after the run, as in [`SocketBackend::in_process_at`].
     pub fn processes_at(
         directory: PathBuf,
         start_ms: u64,
@@ -200,7 +208,8 @@ impl SocketBackend {
         self.ports = Ports::From(port);
     }
 
-    /// Has each node listen on the port with its index, or else on any free one.
+    /// Has each node listen on the port at its index in `ports` if that is free, and otherwise on
+    /// any free port.
     pub fn prefer_ports(&mut self, ports: Vec<Option<u16>>) {
         self.ports = Ports::Preferred(ports);
     }
@@ -211,7 +220,8 @@ impl SocketBackend {
         self.realm = realm;
     }
 
-    /// Lets in nodes without a realm, unless they have one of the cluster's own keys.
+    /// Lets the cluster accept peers without a realm, unless they have one of the cluster's own
+    /// keys.
     pub fn open_realm(&mut self) {
         self.is_realm_open = true;
     }
@@ -239,7 +249,8 @@ impl SocketBackend {
             unsaved: Vec::new(),
         };
         (0..preset.nodes.count).for_each(|_| backend.add_node());
-        // That may have mined the chain that the nodes start with, so the run starts only now.
+        // Adding the nodes may have mined the chain that they start with, so the run starts only
+        // now.
         Self { start: system_time(), ..backend }
     }
 
@@ -247,8 +258,8 @@ impl SocketBackend {
         self.nodes.get(node as usize)?.running.as_deref()
     }
 
-    /// A node's port is known only once it listens: of two linked nodes, the one that starts later
-    /// for the first time dials.
+    /// Starts or restarts a node. A node's port is known only once it listens, so of two linked
+    /// nodes, the one that first starts later dials.
     fn launch(&mut self, node: u32) -> Result<(), String> {
         let neighbors =
             self.factory.neighbors(node).iter().filter_map(|peer| self.address(*peer)).collect();

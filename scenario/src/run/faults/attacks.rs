@@ -8,13 +8,16 @@ use crate::run::backend::{Action, NodeOrder};
 use crate::state::model::{Answer, Began, Misconduct, Receipt, Refusal};
 use std::time::Duration;
 
-/// The longest that an attacker keeps its borrowed hash power, unless its chain is slow: see
+/// The longest that a double spender keeps its borrowed hash power, unless its chain is slow: see
 /// [`RACE_BLOCKS`].
 const RACE_TIME: Duration = Duration::from_secs(180);
-/// Block times that a race gets beyond the confirmations that the victim waits for.
+/// The least time that a double spend is given, in block times beyond the confirmations that the
+/// victim waits for.
 const RACE_BLOCKS: u32 = 30;
 
 impl FaultScheduler {
+    /// Checks that a node is honest, running and not paused, so that it can be made to attack.
+    ///
     /// # Errors
     /// A message for the user, unless the node is honest and can take an order.
     fn check_honest(&self, node: u32) -> Result<(), String> {
@@ -40,8 +43,10 @@ impl FaultScheduler {
         Ok(())
     }
 
+    /// Checks that a node can be made to misbehave in this way for `duration`.
+    ///
     /// # Errors
-    /// Why a node can't misbehave in this way.
+    /// Why the node can't.
     pub(in crate::run) fn check_misconduct(
         &self,
         node: u32,
@@ -80,12 +85,14 @@ impl FaultScheduler {
         Ok(receipt)
     }
 
-    /// Tells a node how to behave with the entries in force. It gives up any double spend.
+    /// Queues an order that makes a node misbehave or behave, as the entries in force require. The
+    /// node gives up any double spend.
     pub(super) fn update_conduct(&mut self, node: u32) {
         self.orders.push((node, NodeOrder::Conduct(self.in_force.misconduct(node))));
     }
 
-    /// With a `share` of the hash power to borrow, the attack is a fault that has a time limit.
+    /// Begins a double spend at the user's request. If the attacker borrows a `share` of the hash
+    /// power, the attack is a numbered fault with a time limit.
     pub(super) fn double_spend(
         &mut self,
         at: Duration,
@@ -128,7 +135,7 @@ impl FaultScheduler {
         Ok(Receipt { text: format!("fault #{fault}: {}{power}", receipt.text), began })
     }
 
-    /// Whether a node can attack once it has borrowed hash power.
+    /// Checks that a node will be able to attempt a double spend once it has borrowed hash power.
     fn check_attacker(&self, attacker: u32, attempt: DoubleSpend) -> Result<(), String> {
         self.check_honest(attacker)?;
         if !self.rules.has_proof_of_work {

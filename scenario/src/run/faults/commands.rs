@@ -9,7 +9,7 @@ use crate::state::model::{Answer, Began, FaultRequest, Receipt, Refusal};
 use crate::values::{LinkChange, Selection};
 use std::time::Duration;
 
-/// The longest that a newcomer's links stay slow.
+/// The longest that the links of a newly added node stay throttled.
 const SLOW_START: Duration = Duration::from_secs(60);
 
 impl FaultScheduler {
@@ -45,7 +45,7 @@ impl FaultScheduler {
         Ok(receipt.text)
     }
 
-    /// Begins one of the faults that a preset can have.
+    /// Checks and begins a fault at the user's request, of one of the kinds that a preset can have.
     pub(super) fn begin(
         &mut self,
         at: Duration,
@@ -66,7 +66,7 @@ impl FaultScheduler {
         Ok(self.begin_manual(at, TimedFault { kind, duration }))
     }
 
-    /// Puts a lasting change of the user's in force.
+    /// Puts a lasting change of the user's in force, so that it can be undone.
     pub(super) fn add_change(&mut self, at: Duration, effect: Effect, text: String) {
         let oldest = self.in_force.add_change(at, effect, text);
         self.make_permanent(oldest);
@@ -80,7 +80,7 @@ impl FaultScheduler {
         }
     }
 
-    /// Keeps the effect of a change that has left the list to make room.
+    /// Makes a change permanent that was evicted from the undo list to make room.
     fn make_permanent(&mut self, change: Option<Entry>) {
         match change.map(|change| change.effect) {
             Some(Effect::Mining(settings)) => {
@@ -94,8 +94,8 @@ impl FaultScheduler {
         }
     }
 
-    /// With a `bandwidth`, each of the others can send the node only so many bytes a second until
-    /// it has caught up.
+    /// Adds a node that is linked with the nodes `to`. With a `bandwidth`, each other node can send
+    /// it only that many bytes per second until it has caught up.
     fn add_node(
         &mut self,
         at: Duration,

@@ -40,7 +40,8 @@ impl EditRules {
 }
 
 impl FaultScheduler {
-    /// Checks that an edit can be applied to the network as it is. Other faults pass.
+    /// Checks that an edit, such as adding a node or removing a link, can be applied to the network
+    /// as it is. Other faults pass.
     ///
     /// # Errors
     /// A message for the user if the edit would have no effect.
@@ -142,8 +143,9 @@ impl FaultScheduler {
         self.manual.push(TimelineEntry { at, fault: TimedFault { kind, duration: None } });
     }
 
-    /// Applies an edit, and returns its effect for the receipt. `is_users` says whether the user
-    /// asked for the edit, rather than the preset; only then can it be undone.
+    /// Applies a one-time edit, such as adding a node or removing a link, and returns its effect
+    /// for the receipt. `is_users` says whether the user asked for it, rather than the preset; only
+    /// then can it be undone.
     pub(super) fn edit(&mut self, at: Duration, fault: &Fault, is_users: bool) -> Began {
         let began = self.apply_edit(at, fault, is_users);
 
@@ -170,7 +172,8 @@ impl FaultScheduler {
         began
     }
 
-    /// Applies the part of an edit that depends on its kind, which is everything but its new links.
+    /// Applies the part of a one-time edit that depends on its kind, which is everything but making
+    /// its new links.
     fn apply_edit(&mut self, at: Duration, fault: &Fault, is_users: bool) -> Began {
         match *fault {
             Fault::Add { node, .. } => {
@@ -234,8 +237,8 @@ impl FaultScheduler {
         self.release(at, &node.into());
     }
 
-    /// Ends the entries that removed nodes leave nothing to undo of: their addition, their slow
-    /// start and their bans.
+    /// Drops the undoable entries that are moot once these nodes are removed: their addition, their
+    /// throttled links and their bans.
     fn settle_removal(&mut self, at: Duration, removed: &Selection) {
         // Undoing the addition of the only node that is left would leave the run without any.
         let is_last = self.should_run.len() == 1;

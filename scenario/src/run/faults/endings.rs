@@ -11,10 +11,10 @@ use rumormill_node::proto::{Command, Event, NodeEvent, SyncPhase};
 use std::time::Duration;
 
 impl FaultScheduler {
-    /// Ends the pause of a node. Returns a description of what was done.
+    /// Ends a pause of a node that the user has injected. Returns a description of what was done.
     ///
     /// # Errors
-    /// A message for the user if the node is not paused, or by the scenario.
+    /// A message for the user if the node is not paused, or is paused by the scenario.
     pub fn resume(&mut self, elapsed: Duration, node: u32) -> Result<String, String> {
         self.undo_in_words(elapsed, UndoTarget::Pause(node))
     }
@@ -38,7 +38,7 @@ impl FaultScheduler {
         Ok(receipt.text)
     }
 
-    /// Ends something early, because the user has asked for it.
+    /// Undoes a fault or change at the user's request.
     pub(super) fn take_back(&mut self, at: Duration, target: UndoTarget) -> Answer {
         let ended = self.in_force.undo(target, &self.names)?;
         self.end(at, &ended);
@@ -67,8 +67,9 @@ impl FaultScheduler {
         Ok(receipt)
     }
 
-    /// Notes what the entries in force wait for. `at` is the event's time in the run, and `index`
-    /// finds a node of the run by its id.
+    /// Checks a node's event against what the entries in force wait for, such as the end of a
+    /// double spend or of a sync. `at` is the event's time in the run, and `index` finds a node of
+    /// the run by its id.
     pub(in crate::run) fn observe(
         &mut self,
         at: Duration,
@@ -99,7 +100,8 @@ impl FaultScheduler {
         }
     }
 
-    /// A node loses its secret branch and its waiting orders when it ends.
+    /// Records that a node has gone down, which ends its double spend and loses any pardons that it
+    /// has yet to grant.
     pub(in crate::run) fn on_node_down(&mut self, node: u32) {
         self.pardons.reopen(node);
         if let Some(race) = self.in_force.double_spend(node) {
@@ -107,7 +109,8 @@ impl FaultScheduler {
         }
     }
 
-    /// Acts on what has been observed. Returns whether that has left the caller something to take.
+    /// Ends the entries whose awaited event has been observed, and advances the pardons. Returns
+    /// whether any actions, orders or announcements are queued for the caller.
     pub(in crate::run) fn follow_up(&mut self, at: Duration) -> bool {
         let reached = self.in_force.remove(&mut |entry| entry.ending == Ending::Reached);
         self.finish(at, &reached);
@@ -115,7 +118,8 @@ impl FaultScheduler {
         !self.actions.is_empty() || !self.orders.is_empty() || !self.news.is_empty()
     }
 
-    /// Winds up entries that are over by themselves, and logs the faults among them.
+    /// Reverts the effects of entries that have ended without an undo, and logs the faults among
+    /// them.
     pub(super) fn finish(&mut self, at: Duration, ended: &[Entry]) {
         self.end(at, ended);
         for entry in ended {
@@ -129,7 +133,8 @@ impl FaultScheduler {
         }
     }
 
-    /// Brings the nodes into line with the list, which no longer has these entries.
+    /// Reverts the effects of entries that have been removed from the list, and announces their
+    /// end.
     fn end(&mut self, at: Duration, ended: &[Entry]) {
         for entry in ended {
             self.record_end(at, entry);
@@ -145,14 +150,15 @@ impl FaultScheduler {
         }
     }
 
-    /// Gives a fault of the user's the duration that it has had, for a saved preset.
+    /// Records the duration that a fault of the user's actually had, now that it has ended, for a
+    /// saved preset.
     pub(super) fn shorten_manual(&mut self, at: Duration, entry: &Entry) {
         if let Some(index) = entry.manual_index {
             self.manual[index].fault.duration = Some(at.saturating_sub(entry.since));
         }
     }
 
-    /// Updates what has depended on an entry that is no longer in force.
+    /// Reverts the effect of one entry that is no longer in force.
     fn lift(&mut self, at: Duration, entry: &Entry) {
         match entry.effect {
             // Nodes that joined for a limited time leave.
@@ -197,7 +203,8 @@ impl FaultScheduler {
     }
 }
 
-/// What follows from the end of an entry, to be appended to its text.
+/// Returns a remark on what follows from the end of an entry, to be appended to its text, or an
+/// empty string.
 const fn aftermath(entry: &Entry) -> &'static str {
     match entry.effect {
         Effect::Misconduct { .. } => "; any bans for that are lifted",

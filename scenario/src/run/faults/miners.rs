@@ -37,13 +37,13 @@ enum Loans {
     Ignored,
 }
 
-/// All rates are in hashes per second.
+/// The planned, changed and applied hash rates of all nodes, in hashes per second.
 pub(super) struct Miners {
-    /// By index. A node starts with this rate.
+    /// The hash rate with which each node starts, by index.
     planned: Vec<u64>,
-    /// Where that has changed for good.
+    /// The mining settings of the nodes for which they have permanently changed from the plan.
     settled: SmallMap<u32, Miner>,
-    /// What each node was last told, and is told again when it restarts.
+    /// The hash rate that each node was last told to use, and is told again when it restarts.
     pub applied: SmallMap<u32, u64>,
 }
 
@@ -56,7 +56,8 @@ impl Miners {
         self.planned.get(node as usize).copied().unwrap_or(0)
     }
 
-    /// The rate of all planned miners together, for which the first difficulty is chosen.
+    /// Returns the hash rate of all planned miners together, for which the first difficulty is
+    /// chosen.
     pub(super) fn planned_total(&self) -> u64 {
         match self.planned.iter().sum() {
             0 => Mining::DEFAULT_TRIES,
@@ -73,29 +74,29 @@ impl Miners {
         self.applied.get(&node).copied().unwrap_or(self.planned_rate(node))
     }
 
-    /// The rate that a node should have now.
+    /// Returns the hash rate that a node should have with the entries in force.
     pub(super) fn rate(&self, node: u32, in_force: &InForce) -> u64 {
         self.derive(node, in_force, Loans::Counted).rate()
     }
 
-    /// The rate that it would have if it were switched on.
+    /// Returns the hash rate that a node would have if its mining were switched on.
     pub(super) fn rate_when_on(&self, node: u32, in_force: &InForce) -> u64 {
         self.derive(node, in_force, Loans::Counted).with(MinerSetting::Switch(true)).rate()
     }
 
-    /// The rate that a later run should give it, which includes no loan; `None` if that is the
-    /// planned one.
+    /// Returns the hash rate that a resumed run should give a node, which excludes borrowed hash
+    /// power, or `None` if that is the planned one.
     pub(super) fn lasting_rate(&self, node: u32, in_force: &InForce) -> Option<u64> {
         let rate = self.derive(node, in_force, Loans::Ignored).rate();
         (self.settled.contains_key(&node) || rate != self.planned_rate(node)).then_some(rate)
     }
 
-    /// Makes a setting permanent. The entries in force still apply on top of it.
+    /// Makes a node's mining setting permanent. The entries in force still apply on top of it.
     pub(super) fn settle(&mut self, node: u32, setting: MinerSetting) {
         self.settled.insert(node, self.settled(node).with(setting));
     }
 
-    /// Overrides a node's planned rate before it starts.
+    /// Overrides a node's planned hash rate before it starts.
     pub(super) fn start_with(&mut self, node: u32, rate: u64) {
         self.settle(node, MinerSetting::Rate(rate));
         self.applied.insert(node, rate);

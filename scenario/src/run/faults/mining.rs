@@ -21,7 +21,8 @@ pub(super) fn mine(node: u32, tries_per_second: u64) -> Action {
 }
 
 impl FaultScheduler {
-    /// Stops or resumes one node's mining. Returns `None` if there is nothing to change.
+    /// Stops or resumes one node's mining. Returns its new hash rate, or `None` if there is nothing
+    /// to change.
     ///
     /// # Errors
     /// A message for the user if the node isn't in the run.
@@ -62,7 +63,7 @@ impl FaultScheduler {
         Ok(self.change_mining(at, settings, "all miners", text))
     }
 
-    /// Has a node mine with so many hashes per second.
+    /// Has a node mine with `rate` hashes per second, as a change that can be undone.
     pub(in crate::run) fn set_hash_rate(&mut self, at: Duration, node: u32, rate: u64) -> Answer {
         self.check_member(node)?;
         let name = self.names.of(node);
@@ -85,7 +86,8 @@ impl FaultScheduler {
         }
     }
 
-    /// `who` is what the list of events calls the miners.
+    /// Applies and announces an undoable change to the mining of some nodes. `who` is what the list
+    /// of events calls them.
     fn change_mining(
         &mut self,
         at: Duration,
@@ -103,7 +105,8 @@ impl FaultScheduler {
         Receipt { text, began: Began::Mining(self.update_mining(at)) }
     }
 
-    /// Returns `None` if the node is to stay as it is.
+    /// Returns the setting that turns a node's mining on or off, or `None` if the node is to stay
+    /// as it is. `is_named` says whether the user chose this node, rather than all.
     fn setting_to_switch(&self, node: u32, is_on: bool, is_named: bool) -> Option<MinerSetting> {
         match (is_on, self.miners.applied_rate(node)) {
             (false, 1..) => Some(MinerSetting::Switch(false)),
@@ -112,7 +115,8 @@ impl FaultScheduler {
         }
     }
 
-    /// A node that has never mined starts only if it is named.
+    /// Returns the setting that makes a node start mining. A node that has never mined starts only
+    /// if the user has named it.
     fn setting_to_start(&self, node: u32, is_named: bool) -> Option<MinerSetting> {
         if self.miners.rate_when_on(node, &self.in_force) > 0 {
             return Some(MinerSetting::Switch(true));
@@ -123,7 +127,7 @@ impl FaultScheduler {
         }
     }
 
-    /// A client has told a node to mine with so many hashes per second.
+    /// Records that a client has told a node directly to mine with `rate` hashes per second.
     pub(in crate::run) fn note_hash_rate(&mut self, at: Duration, node: u32, rate: u64) {
         let text = format!("{} mines with {rate} hashes per second", self.names.of(node));
         self.add_change(at, Effect::Mining(vec![(node, MinerSetting::Rate(rate))]), text);
@@ -131,13 +135,14 @@ impl FaultScheduler {
         self.note_share(at, node, rate);
     }
 
-    /// The rate that a node needs when it starts; `None` if it has only ever had the planned one.
+    /// Returns the hash rate that a node must be given when it starts, or `None` if it has only
+    /// ever had the planned one.
     pub(in crate::run) fn changed_hash_rate(&self, node: u32) -> Option<u64> {
         self.miners.applied.get(&node).copied()
     }
 
-    /// The script gives a node another rate. That overrides the entries so far, which are left with
-    /// nothing to undo for this node.
+    /// Permanently gives a node another hash rate, on behalf of the preset. That overrides the
+    /// entries so far, which are left with nothing to undo for this node.
     pub(super) fn settle_hash_rate(&mut self, node: u32, rate: u64) {
         self.miners.settle(node, MinerSetting::Rate(rate));
         self.in_force.remove(&mut |entry| match &mut entry.effect {
@@ -153,7 +158,8 @@ impl FaultScheduler {
         });
     }
 
-    /// Tells each node whose rate has changed. Returns those nodes with their rates.
+    /// Sends each node whose hash rate has changed its new rate. Returns those nodes with their
+    /// rates.
     pub(super) fn update_mining(&mut self, at: Duration) -> Vec<(u32, u64)> {
         let mut changed = Vec::new();
         for node in 0..self.count {
@@ -173,8 +179,8 @@ impl FaultScheduler {
         self.actions.push(mine(node, rate));
     }
 
-    /// The rate that gives a node a share of all hashes, in parts per million. If nobody else
-    /// mines, it is a share of the planned ones.
+    /// Returns the hash rate that gives a node `share` of all hash power, in parts per million. If
+    /// nobody else mines, it is a share of the planned total.
     pub(super) fn rate_for_share(&self, node: u32, share: u32) -> u64 {
         let rate = match self.other_hash_rate(node) {
             0 => (u128::from(self.miners.planned_total()) * u128::from(share))
@@ -185,7 +191,8 @@ impl FaultScheduler {
         rate.min(MAX_TRIES.into()) as u64
     }
 
-    /// Adds a rate to the manual faults, where it has to be a share.
+    /// Records a node's new hash rate among the manual faults, converted to a share of all hash
+    /// power, as a preset needs it.
     fn note_share(&mut self, at: Duration, node: u32, rate: u64) {
         let all = match self.other_hash_rate(node) {
             0 => self.miners.planned_total().max(rate),
@@ -199,7 +206,7 @@ impl FaultScheduler {
         }
     }
 
-    /// The hashes per second of all other running nodes.
+    /// Returns the combined hashes per second of all running nodes except `node`.
     pub(super) fn other_hash_rate(&self, node: u32) -> u64 {
         let others = (0..self.count).filter(|other| *other != node && self.is_running(*other));
         others.map(|other| self.miners.applied_rate(other)).sum()

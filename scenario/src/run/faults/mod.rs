@@ -47,27 +47,31 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 use traffic::Traffic;
 
+/// Turns a plan's timeline, random faults, traffic and the user's faults into actions for a
+/// backend.
 pub struct FaultScheduler {
-    /// The number of nodes.
+    /// The number of nodes in the run, running or not.
     count: u32,
     /// Which nodes are linked, and under what conditions, before faults are applied.
     links: LinkTable,
-    /// Those that no fault cuts, each once. Nodes come and go far more often than they change.
+    /// A cache of the links that no fault cuts, each listed once. Nodes start and stop far more
+    /// often than these change.
     uncut_links: OnceCell<Vec<(u32, u32)>>,
-    /// Whether links or their conditions have changed, until the caller takes it.
+    /// Whether links or their conditions have changed since the caller last reset this flag.
     pub(super) has_changed_links: bool,
-    /// Nodes may make links that no partition cuts.
+    /// Whether nodes could bypass a partition, by making new links that it doesn't cut.
     partitions_leak: bool,
     timeline: Vec<TimelineEntry>,
     /// Index of the next entry of the timeline.
     next_entry: usize,
-    /// No new faults begin after the end of the run, while the nodes may still agree.
+    /// Whether the run is past its end and waiting for the nodes to agree, during which no new
+    /// faults begin.
     is_in_grace_period: bool,
     random: RandomFaults,
     in_force: InForce,
-    /// Nodes that run if no fault keeps them down.
+    /// The nodes that run unless a fault keeps them down.
     should_run: BTreeSet<u32>,
-    /// The state that the backend has after all actions so far.
+    /// The state of nodes and links that the backend has once it has performed all actions so far.
     applied: NetworkState,
     traffic: Traffic,
     rules: EditRules,
@@ -76,29 +80,34 @@ pub struct FaultScheduler {
     manual: Vec<TimelineEntry>,
     /// The faults of the timeline that the user has undone, with the duration that they had.
     undone: Vec<TimelineEntry>,
-    /// The user's changes that a preset cannot contain, in words.
+    /// Descriptions of the user's changes that a preset cannot express, and that saving one
+    /// therefore omits.
     pub(super) omitted: BTreeSet<&'static str>,
     miners: Miners,
     pardons: Pardons,
-    /// The faults of entries with `when` that have begun.
+    /// The faults that the story's conditional (`when`) entries have triggered so far.
     triggered: Vec<TimelineEntry>,
     history: Vec<PastFault>,
-    /// The same as entries of a timeline.
+    /// All faults that have begun so far, as entries of a timeline.
     begun: Vec<TimelineEntry>,
-    /// What its sentences call the nodes.
+    /// The names by which the scheduler's messages refer to the nodes.
     pub(crate) names: NameTable,
-    /// What the backend has to do, until the caller takes it.
+    /// The queue of actions for the backend to perform, which the caller drains.
     pub actions: Vec<Action>,
-    /// What it has to tell each of these nodes before that.
+    /// The queue of orders for nodes, which the caller drains and delivers before it performs the
+    /// actions.
     pub(super) orders: Vec<(u32, NodeOrder)>,
-    /// What happened on the timeline, until the caller takes it.
+    /// The queue of log messages about scheduled faults that have begun or ended, which the caller
+    /// drains.
     pub messages: Vec<String>,
-    /// Everything that has begun or ended, for the list of events, until the caller takes it.
+    /// The queue of announcements for the event list about everything that has begun or ended,
+    /// which the caller drains.
     pub(crate) news: Vec<RunEvent>,
 }
 
 impl FaultScheduler {
-    /// Expects a backend on which no node runs and no link has conditions.
+    /// Creates the scheduler for a plan. It expects a backend on which no node runs and no link has
+    /// conditions.
     pub fn new(plan: &Plan) -> Self {
         let mut timeline = plan.timeline.clone();
         // The sort is stable: entries for the same time keep their order.
@@ -145,7 +154,8 @@ impl FaultScheduler {
         self.advance(Duration::ZERO);
     }
 
-    /// More nodes joined the run. Faults apply to all links that they may make.
+    /// Grows the run to `count` nodes, after more have joined. Faults apply to all links that they
+    /// may make.
     pub fn add_nodes(&mut self, count: u32) {
         if count > self.count {
             self.grow(count);
@@ -153,7 +163,7 @@ impl FaultScheduler {
         }
     }
 
-    /// Adds nodes up to this number, which should run.
+    /// Raises the number of nodes to `count`, and marks the new ones as nodes that should run.
     fn grow(&mut self, count: u32) {
         for new in self.count..count {
             self.links.add_node(new);
@@ -177,7 +187,7 @@ impl FaultScheduler {
         self.has_changed_links = true;
     }
 
-    /// When [`FaultScheduler::advance`] has to be called next.
+    /// Returns the run time at which [`FaultScheduler::advance`] has to be called next.
     pub fn next_due(&self) -> Option<Duration> {
         let expiry = self.in_force.next_expiry();
         let entry = self.timeline.get(self.next_entry).map(|entry| entry.at);
@@ -186,7 +196,7 @@ impl FaultScheduler {
         new.into_iter().chain([expiry, self.traffic.next_due()]).flatten().min()
     }
 
-    /// Processes everything that is due, in order of time.
+    /// Processes all faults, expiries and traffic that are due by `elapsed`, in order of time.
     pub fn advance(&mut self, elapsed: Duration) {
         while let Some(at) = self.next_due().filter(|at| *at <= elapsed) {
             let expired = self.in_force.expire(at);
@@ -221,13 +231,15 @@ impl FaultScheduler {
         self.random.skip_to(elapsed);
     }
 
-    /// Begins no new faults and traffic, so that the nodes can agree.
+    /// Stops beginning new faults and traffic, so that the nodes can converge at the end of the
+    /// run.
     pub fn begin_grace_period(&mut self) {
         self.is_in_grace_period = true;
         self.traffic.pause();
     }
 
-    /// The run goes on, with the faults that were due in the meantime.
+    /// Lets traffic and faults resume after the grace period, including the faults that were due in
+    /// the meantime.
     pub fn end_grace_period(&mut self, elapsed: Duration) {
         self.is_in_grace_period = false;
         self.update_payments(elapsed);
@@ -238,7 +250,8 @@ impl FaultScheduler {
     fn begin_manual(&mut self, at: Duration, fault: TimedFault) -> Receipt {
         let mut entry = TimelineEntry { at, fault };
         let limits = entry.fault.cap();
-        // A saved preset has these groups, although its times are rounded.
+        // Draw the groups now, so that a saved preset has the same ones although its times are
+        // rounded.
         self.random.draw_groups(&mut entry, self.count);
         self.manual.push(entry.clone());
 
@@ -249,8 +262,8 @@ impl FaultScheduler {
         receipt
     }
 
-    /// Begins the fault of an entry with `when`, unless the run is at its end. [`Self::messages`]
-    /// gets what was done.
+    /// Begins a fault that a story's conditional (`when`) entry has triggered, unless the run is at
+    /// its end. What was done is logged in [`Self::messages`].
     pub(super) fn trigger(&mut self, at: Duration, fault: TimedFault) {
         if self.is_in_grace_period {
             return;
@@ -265,7 +278,7 @@ impl FaultScheduler {
         self.messages.push(message);
     }
 
-    /// Whether any fault is active that isn't the user's.
+    /// Returns whether any fault is active that isn't the user's.
     pub(super) fn has_scripted_faults(&self) -> bool {
         self.in_force.faults().any(|fault| !fault.is_users)
     }
@@ -274,29 +287,31 @@ impl FaultScheduler {
         &self.undone
     }
 
-    /// The last time at which the fault of an entry with `when` begins or ends.
+    /// Returns the last time at which a fault that a conditional (`when`) entry has triggered
+    /// begins or ends.
     pub(super) fn last_triggered(&self) -> Option<Duration> {
         self.triggered.iter().map(|entry| entry.end().unwrap_or(entry.at)).max()
     }
 
-    /// The manual faults as entries of a timeline. One that was undone has the duration that it
-    /// had.
+    /// Returns the user's faults as entries of a timeline. One that was undone has the duration
+    /// that it actually had.
     pub fn manual_faults(&self) -> &[TimelineEntry] {
         &self.manual
     }
 
-    /// All faults that have begun, in order of time.
+    /// Returns all faults that have begun, in order of time.
     pub fn history(&self) -> &[PastFault] {
         &self.history
     }
 
-    /// When the faults of the timeline and of the story begin. All others are random or manual.
+    /// Returns the times at which the faults of the timeline and of the story begin. All other
+    /// faults are random or manual.
     pub fn scripted_times(&self) -> BTreeSet<Duration> {
         self.timeline.iter().chain(&self.triggered).map(|entry| entry.at).collect()
     }
 
-    /// The history as a timeline, with the times, nodes and groups that random faults and those of
-    /// a story have had.
+    /// Returns all faults that have begun as a fixed timeline, with the times, nodes and groups
+    /// that random and triggered faults actually had.
     pub fn into_timeline(self) -> Vec<TimelineEntry> {
         self.begun
     }
@@ -305,11 +320,13 @@ impl FaultScheduler {
         self.applied.is_running(node)
     }
 
-    /// Whether a node runs and is not paused.
+    /// Returns whether a node runs and is not paused.
     pub(super) fn is_responsive(&self, node: u32) -> bool {
         self.applied.is_responsive(node)
     }
 
+    /// Checks that a node is running.
+    ///
     /// # Errors
     /// A message for the user if the node is down.
     pub fn check_running(&self, node: u32) -> Result<(), String> {
@@ -320,7 +337,7 @@ impl FaultScheduler {
         }
     }
 
-    /// Whether a fault would have an effect on a node.
+    /// Returns whether a fault would have an effect on a node in its current state.
     fn can_hit(&self, fault: &Fault, node: u32) -> bool {
         match fault {
             Fault::Join(_) => !self.should_run.contains(&node),
@@ -392,7 +409,8 @@ impl FaultScheduler {
         receipt
     }
 
-    /// Does what a fault does at its beginning. Returns `None` unless that is all.
+    /// Applies the immediate effect of a fault. Returns that effect if the fault is then complete,
+    /// or `None` if it has to stay in force.
     fn act_once(&mut self, entry: &TimelineEntry, is_users: bool) -> Option<Began> {
         match &entry.fault.kind {
             Fault::Restart(nodes) => {
@@ -454,8 +472,8 @@ impl FaultScheduler {
         entry
     }
 
-    /// These nodes run from now on: no fault keeps them down any more. A fault that keeps no node
-    /// down ends.
+    /// Lets these nodes run from now on, whatever fault has kept them down. A fault that then keeps
+    /// no node down ends.
     fn release(&mut self, at: Duration, nodes: &Selection) {
         let count = self.count;
         self.should_run.extend(nodes.iter(count));

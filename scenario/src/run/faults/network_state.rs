@@ -12,7 +12,7 @@ use std::collections::{BTreeMap, BTreeSet};
 /// Whether a node runs, and how it ended if not.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) enum Liveness {
-    /// Not started yet, or shut down.
+    /// The node has not started yet, or was shut down cleanly.
     #[default]
     Stopped,
     Running,
@@ -33,7 +33,8 @@ pub(super) struct NetworkState {
     pub(super) nodes: Vec<NodeState>,
 }
 
-/// The state of the nodes with these faults. `should_run` contains the nodes that run without them.
+/// Returns the state of each node under the faults in force. `should_run` contains the nodes that
+/// run without them.
 pub(super) fn nodes_with_faults(
     count: u32,
     should_run: &BTreeSet<u32>,
@@ -70,7 +71,8 @@ pub(super) fn nodes_with_faults(
     nodes
 }
 
-/// The conditions of `links` with these faults.
+/// Applies the link faults and partitions in force to the conditions in `links`, and returns the
+/// result.
 pub(super) fn links_with_faults(
     count: u32,
     mut links: BTreeMap<(u32, u32), LinkConditions>,
@@ -106,7 +108,7 @@ impl NetworkState {
         self.nodes.get(node as usize).is_some_and(|node| node.run == Liveness::Running)
     }
 
-    /// Whether the node runs and is not paused.
+    /// Returns whether the node runs and is not paused.
     pub(super) fn is_responsive(&self, node: u32) -> bool {
         self.nodes
             .get(node as usize)
@@ -119,7 +121,7 @@ impl NetworkState {
         }
     }
 
-    /// Changes to this state, and adds the actions that do the same to the backend. Without
+    /// Moves to the target state, and adds the actions that do the same to the backend. Without
     /// `target_links`, the links stay.
     ///
     /// Nodes end first, then links change, then nodes start: no node uses a link that should no

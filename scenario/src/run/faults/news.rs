@@ -1,5 +1,5 @@
-//! Says what a fault does in the words of the list of events. The log has its number and its exact
-//! values.
+//! Announces the start and end of faults in plain words, for the dashboard's list of events. The
+//! log has each fault's number and exact values.
 
 use super::FaultScheduler;
 use super::in_force::{Effect, Ending, Entry};
@@ -10,7 +10,8 @@ use crate::values::{LinkChange, Selection};
 use std::time::Duration;
 
 impl FaultScheduler {
-    /// `node` is the one whose links come or go as a result, if there is only one.
+    /// Queues a sentence for the dashboard's list of events. `node` is the node whose links come or
+    /// go as a result, if there is only one.
     pub(super) fn announce(&mut self, node: Option<u32>, sentence: String) {
         self.news.push(RunEvent::action(node, sentence));
     }
@@ -73,7 +74,8 @@ impl FaultScheduler {
         }
     }
 
-    /// Call it once the network is as the remaining entries have it.
+    /// Announces the end of a fault or change in the list of events. Call it after the network has
+    /// been updated for the remaining entries.
     pub(super) fn announce_end(&mut self, at: Duration, entry: &Entry) {
         let (node, sentence) = match entry.effect {
             Effect::Fault { kind: Fault::Link { ref to, .. }, .. }
@@ -126,7 +128,8 @@ impl FaultScheduler {
         }
     }
 
-    /// Whether no other fault keeps them away.
+    /// Returns whether all of these nodes are back: running, not paused, and not cut off by another
+    /// partition.
     fn are_back(&self, nodes: &Selection) -> bool {
         let mut others = self
             .in_force
@@ -166,7 +169,7 @@ impl FaultScheduler {
     }
 }
 
-/// The nodes that a fault takes away or brings in.
+/// Returns the nodes that a fault takes out of the network or brings into it, if it does either.
 fn targets(fault: &Fault) -> Option<&Selection> {
     use Fault::{Join, Kill, Leave, Partition, Pause, Remove, Restart};
     match fault {

@@ -1,5 +1,5 @@
-//! What people put in force on their own node. Its peers run elsewhere, so they can't be slowed
-//! down, and grant no pardons.
+//! Faults that users inject into their own single node. Its peers run elsewhere, so they can't be
+//! slowed down, and grant no pardons.
 //!
 //! The list in `in_force` numbers, expires and undoes the entries. This file says which faults a
 //! single node can have, and what the entries mean for it.
@@ -20,7 +20,7 @@ use rumormill_node::proto::{BehaviorWrapper, Event, Order};
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-/// The index that the node has on its dashboard.
+/// The index that a single node has on its own dashboard.
 const NODE: u32 = 0;
 /// How long misbehavior outlasts the first ban, so that the other peers get to ban the node too. It
 /// has to end before that ban does, because each further one is much longer.
@@ -32,16 +32,18 @@ pub struct OwnFaults {
     in_force: InForce,
     host: Host,
     names: NameTable,
-    /// What has changed for the dashboard, until the caller takes it.
+    /// The queue of events that tell the dashboard what has changed, which the caller drains.
     pub news: Vec<RunEvent>,
-    /// What the node has to do because a change was undone, until the caller takes it.
+    /// The queue of requests that the node has to carry out because a change was undone, which the
+    /// caller drains.
     pub requests: Vec<NodeRequest>,
-    /// The numbers of the practice peers that the user has undone, until the caller takes them.
+    /// The numbers of the practice peers whose addition the user has undone, for the caller to
+    /// drain and stop.
     pub removed_peers: Vec<u32>,
 }
 
 impl OwnFaults {
-    /// `name` is what the answers call the node.
+    /// Creates an empty list of faults for a single node. `name` is what the answers call the node.
     pub fn new(host: Host, name: &str) -> Self {
         let names = [(NODE, name.to_owned())].into_iter().collect();
         Self {
@@ -54,12 +56,15 @@ impl OwnFaults {
         }
     }
 
-    /// A node needs this to misbehave.
+    /// Returns the wrapper that a node must be started with so that it can later be told to
+    /// misbehave.
     pub fn behavior(keys: KeyPair) -> BehaviorWrapper {
         let seed = rumormill_node::util::id_prefix(&keys.node_id().0);
         switch::persistent_wrapper(keys, seed)
     }
 
+    /// Begins or undoes a fault of the node at the user's request.
+    ///
     /// # Errors
     /// Why nothing has changed.
     pub fn perform(&mut self, at: Duration, request: &FaultRequest) -> Answer {
@@ -157,7 +162,7 @@ impl OwnFaults {
         Receipt::plain(format!("{name} is a practice peer, which runs inside this program"))
     }
 
-    /// Whether [`Self::observe`] needs an event of the node.
+    /// Returns whether [`Self::observe`] needs to see this event of the node.
     pub const fn follows(event: &Event) -> bool {
         matches!(event, Event::Banned { .. } | Event::Unbanned { .. } | Event::MiningChanged { .. })
     }
@@ -175,12 +180,13 @@ impl OwnFaults {
         }
     }
 
-    /// Whether anything may yet end by itself.
+    /// Returns whether any fault or ban has an expiry that is still to come.
     pub fn awaits_expiry(&self) -> bool {
         self.in_force.next_expiry().is_some()
     }
 
-    /// Ends the faults whose time is up, or that have got the node banned.
+    /// Ends the faults that have expired, and cuts misbehavior short once a peer has banned the
+    /// node.
     pub fn advance(&mut self, snapshot: &Snapshot) {
         let now = snapshot.clock.elapsed;
         if let Some(node) = snapshot.node(NODE)
@@ -199,7 +205,8 @@ impl OwnFaults {
         self.end(&expired);
     }
 
-    /// Winds up entries that the list no longer has.
+    /// Queues the requests and announcements that revert entries which have been removed from the
+    /// list.
     fn end(&mut self, ended: &[Entry]) {
         for entry in ended {
             if let Effect::Ban { peer, .. } = &entry.effect {
@@ -235,12 +242,13 @@ impl OwnFaults {
         self.in_force.iter().any(|entry| entry.kind() == FaultKind::Partition)
     }
 
-    /// What brings the node into line with the faults. Repeating them does no harm.
+    /// Returns the orders that make the node go offline or misbehave as the active faults require.
+    /// Repeating them does no harm.
     pub fn orders(&self) -> [Order; 2] {
         [Order::Offline(self.is_offline()), switch::order(self.in_force.misconduct(NODE))]
     }
 
-    /// The conditions of all that the node sends.
+    /// Returns the link conditions that the active faults impose on everything that the node sends.
     pub fn conditions(&self) -> LinkConditions {
         self.in_force.iter().fold(LinkConditions::default(), |conditions, entry| {
             match entry.fault() {
@@ -262,7 +270,7 @@ impl OwnFaults {
     }
 }
 
-/// Whether an entry has turned mining on; `None` if it isn't about mining.
+/// Returns whether an entry has turned mining on or off, or `None` if it isn't about mining.
 fn mining_switch(entry: &Entry) -> Option<bool> {
     match &entry.effect {
         Effect::Mining(settings) => Some(settings[..] != [(NODE, MinerSetting::Switch(false))]),
@@ -270,7 +278,8 @@ fn mining_switch(entry: &Entry) -> Option<bool> {
     }
 }
 
-/// Returns `None` for a change, which the Faults view doesn't list.
+/// Returns an entry's row for the Faults view, or `None` for a change, which that view doesn't
+/// list.
 fn line(entry: &Entry) -> Option<FaultLine> {
     Some(FaultLine {
         number: entry.number?,

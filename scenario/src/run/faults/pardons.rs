@@ -1,5 +1,5 @@
-//! Has its peers pardon a node once the user's game with it is over. Bans can last ten minutes, and
-//! a poor reputation even longer.
+//! Has a node's peers pardon it, by lifting their bans and penalties, once the misbehavior that the
+//! user ordered is over. Bans can last ten minutes, and a poor reputation even longer.
 //!
 //! Each peer that has penalized the node gets a pardon to grant. When it has, the node dials it,
 //! because it doesn't know that it is welcome again. A peer that is down grants its pardon when it
@@ -12,19 +12,20 @@ use rumormill_node::proto::{BanReason, Event, NodeEvent};
 use rumormill_node::small_map::SmallMap;
 use std::time::Duration;
 
-/// For this long after a node's misconduct, new penalties are pardoned too. What it has sent may
-/// still be on a slow link.
+/// How long after the end of a node's misbehavior new penalties are pardoned too. What it has sent
+/// may still be on a slow link.
 const AFTERMATH: Duration = Duration::from_secs(90);
 
 #[derive(Default)]
 pub(super) struct Pardons {
-    /// The nodes that behave again, each with the end of its aftermath.
+    /// The nodes that have stopped misbehaving, each with the time until which new penalties
+    /// against it are pardoned too.
     reformed: SmallMap<u32, Duration>,
-    /// By the node that has misbehaved and the peer that judges it.
+    /// The pardons in progress, by the node that has misbehaved and the peer that has penalized it.
     cases: SmallMap<(u32, u32), Case>,
 }
 
-/// How far a pardon has got. The id is that of the node that has misbehaved.
+/// The progress of one peer's pardon of a node that has misbehaved, whose id it holds.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Case {
     Open(NodeId),
@@ -37,7 +38,8 @@ impl Pardons {
         self.reformed.insert(node, at + AFTERMATH);
     }
 
-    /// The pardons that a node has yet to grant have to be ordered again.
+    /// Marks the pardons that `node` was ordered to grant, but hasn't, to be ordered again, because
+    /// it has gone down.
     pub(super) fn reopen(&mut self, node: u32) {
         for (&(_, judge), case) in self.cases.iter_mut() {
             if judge == node
@@ -50,7 +52,8 @@ impl Pardons {
 }
 
 impl FaultScheduler {
-    /// `index` finds a node of the run by its id.
+    /// Opens a pardon when a peer penalizes a node for ordered misbehavior, and notes when one is
+    /// granted. `index` finds a node of the run by its id.
     pub(super) fn observe_verdict(
         &mut self,
         event: &NodeEvent,
@@ -80,7 +83,8 @@ impl FaultScheduler {
         }
     }
 
-    /// Takes each case one step further.
+    /// Advances each pending pardon: orders it once the misbehavior has ended, and reconnects the
+    /// nodes once it is granted.
     pub(super) fn advance_pardons(&mut self, at: Duration) {
         self.pardons.reformed.retain(|_, until| *until > at);
         self.pardons.cases.retain(|&(culprit, judge), case| {

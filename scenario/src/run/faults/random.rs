@@ -16,20 +16,21 @@ use rumormill_node::util::derived_seed;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-/// Precision of the times, as people write them.
+/// The precision to which the times of random faults are truncated, so that they look as people
+/// would write them.
 const PRECISION: Duration = Duration::from_millis(1);
 
-/// One time that a fault occurs. They are sorted by time.
+/// One scheduled occurrence of a random fault. Occurrences sort by time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Occurrence {
     at: Duration,
-    /// Position of the fault.
+    /// The index of the fault in the plan's list of random faults.
     fault: usize,
-    /// The node whose session ends; `None`: any node of the fault.
+    /// The node whose session ends under churn, or `None` if the fault hits any of its nodes.
     node: Option<u32>,
-    /// Occurrences before it.
+    /// The number of earlier occurrences in the same series.
     number: u64,
-    /// Determines the node.
+    /// A random number that selects which of the candidate nodes the fault hits.
     choice: u64,
 }
 
@@ -88,7 +89,7 @@ impl RandomFaults {
         self.next.first().map(|occurrence| occurrence.at)
     }
 
-    /// Takes the next occurrence if it is due, and schedules the one after it.
+    /// Takes the next occurrence of a random fault if it is due, and schedules the one after it.
     pub(super) fn take_due(&mut self, now: Duration) -> Option<Occurrence> {
         self.next_due().filter(|at| *at <= now)?;
         let occurrence = self.next.pop_first()?;
@@ -99,7 +100,7 @@ impl RandomFaults {
         Some(occurrence)
     }
 
-    /// Replaces each occurrence before `now` with one that is drawn from there.
+    /// Skips each occurrence that was due before `now`, and draws a new one counting from `now`.
     pub(super) fn skip_to(&mut self, now: Duration) {
         while self.next_due().is_some_and(|at| at < now)
             && let Some(Occurrence { fault, node, number, .. }) = self.next.pop_first()
@@ -131,8 +132,9 @@ impl RandomFaults {
             Fault::Partition { groups: groups.into_iter().map(Selection::of_nodes).collect() };
     }
 
-    /// The fault of an occurrence among `count` nodes. `can_hit` says whether a fault has an effect
-    /// on a node; `None` if it has none on any of them.
+    /// Turns an occurrence into a concrete fault, by choosing its node among `count` nodes.
+    /// `can_hit` says whether a fault has an effect on a node; if it has none on any candidate,
+    /// this returns `None`.
     pub(super) fn entry(
         &self,
         occurrence: &Occurrence,
@@ -158,7 +160,8 @@ impl RandomFaults {
     }
 }
 
-/// The nodes of which a fault hits one at a time; `None` for a partition.
+/// Returns the selection of nodes from which a random fault hits one at a time, or `None` for a
+/// partition.
 fn target(fault: &mut Fault) -> Option<&mut Selection> {
     if fault.is_partition() { None } else { fault.selections_mut().into_iter().next() }
 }

@@ -7,7 +7,8 @@ use crate::run::saved_network::{Membership, SavedNetwork, SavedNode};
 use std::time::Duration;
 
 impl FaultScheduler {
-    /// The network without its ports.
+    /// Returns the current nodes, links and hash rates, to be saved for a later run. The caller
+    /// fills in the ports.
     pub(in crate::run) fn network(&self) -> SavedNetwork {
         let node = |index: u32| {
             let state = if self.should_run.contains(&index) {
@@ -65,8 +66,8 @@ impl FaultScheduler {
         }
     }
 
-    /// The faults that turn the planned nodes and links into these. A preset that the user saves
-    /// begins with them.
+    /// Returns the faults that turn the planned nodes and links into those of `network`. A preset
+    /// that the user saves begins with them.
     fn faults_that_make(&self, network: &SavedNetwork) -> Vec<Fault> {
         let mut faults = Vec::new();
         for (index, node) in (0..).zip(&network.nodes) {

@@ -49,12 +49,13 @@ impl FaultScheduler {
         })
     }
 
-    /// Identifies the [`next_undo`](Self::next_undo), without the cost of its words.
+    /// Returns the id of the entry that [`next_undo`](Self::next_undo) describes, without the cost
+    /// of formatting its text.
     pub(in crate::run) fn next_undo_id(&self) -> Option<EntryId> {
         Some(self.in_force.next_undo()?.id)
     }
 
-    /// What the user would undo next.
+    /// Returns the fault or change that the user's next undo would take back.
     pub(crate) fn next_undo(&self) -> Option<Undoable> {
         Some(self.in_force.next_undo()?.undoable(&self.names))
     }
@@ -63,7 +64,7 @@ impl FaultScheduler {
         self.rules.mines_on_request
     }
 
-    /// Why a killed node is down.
+    /// Returns a phrase that says which fault has killed a node.
     pub fn kill_reason(&self, node: u32) -> String {
         let kill = self.in_force.iter().rfind(
             |entry| matches!(entry.fault(), Some(Fault::Kill(nodes)) if nodes.contains(node)),
@@ -75,13 +76,14 @@ impl FaultScheduler {
         }
     }
 
-    /// The scenario's timeline and the manual faults, by time.
+    /// Returns the scenario's timeline and the manual faults as lines for display, sorted by time.
     pub fn timeline_lines(&self, elapsed: Duration) -> Vec<TimelineLine> {
         self.timeline_excerpt(elapsed, usize::MAX)
     }
 
-    /// The same, but of each list only `count` entries around the present. One line stands for
-    /// those before them, and one for those after.
+    /// Returns the timeline and the manual faults as lines for display, but of each list only
+    /// `count` entries around the present. One line stands for the entries before them, and one for
+    /// those after.
     pub(crate) fn timeline_excerpt(&self, elapsed: Duration, count: usize) -> Vec<TimelineLine> {
         // Tenths of a second, to save room in a table.
         let shorten = |time| {
@@ -132,20 +134,21 @@ impl FaultScheduler {
         lines
     }
 
-    /// The conditions of links that exist. The scheduler also sets them for other pairs, whose
-    /// nodes may connect later.
+    /// Returns the links that exist, with their current conditions. The scheduler also has
+    /// conditions for other pairs, whose nodes may connect later.
     fn existing_links(&self) -> impl Iterator<Item = (&(u32, u32), &LinkConditions)> {
         self.links.linked().iter().filter_map(|pair| Some((pair, self.applied.links.get(pair)?)))
     }
 
-    /// The pairs of linked nodes of which at least one direction is cut.
+    /// Returns the pairs of linked nodes of which at least one direction is cut.
     pub fn cut_links(&self) -> BTreeSet<(u32, u32)> {
         let cut = self.existing_links().filter(|(_, conditions)| conditions.cut);
         cut.map(|((from, to), _)| (*from.min(to), *from.max(to))).collect()
     }
 
-    /// The group of each node: nodes of different groups cannot reach each other, not even through
-    /// others. A node that is down or paused is alone in its group.
+    /// Returns the connected component of each node, by index: nodes of different components cannot
+    /// reach each other, not even through others. A node that is down or paused is alone in its
+    /// component.
     pub fn groups(&self) -> Vec<u32> {
         let uncut = self.uncut_links.get_or_init(|| {
             let cut = self.cut_links();
@@ -161,7 +164,7 @@ impl FaultScheduler {
         lowest_reachable(&links, self.count)
     }
 
-    /// The links with conditions, each with both directions.
+    /// Returns the links that have conditions such as latency or loss, each with both directions.
     pub fn link_lines(&self) -> Vec<LinkLine> {
         let mut links: BTreeMap<(u32, u32), (LinkConditions, LinkConditions)> = BTreeMap::new();
         for ((from, to), conditions) in

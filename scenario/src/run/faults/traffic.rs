@@ -7,17 +7,20 @@ use rumormill_node::proto::Command;
 use std::iter::Peekable;
 use std::time::Duration;
 
-/// Protocol and name of the published messages.
+/// The topic under which the messages of a preset's traffic are published.
 const TOPIC: &str = "traffic";
+/// The kind of the messages that a preset's traffic publishes.
 const KIND: &str = "message";
 
-/// Payments per second that the user can start in a preset that has none.
+/// The rate of automatic payments, per second, when the user turns them on in a preset that has
+/// none.
 const REQUESTED_PAYMENTS: f64 = 1.0;
 
-/// Actions of one kind, each with the time since the one before it.
+/// A stream of generated traffic of one kind, as actions that each have the time since the one
+/// before.
 struct Flow {
     actions: Peekable<Box<dyn Iterator<Item = (Duration, Action)>>>,
-    /// When the next one is due; `None` while the traffic is paused.
+    /// When the next action of the stream is due, or `None` while the traffic is paused.
     next: Option<Duration>,
 }
 
@@ -26,7 +29,7 @@ impl Flow {
         Self { actions: (Box::new(actions) as Box<dyn Iterator<Item = _>>).peekable(), next: None }
     }
 
-    /// The next action follows at its distance from `last`.
+    /// Schedules the next action of the stream, its gap after the time `last`.
     fn schedule(&mut self, last: Duration) {
         self.next = self.actions.peek().map(|(gap, _)| last.saturating_add(*gap));
     }
@@ -35,7 +38,7 @@ impl Flow {
 pub(super) struct Traffic {
     payments: Flow,
     messages: Flow,
-    /// Whether there are payments while no entry in force says otherwise.
+    /// Whether automatic payments are on while no entry in force says otherwise.
     pub pays_by_default: bool,
 }
 
@@ -67,7 +70,7 @@ impl Traffic {
         [&mut self.payments, &mut self.messages]
     }
 
-    /// Whether any node can pay another.
+    /// Returns whether the traffic generator can make payments, which needs at least two nodes.
     pub(super) fn has_payments(&mut self) -> bool {
         self.payments.actions.peek().is_some()
     }
@@ -76,7 +79,7 @@ impl Traffic {
         [self.payments.next, self.messages.next].into_iter().flatten().min()
     }
 
-    /// The next action of each kind that is due.
+    /// Takes the next payment and the next message, as far as they are due.
     pub(super) fn take_due(&mut self, now: Duration) -> impl Iterator<Item = Action> {
         self.flows().into_iter().filter_map(move |flow| {
             let due = flow.next.filter(|due| *due <= now)?;

@@ -7,10 +7,10 @@ use crate::measure::Scope;
 use crate::preset::StageFigure::{self, Attempts, Miners, PaymentWaits, Waits};
 use crate::values::format;
 
-/// A panel has no room for more bars.
+/// The most miners in a bar chart, because a panel has no room for more bars.
 const MAX_MINERS: usize = 24;
 
-/// The labels and values of a figure that has several.
+/// Returns the label and value of each bar, for a figure that is shown as a bar chart.
 pub(super) fn bars(
     figure: StageFigure,
     RunView { facts, names, now, .. }: RunView<'_>,

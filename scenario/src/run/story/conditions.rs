@@ -13,32 +13,35 @@ use rumormill_node::proto::{DoubleSpendStage, Event, NodeEvent};
 use rumormill_node::small_set::SmallSet;
 use std::collections::VecDeque;
 
-/// Tips among which a fork is looked for. Each pair of them takes a walk back to their last common
-/// block.
+/// The most chain tips that are compared when looking for a fork. Each pair of them takes a walk
+/// back to their last common block.
 const COMPARED_TIPS: usize = 8;
-/// Events that are kept for an entry. More than those between two checks, or than the payments that
-/// wait for confirmations.
+/// The most matching events that are queued for a story entry. That is more than happen between two
+/// checks, and more than the payments that wait for confirmations.
 const OCCURRENCES: usize = 4_096;
 
-/// An event that an entry has waited for.
+/// A node's event that matches a story entry's trigger, with the values for the entry's note.
 pub(super) struct Occurrence {
     values: Values,
-    /// Of a reorg its depth, because the deepest one counts, and of a payment the height of its
-    /// block.
+    /// The depth of a reorg, because the deepest one counts, or the height of the block that
+    /// contains a payment.
     number: u64,
-    /// A payment that still has to get its confirmations, and its receiver.
+    /// The id and the receiving node of a payment that must get its confirmations before the entry
+    /// occurs.
     payment: Option<(TxId, u32)>,
-    /// A node whose new branch has to be the shorter one, and the height of the fork.
+    /// The node and the fork height of a reorg that counts only if the node's new branch is the
+    /// shorter one.
     reorg: Option<(u32, u64)>,
 }
 
-/// Whether an entry about tips and heights is about a node.
+/// Returns whether a trigger about tips and heights applies to a node. A trigger for all nodes
+/// leaves out adversaries.
 fn includes(trigger: &Trigger, node: u32, run: RunView<'_>) -> bool {
     trigger.nodes.contains(node)
         && (trigger.nodes != Selection::All || run.facts.network.is_honest(node))
 }
 
-/// Keeps an event if the entry waits for it.
+/// Queues a node's event in `occurrences` if it matches the trigger.
 pub(super) fn note_event(
     trigger: &Trigger,
     occurrences: &mut VecDeque<Occurrence>,
@@ -46,7 +49,7 @@ pub(super) fn note_event(
     run: RunView<'_>,
 ) {
     if let Event::Payment { id, .. } = event.event {
-        // It has lost its block, or is in another one now.
+        // The payment has lost its block, or is in another one now.
         occurrences.retain(|occurrence| occurrence.payment != Some((id, event.node)));
     }
     let Some(new) = occurrence_of(trigger, event, run) else { return };
@@ -60,8 +63,8 @@ pub(super) fn note_event(
     }
 }
 
-/// Removes the oldest event that is complete, and returns the values for its note. A payment is
-/// complete with its confirmations.
+/// Removes the oldest queued event that is complete, and returns the values for its note. A payment
+/// is complete once it has its confirmations.
 pub(super) fn take_event(
     trigger: &Trigger,
     occurrences: &mut VecDeque<Occurrence>,
@@ -90,8 +93,8 @@ pub(super) fn take_event(
     Some(values)
 }
 
-/// The values of a reorg if its node is now on a shorter branch. At the reorg itself, it may have
-/// had only the start of a longer one.
+/// Returns the note's values for a reorg if its node is now on a branch that is shorter than the
+/// one it left. At the reorg itself, it may have had only the start of a longer one.
 fn outweighed(
     Occurrence { values, number: depth, reorg, .. }: &Occurrence,
     at_least: u64,
@@ -209,7 +212,8 @@ fn occurrence_of(
     })
 }
 
-/// The values of an entry's note, if it waits for a state, and that holds now.
+/// Returns the values for a trigger's note if it waits for a state, such as a height or a fork, and
+/// that state holds now.
 pub(super) fn check(trigger: &Trigger, run: RunView<'_>) -> Option<Values> {
     let (facts, at_least) = (run.facts, trigger.at_least);
     let tips = || facts.running_tips().filter(|(node, ..)| includes(trigger, *node, run));
@@ -271,7 +275,8 @@ pub(super) fn check(trigger: &Trigger, run: RunView<'_>) -> Option<Values> {
     holds.then(Values::default)
 }
 
-/// The nodes of the first hole punch, if there are enough punched links.
+/// Returns the nodes of the first hole punch as values for a note, if there are `at_least` punched
+/// links.
 fn punched(at_least: u64, RunView { facts, names, .. }: RunView<'_>) -> Option<Values> {
     let traversal = facts.traversal.as_ref()?;
     if Scope::new(facts).whole(Measure::Punched)? < at_least {
@@ -288,7 +293,8 @@ fn punched(at_least: u64, RunView { facts, names, .. }: RunView<'_>) -> Option<V
     )
 }
 
-/// The fork between these tips whose shorter branch is the longest, if that has enough blocks.
+/// Finds the fork between these tips whose shorter branch is the longest, and returns its values
+/// for a note if that branch has `at_least` blocks.
 fn fork(tips: &SmallSet<(u64, BlockId)>, at_least: u64, run: RunView<'_>) -> Option<Values> {
     let tips: Vec<_> = tips.iter().rev().take(COMPARED_TIPS).copied().collect();
     let pairs = tips.iter().enumerate().flat_map(|(position, higher)| {

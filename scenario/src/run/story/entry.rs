@@ -12,18 +12,18 @@ use std::time::Duration;
 pub(super) struct Entry {
     pub trigger: Trigger,
     pub storyline: Storyline,
-    /// The storyline that it is an alternative to, if it has `what_if`.
+    /// The storyline that this entry is an alternative to, if it has `what_if`.
     pub replaces: Option<Storyline>,
-    /// From when it can occur; `None` until the entry that it follows has occurred, after its last
-    /// time, and when it has expired.
+    /// The run time from which the entry can occur. It is `None` until the entry that it follows
+    /// has occurred, after its last occurrence, and once it has expired.
     pub due: Option<Duration>,
     pub has_occurred: bool,
-    /// Whether the entry that it has to precede has occurred.
+    /// Whether the entry can no longer occur, because the one that it has to precede has occurred.
     has_expired: bool,
-    /// The events that it waits for, as far as they have happened, oldest first.
+    /// The events that have matched the entry's trigger and haven't been used yet, oldest first.
     occurrences: VecDeque<Occurrence>,
-    /// Whether its condition has held since it last occurred. A state has to end before it can
-    /// occur again.
+    /// Whether the entry's condition has held ever since the entry last occurred. A state has to
+    /// end before it can trigger the entry again.
     still_holds: bool,
 }
 
@@ -52,7 +52,7 @@ impl Entry {
         entries
     }
 
-    /// Whether it is a step that hasn't occurred, and still can.
+    /// Returns whether the entry is a step of the story that hasn't occurred, and still can.
     pub(super) const fn is_awaited_step(&self) -> bool {
         self.trigger.scene.note.is_some()
             && !self.trigger.repeat
@@ -66,7 +66,8 @@ impl Entry {
         }
     }
 
-    /// The entry with this name has occurred for the first time.
+    /// Arms or expires this entry, if it depends on the entry called `name`, which has just
+    /// occurred for the first time.
     pub(super) fn on_other_entry(&mut self, name: &str, now: Duration) {
         self.has_expired |= self.trigger.before.as_deref() == Some(name);
         if self.has_expired {
@@ -76,7 +77,8 @@ impl Entry {
         }
     }
 
-    /// The values for its note, if it occurs now.
+    /// Returns the values for the entry's note if the entry occurs now, and uses up the event that
+    /// triggered it.
     pub(super) fn occurs(&mut self, run: RunView<'_>) -> Option<Values> {
         self.due.filter(|due| *due <= run.elapsed)?;
         // An event is used up, unlike a state.
@@ -92,8 +94,8 @@ impl Entry {
         values
     }
 
-    /// The same for an alternative. If its claims are false it goes on waiting, except for a time,
-    /// which doesn't come again.
+    /// Returns the values for the note of a `what_if` entry, if it occurs now and its claims hold.
+    /// If they are false it goes on waiting, unless it waits for a time, which doesn't come again.
     pub(super) fn takes_over(&mut self, scope: &Scope<'_>, run: RunView<'_>) -> Option<Values> {
         let due = self.due;
         let values = self.occurs(run)?;

@@ -8,7 +8,8 @@ use crate::preset::variable::{EventValue, Variable, fill, named_in};
 use crate::preset::{Mention, StageFigure, Subject};
 use crate::values::NameTable;
 
-/// `template` is the note before its values are filled in.
+/// Returns the nodes, blocks and numbers that a note mentions, without duplicates. `template` is
+/// the note before its values are filled in.
 pub(super) fn of_note(
     template: &str,
     values: &Values,

@@ -31,7 +31,8 @@ use std::collections::VecDeque;
 use std::time::Duration;
 use values::Values;
 
-/// What the story knows of a run.
+/// The read-only view of a run that its story works from: the measurements, the nodes' names, the
+/// time and the faults.
 #[derive(Clone, Copy)]
 pub(super) struct RunView<'a> {
     pub facts: &'a RunFacts,
@@ -40,36 +41,36 @@ pub(super) struct RunView<'a> {
     pub elapsed: Duration,
     /// Whether any of the preset's own faults is active.
     pub has_scripted_faults: bool,
-    /// Those of the preset and of the user, active or not.
+    /// The number of faults that have begun so far, of the preset and of the user, active or not.
     pub faults_so_far: usize,
 }
 
 impl RunView<'_> {
-    /// The run with [the facts on screen](RunFacts::on_screen), on which no entry or claim may
-    /// depend.
+    /// Returns the view with [the facts as the dashboard shows them](RunFacts::on_screen), on which
+    /// no story entry or claim may depend.
     fn on_screen(self) -> Self {
         Self { facts: self.facts.on_screen(), ..self }
     }
 }
 
-/// An entry that occurs now.
+/// A story entry that is due now, with the fault to begin and the scene to play.
 pub(super) struct Cue {
     pub fault: Option<TimedFault>,
     scene: Scene,
     values: Values,
     role: Role,
     storyline: Storyline,
-    /// It hasn't occurred before.
+    /// Whether this is the first time that the entry occurs.
     is_first: bool,
 }
 
-/// What a scene means for the progress of its story.
+/// How a scene counts toward the progress of its story.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Role {
     Step,
-    /// It has no note, or it repeats.
+    /// A scene that isn't counted as a step, because it has no note, or it repeats.
     Aside,
-    /// It says that the run has left the script.
+    /// A scene that tells the audience that the run has left the script.
     Departure,
 }
 
@@ -83,7 +84,8 @@ impl Role {
 struct Queued {
     scene: Scene,
     role: Role,
-    /// What its note names.
+    /// The things that the scene's note mentions, such as nodes and values, for highlighting on the
+    /// stage.
     mentions: Vec<Mention>,
 }
 
@@ -91,12 +93,12 @@ pub(super) struct Story {
     timed: VecDeque<Moment>,
     entries: Vec<Entry>,
     headline: Option<String>,
-    /// The headline with its last values.
+    /// The headline as it was last published, with its values filled in.
     shown: String,
-    /// The scenes so far, each only the first time.
+    /// The scenes that have occurred so far. A repeating scene is listed only for its first time.
     pub scenes: Vec<Moment>,
     queue: VecDeque<Queued>,
-    /// The one whose notes are told.
+    /// The storyline whose notes are being shown: the script, or a what-if alternative.
     storyline: Storyline,
     pub departure: Option<Departure>,
     /// The time by which the story of a stage should have ended.
@@ -122,7 +124,7 @@ impl Story {
         }
     }
 
-    /// When the next entry occurs that waits only for a time.
+    /// Returns the run time of the next story entry that waits only for a time.
     pub(super) fn next_due(&self) -> Option<Duration> {
         let times = self
             .entries
@@ -132,15 +134,15 @@ impl Story {
         times.chain(self.timed.front().map(|moment| moment.at)).min()
     }
 
-    /// Notes an event that entries wait for.
+    /// Passes a node's event to the story entries that may be waiting for it.
     pub(super) fn on_event(&mut self, event: &NodeEvent, run: RunView<'_>) {
         for entry in &mut self.entries {
             entry.on_event(event, run);
         }
     }
 
-    /// Whether what it says or does depends on the counters of the nodes. They then have to be read
-    /// even if nobody watches.
+    /// Returns whether the story's notes or triggers depend on the nodes' counters, which then have
+    /// to be read even if nobody watches.
     pub(super) fn needs_readings(&self) -> bool {
         let mut variables = Vec::new();
         for moment in &self.timed {
@@ -154,23 +156,24 @@ impl Story {
             || variables.iter().any(|variable| matches!(variable, Variable::Measure(measure) if measure.entry().needs_readings))
     }
 
-    /// The nodes have just reported their counters.
+    /// Updates the story's metrics after the nodes have reported their counters.
     pub(super) fn on_reading(&mut self, run: RunView<'_>) {
         self.observer.on_reading(run);
     }
 
-    /// The run has slept for this long since the last reading.
+    /// Records that the run has slept for `length` since the counters were last read.
     pub(super) fn on_absence(&mut self, length: Duration) {
         self.observer.on_absence(length);
     }
 
-    /// The user has sent a command to a node.
+    /// Counts a command that the user has sent to a node.
     pub(super) const fn on_command(&mut self) {
         self.observer.commands += 1;
     }
 
-    /// The next entry that occurs now. The caller begins its fault and then [plays](Self::play) it
-    /// before asking again, because its note and the entries after it depend on that fault.
+    /// Returns the next story entry that is due now. The caller begins its fault and then
+    /// [plays](Self::play) it before asking again, because its note and the entries after it depend
+    /// on that fault.
     pub(super) fn next(&mut self, run: RunView<'_>) -> Option<Cue> {
         if let Some((position, values)) = self.next_alternative(run) {
             self.storyline = Storyline::Alternative(position);
@@ -205,8 +208,8 @@ impl Story {
         None
     }
 
-    /// The entry with `what_if` that occurs now, and its values. It comes before the note that it
-    /// replaces.
+    /// Returns the position and values of a `what_if` entry that takes over the story now, if any.
+    /// It comes before the note that it replaces.
     fn next_alternative(&mut self, run: RunView<'_>) -> Option<(usize, Values)> {
         let has_steps_left = self.has_steps_left();
         for (position, entry) in self.entries.iter_mut().enumerate() {
@@ -227,7 +230,8 @@ impl Story {
         None
     }
 
-    /// Notes that the entry at a position has occurred.
+    /// Marks the story entry at `position` as having occurred, and returns its fault and scene for
+    /// playing.
     fn cue(&mut self, position: usize, values: Values, now: Duration) -> Cue {
         let entry = &mut self.entries[position];
         let is_first = !std::mem::replace(&mut entry.has_occurred, true);
@@ -281,15 +285,16 @@ impl Story {
         self.queue.push_back(Queued { scene, role, mentions });
     }
 
-    /// The run goes on beyond its duration, by which the story of a stage should have ended.
+    /// Ends a story that still waits for a step, because the run has gone on beyond its duration,
+    /// by which the story of a stage should have ended.
     pub(super) fn on_overtime(&mut self, now: Duration) {
         if let Some((event, departure)) = self.overdue(now) {
             self.leave_script(departure, surprise::of_wait(event), None);
         }
     }
 
-    /// Why the story of a run that ends now hasn't gone by its script. A run that is cut short
-    /// needn't reach all steps.
+    /// Returns why the story of a run that ends now hasn't followed its script, if it hasn't. A run
+    /// that is cut short needn't reach all steps.
     pub(super) fn final_departure(&self, now: Duration) -> Option<Departure> {
         if self.departure.is_some() || now < self.duration {
             return self.departure.clone();
@@ -297,7 +302,8 @@ impl Story {
         self.overdue(now).map(|(_, departure)| departure)
     }
 
-    /// What the story of a stage still waits for.
+    /// Returns the event that the story of a stage still waits for, if any, with the departure from
+    /// the script that this amounts to.
     fn overdue(&self, now: Duration) -> Option<(When, Departure)> {
         if self.staging.is_none() || !self.has_steps_left() {
             return None;
@@ -322,7 +328,8 @@ impl Story {
         Some((when, Departure { at: now, reason, note: scene.note.clone() }))
     }
 
-    /// The earliest entry that hasn't occurred, among a step and those that it comes after.
+    /// Returns the entry that holds a step up: the earliest that hasn't occurred, among the step
+    /// and those that it comes after.
     fn obstacle<'a>(&'a self, step: &'a Entry) -> &'a Entry {
         let waits = std::iter::successors(Some(step), |later| {
             self.entries
@@ -340,7 +347,7 @@ impl Story {
         self.queue.push_back(Queued { scene, role: Role::Departure, mentions: Vec::new() });
     }
 
-    /// Why the story has left its script, if the next scene in the queue says that it has.
+    /// Returns why the story has left its script, if the next scene in the queue says that it has.
     pub(super) fn next_departure(&self) -> Option<&Departure> {
         if self.queue.front()?.role == Role::Departure { self.departure.as_ref() } else { None }
     }
@@ -356,12 +363,12 @@ impl Story {
         Some(scene)
     }
 
-    /// Whether any note that doesn't repeat is still to come.
+    /// Returns whether any note that doesn't repeat is still to come.
     pub(super) fn has_steps_left(&self) -> bool {
         self.departure.is_none() && self.awaited_steps() > 0
     }
 
-    /// The steps that haven't occurred, and still can.
+    /// Returns the number of story steps that haven't occurred, and still can.
     fn awaited_steps(&self) -> usize {
         let mut steps = self
             .entries
@@ -374,7 +381,7 @@ impl Story {
         steps
     }
 
-    /// The stage with the figures of this moment, if anything on it has changed.
+    /// Returns the stage with the figures of this moment, if anything on it has changed.
     pub(super) fn new_stage(&mut self, run: RunView<'_>) -> Option<Stage> {
         let steps_left = self.awaited_steps()
             + self.queue.iter().filter(|queued| queued.role != Role::Aside).count();
@@ -382,7 +389,7 @@ impl Story {
         self.staging.as_mut()?.update(steps_left as u32, self.observer.scope(run), run)
     }
 
-    /// The headline, if its values have changed.
+    /// Returns the story's headline with its current values, if they have changed.
     pub(super) fn new_headline(&mut self, run: RunView<'_>) -> Option<String> {
         let headline = self.headline.as_ref()?;
         // A sentence such as "mallory has {adversary_power}" would be false with another attacker's
@@ -404,7 +411,7 @@ fn names_adversaries(text: &str) -> bool {
     )
 }
 
-/// What the note and the claims of an entry name.
+/// Returns the variables that a story entry's note, claims and `what_if` conditions refer to.
 fn variables_of(scene: &Scene, what_if: &[String]) -> Vec<Variable> {
     let mut variables = scene.note.as_deref().map(named_in).unwrap_or_default();
     for claim in scene.claims.iter().chain(what_if).filter_map(|claim| claim.parse::<Claim>().ok())

@@ -9,11 +9,11 @@ pub(super) struct Observer {
     settings: PlanSettings,
     /// The node that the story has selected last.
     pub selected: u32,
-    /// The user's commands to single nodes, which count as faults.
+    /// The number of commands that the user has sent to single nodes, which count as faults.
     pub commands: usize,
     /// When the counters were read last, and the bytes that all nodes had sent by then.
     last_reading: (Duration, u64),
-    /// Between that reading and the one before it.
+    /// The bytes per second that all nodes sent between the last two readings of their counters.
     byte_rate: Option<u64>,
 }
 
@@ -38,13 +38,13 @@ impl Observer {
         }
     }
 
-    /// Leaves the time out of the next rate.
+    /// Leaves a period in which the run slept out of the next byte rate.
     pub(super) fn on_absence(&mut self, length: Duration) {
         let (read_at, _) = &mut self.last_reading;
         *read_at = read_at.saturating_add(length);
     }
 
-    /// What the measures of this moment are taken of.
+    /// Returns the scope in which the metrics of notes and claims are evaluated at this moment.
     pub(super) fn scope<'a>(&'a self, run: RunView<'a>) -> Scope<'a> {
         let story = StoryFacts {
             elapsed: run.elapsed,

@@ -7,17 +7,19 @@ use crate::preset::{Mention, PanelKind, Plan, Scene, Stage, StageFigure, StagePa
 use rumormill_node::small_set::SmallSet;
 
 pub(in crate::run) struct Staging {
-    /// The stage as the scenes have left it, and as it was published last.
+    /// The stage as the scenes shown so far have left it.
     pub stage: Stage,
+    /// The stage as it was last published, kept so that only changes are sent.
     published: Option<Stage>,
-    /// Those of all scenes.
+    /// The panels of all scenes in the preset, whether they are shown at the moment or not.
     panels: Vec<StagePanel>,
-    /// Those of these panels, and those that notes have named so far.
+    /// The figures to keep measuring: those of any scene's panels, and those that notes have named
+    /// so far.
     figures: SmallSet<StageFigure>,
 }
 
 impl Staging {
-    /// `None` if the preset never has a stage.
+    /// Sets up the stage of a plan, or returns `None` if the preset never has one.
     pub(super) fn new(plan: &Plan) -> Option<Self> {
         let stage = plan.stage.clone()?;
         let scenes = plan
@@ -31,7 +33,7 @@ impl Staging {
         Some(Self { stage, published: None, panels, figures })
     }
 
-    /// The links whose messages any scene shows: a node and its peer.
+    /// Returns the links whose messages any scene shows, each as a node and its peer.
     pub(in crate::run) fn conversations(&self) -> impl Iterator<Item = (u32, u32)> {
         self.panels.iter().filter_map(|panel| match *panel {
             StagePanel::Conversation { node, peer } => Some((node, peer)),
@@ -62,7 +64,8 @@ impl Staging {
         }
     }
 
-    /// The stage with the figures of this moment, if anything on it has changed.
+    /// Updates the stage's figures and step count, and returns the stage if anything on it has
+    /// changed.
     pub(super) fn update(
         &mut self,
         steps_left: u32,

@@ -8,7 +8,8 @@ use crate::preset::claim::Claim;
 use crate::preset::variable::{Variable, fill};
 use crate::values::NameTable;
 
-/// The note for a claim that doesn't hold.
+/// Returns the note that tells the audience that the run has left the script because a claim
+/// doesn't hold.
 pub(super) fn of_claim(claim: &str, scope: &Scope<'_>, names: &NameTable) -> String {
     let mut facts = Vec::new();
     for variable in claim.parse::<Claim>().iter().flat_map(Claim::variables) {
@@ -23,7 +24,8 @@ pub(super) fn of_claim(claim: &str, scope: &Scope<'_>, names: &NameTable) -> Str
     note(&format!("{}, which its next step doesn't expect", facts.join(" and ")))
 }
 
-/// The note for an event that hasn't come in time.
+/// Returns the note that tells the audience that the run has left the script because an event
+/// hasn't come in time.
 pub(super) fn of_wait(event: When) -> String {
     note(&format!("it waits for {}, which hasn't happened", awaited(event)))
 }
@@ -32,7 +34,7 @@ fn note(reason: &str) -> String {
     format!("This run has left the script: {reason}. The panels stay live.")
 }
 
-/// `the number of stopped nodes is 2`
+/// States the current value of a measure in plain words: `the number of stopped nodes is 2`.
 fn fact(measure: Measure, scope: &Scope<'_>, names: &NameTable) -> Option<String> {
     let Some(Value::Node(selected)) = scope.value(Measure::Selected) else { return None };
     let topic = fill(topic(measure)?, |_| Some(names.of(selected)));
@@ -44,7 +46,7 @@ fn fact(measure: Measure, scope: &Scope<'_>, names: &NameTable) -> Option<String
     Some(format!("{topic} is {value}"))
 }
 
-/// `None` for a measure that would need more than a few words.
+/// Returns a plain noun phrase for a measure, or `None` if it would need more than a few words.
 const fn topic(measure: Measure) -> Option<&'static str> {
     use Measure::*;
     Some(match measure {

@@ -8,16 +8,18 @@ use crate::values::{NameTable, format};
 use rumormill_node::small_map::SmallMap;
 use std::fmt::{self, Display};
 
-/// The values of what an entry has waited for.
+/// The values that the event or state which triggered a story entry provides for the placeholders
+/// in its note.
 #[derive(Clone, Default)]
 pub(super) struct Values(SmallMap<EventValue, Told>);
 
-/// One of them.
+/// The value for one placeholder in a story's note: text, a block height or the lengths of two
+/// branches.
 #[derive(Clone)]
 pub(super) enum Told {
     Text(String),
     Height(u64),
-    /// The lengths of two branches.
+    /// The lengths of the two branches of a fork, in blocks.
     Branches(u64, u64),
 }
 
@@ -62,7 +64,7 @@ impl Values {
         }
     }
 
-    /// Replaces the names in a text by these values, and by the measures of the run.
+    /// Replaces the placeholders in `text` with these values, and with the measures of the run.
     pub(super) fn fill(&self, text: &str, scope: &Scope<'_>, names: &NameTable) -> String {
         fill(text, |name| {
             let value = match Variable::named(name)? {
@@ -79,7 +81,7 @@ impl Values {
         })
     }
 
-    /// The first of these claims that doesn't hold.
+    /// Returns the first of these claims that doesn't hold.
     pub(super) fn false_claim<'a>(
         &self,
         claims: &'a [String],
@@ -95,7 +97,7 @@ impl Values {
             .is_ok_and(|claim: Claim| claim.holds(|variable| self.term(variable, scope, names)))
     }
 
-    /// A false claim, with the values that it has compared:
+    /// Explains why a claim is false, with the values that it has compared:
     /// `it needs "stale > 5", but stale is 2 blocks`.
     pub(super) fn refute(&self, claim: &str, scope: &Scope<'_>, names: &NameTable) -> String {
         if claim == NEVER {

@@ -14,14 +14,14 @@ mod chain;
 
 use chain::BRANCH;
 
-/// The tick that tests use.
+/// The second of the sample run at which tests take their snapshots.
 pub const TICK: u64 = 221;
 
 fn seconds(value: u64) -> Duration {
     Duration::from_secs(value)
 }
 
-/// A number between 0 and 99 that varies smoothly with the tick.
+/// Returns a pseudo-random number between 0 and 99 that varies smoothly with the tick.
 fn wave(seed: u64, tick: u64) -> u64 {
     let triangle = |period: u64| {
         let at = (tick + seed * 7) % period;
@@ -32,7 +32,7 @@ fn wave(seed: u64, tick: u64) -> u64 {
     (triangle(37) * 5 + triangle(11) * 2 + noise % 100) / 8
 }
 
-/// 64 hex digits.
+/// Returns a sample id of 64 hex digits, derived from `seed`.
 fn id(seed: u64) -> String {
     let mut state = seed.wrapping_add(0x1234_5678_9ABC_DEF1);
     (0..4)
@@ -72,7 +72,8 @@ fn traffic(seed: u64, tick: u64, scale: u64) -> Vec<TrafficSample> {
         .collect()
 }
 
-/// Whether two nodes are linked: neighbors in the ring, and opposite nodes for every other node.
+/// Returns whether two nodes of the sample ring are linked: neighbors are, and so is every second
+/// pair of opposite nodes.
 fn linked(a: u32, b: u32, count: u32) -> bool {
     let apart = a.abs_diff(b).min(count - a.abs_diff(b));
     apart == 1 || (apart == count / 2 && count > 4 && a.min(b).is_multiple_of(2))
@@ -149,7 +150,7 @@ fn peer(of: u32, to: u32, tick: u64, tip: u64) -> Peer {
     }
 }
 
-/// The network after a number of seconds.
+/// Returns the sample snapshot of eight nodes in a ring after `tick` seconds.
 pub fn snapshot(tick: u64) -> Snapshot {
     cluster(8, tick)
 }
@@ -405,7 +406,8 @@ fn active_faults(tick: u64) -> Vec<FaultLine> {
     ]
 }
 
-/// Eight nodes of which two have been on a branch of their own for five blocks.
+/// Returns a sample snapshot of eight nodes, of which two have been on a branch of their own for
+/// five blocks.
 pub fn partitioned(tick: u64) -> Snapshot {
     let mut snapshot = cluster(8, tick);
     let best = snapshot.nodes[0].height;
@@ -433,7 +435,8 @@ pub fn partitioned(tick: u64) -> Snapshot {
     snapshot
 }
 
-/// 200 nodes in three regions. Some misbehave, and one region is on a branch of its own.
+/// Returns a sample snapshot of 200 nodes in three regions. Some misbehave, and one region is on a
+/// branch of its own.
 pub fn regions(tick: u64) -> Snapshot {
     let mut snapshot = cluster(200, tick);
     for node in &mut snapshot.nodes {
@@ -466,7 +469,7 @@ pub fn fault(
     }
 }
 
-/// A cluster in which n3 downloads the chain and n7 its headers.
+/// Returns a sample snapshot of a cluster in which n3 downloads blocks and n7 downloads headers.
 pub fn downloading(tick: u64) -> Snapshot {
     use DownloadState::{Downloaded, Requested};
     let mut snapshot = cluster(8, tick);
@@ -518,7 +521,7 @@ pub fn downloading(tick: u64) -> Snapshot {
     snapshot
 }
 
-/// A single node with external peers.
+/// Returns a sample snapshot of a single node with external peers.
 pub fn single_node(tick: u64) -> Snapshot {
     let mut snapshot = cluster(1, tick);
     snapshot.title = "n0".into();
@@ -543,7 +546,7 @@ pub fn single_node(tick: u64) -> Snapshot {
     snapshot
 }
 
-/// A replay of ten minutes.
+/// Returns a sample snapshot of the replay of a ten-minute recording.
 pub fn replay(tick: u64) -> Snapshot {
     let mut snapshot = snapshot(tick);
     snapshot.controls = Abilities { pause: true, speed: true, ..Abilities::default() };
@@ -675,7 +678,7 @@ fn messages(tick: u64) -> Vec<MessageCount> {
     .collect()
 }
 
-/// The hops of a message through the ring in both directions.
+/// Returns the sample hops of a message that spreads through the ring in both directions.
 fn hops(origin: u64, count: u32, reached: u32, step: u64) -> Vec<Hop> {
     let at = |offset: i64| ((origin as i64 + offset).rem_euclid(i64::from(count))) as u32;
     let mut hops = vec![Hop { node: at(0), from: None, after: Duration::ZERO }];

@@ -36,7 +36,8 @@ pub fn run_child<T>(
 ) -> Result<(), Box<dyn Error>> {
     let thread_error = |error: io::Error| format!("cannot start a thread: {error}");
     let (request_sender, requests) = mpsc::unbounded_channel();
-    // Before the node starts: the launcher may end while a long chain is made.
+    // Read the requests before the node starts, because the launcher may end while a long chain is
+    // made.
     let read_requests = move || read_requests(&request_sender);
     thread::Builder::new()
         .name("requests".to_owned())
@@ -65,7 +66,7 @@ pub fn run_child<T>(
     })
 }
 
-/// Reads what to run from the channel.
+/// Reads the setup of a child process from the first line of its standard input.
 ///
 /// # Errors
 /// A message if `cluster --processes` has not started this process.
@@ -83,7 +84,7 @@ pub fn read_setup() -> Result<ChildSetup, String> {
     })
 }
 
-/// Forwards requests until the channel ends, and exits then.
+/// Forwards the launcher's requests from standard input, and exits the process when that closes.
 fn read_requests(requests: &mpsc::UnboundedSender<Request>) {
     let (mut input, mut line) = (io::stdin().lock(), Vec::new());
     while let Ok(true) = read_line(&mut input, &mut line) {
@@ -96,7 +97,7 @@ fn read_requests(requests: &mpsc::UnboundedSender<Request>) {
     exit(1);
 }
 
-/// Sends a response; exits if the launcher cannot receive it.
+/// Sends a response to the launcher on standard output, and exits the process if that fails.
 fn send(response: &Response<'_>) {
     let mut output = io::stdout().lock();
     if to_line(response)
@@ -134,7 +135,8 @@ fn send_events(queue: &EventQueue, node: u32) {
     }
 }
 
-/// Returns the node, and the lock of its directory while it runs.
+/// Starts the child process's node, and returns it with the lock of its data directory, which must
+/// be held while it runs.
 async fn start(
     setup: &ChildSetup,
     workers: Workers,

@@ -30,8 +30,8 @@ use std::path::{Path, PathBuf};
 /// could correct.
 pub const CHILD_COMMAND: &str = "_child";
 
-/// Starts each node as a process of `program`, with its data in `directory`. `start_ms` is when the
-/// run began.
+/// Returns a launcher that starts each node as a process of `program`, with its data in
+/// `directory`. `start_ms` is when the run began.
 pub(super) fn launcher(
     preset: &Preset,
     start_ms: u64,
@@ -50,8 +50,8 @@ pub(super) fn launcher(
     })
 }
 
-/// The channel's first line: everything from which the child builds the same node as the launcher
-/// would. Each further line is a request, such as a [`NodeAction`].
+/// The first line that a node's child process is sent: everything from which it builds the same
+/// node as the launcher would. Each further line is a request, such as a [`NodeAction`].
 #[derive(Clone, Debug, PartialEq, serde::Serialize, serde::Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct ChildSetup {
@@ -61,37 +61,40 @@ pub struct ChildSetup {
     pub preset: String,
     /// When the run began, in Unix milliseconds. The genesis time follows from it.
     pub start_ms: u64,
-    /// The time by the clock of the run, which never goes back.
+    /// The current time by the run's clock, which never goes back, so that the child can catch up
+    /// with it.
     pub now: Time,
     /// The node's data directory.
     pub directory: PathBuf,
     pub start: NodeStart,
 }
 
-/// A line to the child.
+/// A request from the launcher to a node's child process, sent as one JSON line.
 #[derive(Clone, Debug, PartialEq, serde::Serialize, serde::Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(super) enum Request {
     Control(NodeAction),
     Captured(Query),
     Order(NodeOrder),
-    /// The answer repeats the number, so that a late one isn't taken for that of the next command.
+    /// Asks the node to pay or publish. The answer repeats the number, so that a late one isn't
+    /// taken for that of the next command.
     Originate {
         number: u64,
         command: Command,
     },
 }
 
-/// A line from the child.
+/// A message from a node's child process to the launcher, sent as one JSON line.
 #[derive(Clone, Debug, PartialEq, serde::Serialize, serde::Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(super) enum Response<'a> {
     /// The address on which the node listens, or why it could not start.
     Started(Result<SocketAddr, String>),
     Event(Cow<'a, NodeEvent>),
-    /// Answers [`Request::Captured`], which it repeats.
+    /// The captured messages that answer a [`Request::Captured`], together with its query.
     Captured(Query, Option<Vec<Entry>>),
-    /// Answers [`Request::Originate`].
+    /// The id of the payment or message that a [`Request::Originate`] asked for, or why it was
+    /// refused.
     Originated(Originated),
     /// The node has shut down, and has saved everything or says why not.
     Stopped(Result<(), String>),
@@ -103,7 +106,7 @@ pub(super) struct Originated {
     id: Result<Option<Hash256>, String>,
 }
 
-/// Encodes a value as a line.
+/// Encodes a value as a JSON line for the control channel, and fails if that is too long.
 pub(super) fn to_line(value: &impl serde::Serialize) -> io::Result<Vec<u8>> {
     let mut line = serde_json::to_vec(value)?;
     line.push(b'\n');
@@ -139,12 +142,12 @@ const PREFIX: &str = "rumormill-cluster-";
 #[derive(Debug)]
 pub struct RunDirectory {
     pub path: PathBuf,
-    /// Held during the run: a directory without a lock is abandoned.
+    /// The lock that is held on the directory during the run. A directory without one is abandoned.
     lock: Option<DataDirectory>,
 }
 
 impl RunDirectory {
-    /// Creates a new directory in `parent`.
+    /// Creates and locks a new run directory in `parent`.
     ///
     /// # Errors
     /// [`StoreError`] if `parent` is not writable.
@@ -159,7 +162,7 @@ impl RunDirectory {
         Ok(Self { path, lock: Some(lock) })
     }
 
-    /// The directories in `parent` that a process has created.
+    /// Returns the run directories in `parent` that the process with this id has created.
     pub fn of_process(parent: &Path, process: u32) -> impl Iterator<Item = PathBuf> {
         let prefix = format!("{PREFIX}{process}-");
         let entries = fs::read_dir(parent).into_iter().flatten().flatten();
@@ -168,7 +171,8 @@ impl RunDirectory {
             .map(|entry| entry.path())
     }
 
-    /// The directories in `parent` whose runs go on, as far as this user can read them.
+    /// Returns the run directories in `parent` whose runs are still going, as far as this user can
+    /// read them.
     pub fn in_use(parent: &Path) -> impl Iterator<Item = PathBuf> {
         let entries = fs::read_dir(parent).into_iter().flatten().flatten();
         let paths = entries
@@ -186,8 +190,8 @@ impl RunDirectory {
         paths.filter(|path| self.is_abandoned(path) && fs::remove_dir_all(path).is_ok()).collect()
     }
 
-    /// Whether `path` is the directory of a run of this user that has ended. An empty lock file
-    /// belongs to a directory that is being created.
+    /// Returns whether `path` is the directory of a run of this user that has ended. An empty lock
+    /// file belongs to a directory that is being created.
     fn is_abandoned(&self, path: &Path) -> bool {
         let has_prefix =
             path.file_name().is_some_and(|name| name.to_string_lossy().starts_with(PREFIX));
@@ -202,7 +206,7 @@ impl RunDirectory {
     }
 }
 
-/// The owner's user id, on systems where files have one.
+/// Returns the user id of a file's owner, on systems where files have one.
 fn owner(path: &Path) -> Option<u32> {
     let metadata = fs::symlink_metadata(path).ok()?;
     #[cfg(unix)]

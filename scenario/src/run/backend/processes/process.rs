@@ -22,30 +22,32 @@ use std::sync::{Arc, Condvar, Mutex};
 use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
 
-/// How long the run waits for captured messages. A process that takes longer is asked again.
+/// How long the run waits for a child process to return its captured messages. A process that takes
+/// longer is asked again.
 const CAPTURE_TIMEOUT: Duration = Duration::from_millis(100);
 
-/// A node's process. Dropping it kills and reaps it.
+/// The launcher's handle to a node's child process. Dropping it kills and reaps the process.
 pub(super) struct Process {
     shared: Arc<Shared>,
     requests: SyncSender<Vec<u8>>,
-    /// The result of the start. Closes once the process has been reaped.
+    /// Receives the node's listening address, or why it could not start. The channel closes once
+    /// the process has been reaped.
     start_result: Receiver<Result<SocketAddr, String>>,
     reader: Option<JoinHandle<()>>,
-    /// The number of the last [`Request::Originate`].
+    /// The sequence number of the last [`Request::Originate`] that was sent.
     last_number: Cell<u64>,
     ids: Receiver<Originated>,
 }
 
 struct Shared {
     child: Mutex<Child>,
-    /// Why the launcher killed it, or how it exited.
+    /// Why the launcher killed the child process, or how it exited.
     exit_reason: Mutex<Option<String>>,
-    /// The latest answer to a [`Request::Captured`].
+    /// The child's latest answer to a [`Request::Captured`]: the query, and the captured messages.
     captured: Mutex<Option<(Query, Option<Vec<Entry>>)>>,
     has_captured: Condvar,
     ids: Sender<Originated>,
-    /// From [`Response::Stopped`].
+    /// Whether the node saved everything when it shut down, as reported in [`Response::Stopped`].
     last_commit: Mutex<Option<Result<(), String>>>,
 }
 
@@ -136,7 +138,8 @@ impl Process {
         lock(&self.shared.exit_reason).take()
     }
 
-    /// Kills a process that has read nothing for so long that the queue is full.
+    /// Queues a request for the child process. If that has read nothing for so long that the queue
+    /// is full, it is killed.
     fn send(&self, request: &Request) {
         let Ok(line) = to_line(request) else { return };
         if let Err(TrySendError::Full(_)) = self.requests.try_send(line) {
@@ -196,7 +199,8 @@ impl RunningNode for Process {
         Some(lock(&self.shared.child).id())
     }
 
-    /// Once this returns the process is gone, and all its events have been received.
+    /// Kills the node's process. Once this returns, the process is gone and all its events have
+    /// been received.
     fn kill(mut self: Box<Self>) {
         self.reap();
     }
@@ -217,7 +221,8 @@ impl Drop for Process {
     }
 }
 
-/// Reads responses until the channel ends, and reaps the process.
+/// Reads and dispatches a child process's responses until its output closes, and then reaps the
+/// process.
 fn read_responses(
     output: ChildStdout,
     node: u32,
@@ -258,7 +263,7 @@ fn read_responses(
         .get_or_insert_with(|| format!("its process ended ({status}){message}"));
 }
 
-/// The last line of a process's standard error that is not blank.
+/// Returns the last line that is not blank in the file with a process's standard error.
 fn last_line(stderr: &Path) -> Option<String> {
     let mut file = File::open(stderr).ok()?;
     let length = file.metadata().ok()?.len();

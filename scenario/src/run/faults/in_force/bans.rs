@@ -15,12 +15,12 @@ use rumormill_node::chain::NodeId;
 use rumormill_node::proto::{BanReason, Event};
 use std::time::Duration;
 
-/// A node stores the end of a ban in whole seconds.
+/// The precision with which a node stores the end of a ban: whole seconds.
 const STORED_PRECISION: Duration = Duration::from_secs(1);
 
 impl InForce {
-    /// Adds a ban that a node has just been told to set. Returns the change that has made room for
-    /// it, if any.
+    /// Adds an undoable entry for a ban that a node has just been told to set. Returns the change
+    /// that was evicted to make room, if any.
     pub(in crate::run::faults) fn add_ban(
         &mut self,
         at: Duration,
@@ -33,7 +33,8 @@ impl InForce {
         self.add_change(at, Effect::Ban { node, peer }, text.to_owned())
     }
 
-    /// Follows the bans of a node through an event that it has reported at the time `at`.
+    /// Updates or drops the entries for a node's bans, according to an event that it has reported
+    /// at the time `at`.
     pub(in crate::run::faults) fn observe_bans(&mut self, at: Duration, node: u32, event: &Event) {
         match *event {
             Event::Banned { peer, reason, time } => {
@@ -57,7 +58,7 @@ impl InForce {
 }
 
 impl Entry {
-    /// The peer that this entry has had a node ban.
+    /// Returns the banned peer, if this entry is a ban that was set on the node `judge`.
     const fn banned_by(&self, judge: u32) -> Option<NodeId> {
         match self.effect {
             Effect::Ban { node, peer } if node == judge => Some(peer),

@@ -21,15 +21,15 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 pub(super) use undo::describe_undo;
 
-/// The latest changes that can be undone. Earlier ones become permanent.
+/// The most changes that are kept for undoing. Earlier ones become permanent.
 const MAX_CHANGES: usize = 100;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Effect {
-    /// One of the faults that a preset can have.
+    /// A fault of one of the kinds that a preset can have.
     Fault {
         kind: Fault,
-        /// Nodes that it no longer keeps down, because they were started again.
+        /// The nodes that the fault no longer keeps down, because they were started again.
         released: BTreeSet<u32>,
     },
     Misconduct {
@@ -38,10 +38,11 @@ pub(super) enum Effect {
     },
     DoubleSpend {
         attacker: u32,
-        /// Hashes per second that take the place of the attacker's own.
+        /// The hashes per second that the attacker has borrowed for the attempt, in place of its
+        /// own rate.
         loan: Option<u64>,
     },
-    /// A setting for each of some nodes, sorted by index.
+    /// A change of mining: each affected node with its new setting, sorted by index.
     Mining(Vec<(u32, MinerSetting)>),
     /// A link that the user has added or removed.
     Link {
@@ -49,7 +50,7 @@ pub(super) enum Effect {
         to: u32,
         exists: bool,
     },
-    /// Whether the automatic payments go on.
+    /// A switch of the automatic payments: on if true, off if false.
     Payments(bool),
     /// A node that the user has added to a cluster, or the number of a single node's practice peer.
     Added(u32),
@@ -63,20 +64,20 @@ pub(super) enum Effect {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum MinerSetting {
-    /// Hashes per second. It also turns the miner on.
+    /// Sets a miner's rate in hashes per second, and also turns it on.
     Rate(u64),
-    /// Turns it on or off, and leaves its rate.
+    /// Turns a miner on or off, and leaves its rate as it is.
     Switch(bool),
 }
 
-/// What ends an entry, besides its time and the user.
+/// The event that ends an active fault or change early, apart from its expiry and an undo.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Ending {
     Nothing,
-    /// This node has caught up.
+    /// Ends the entry when the node with this index has caught up with the chain.
     CatchUp(u32),
-    /// The double spend is decided. The end of an earlier one may still be reported before it has
-    /// begun.
+    /// Ends the entry when the double spend is decided. Until the node reports that it has begun,
+    /// any reported end belongs to an earlier attempt.
     Race {
         has_begun: bool,
     },
@@ -88,18 +89,19 @@ pub(super) enum Ending {
 pub(super) struct Entry {
     pub id: EntryId,
     pub effect: Effect,
-    /// `kill n3`, `n3 stops mining`
+    /// The description of the fault or change for the user, such as `kill n3` or `n3 stops mining`.
     pub text: String,
     pub is_users: bool,
     pub since: Duration,
     pub until: Option<Duration>,
     pub ending: Ending,
-    /// Shown to the user, and unique within a run; `None` for a change.
+    /// The fault's number, which is shown to the user and unique within a run, or `None` if the
+    /// entry is a change.
     pub number: Option<u32>,
     /// The entry's index among a cluster's manual faults; `None` unless it is one that a preset can
     /// have.
     pub manual_index: Option<usize>,
-    /// The fault as a line of a preset; empty if there is none.
+    /// The fault as a line of TOML for a preset's timeline, or empty if a preset can't express it.
     pub preset: String,
 }
 
@@ -108,7 +110,7 @@ impl Entry {
         if let Effect::Fault { kind, .. } = &self.effect { Some(kind) } else { None }
     }
 
-    /// The node that it makes an adversary.
+    /// Returns the node that this entry makes an adversary, if any.
     pub(super) const fn culprit(&self) -> Option<u32> {
         match self.effect {
             Effect::Misconduct { node, .. } | Effect::DoubleSpend { attacker: node, .. } => {
@@ -118,7 +120,8 @@ impl Entry {
         }
     }
 
-    /// Whether it is a change that stays unless it is undone.
+    /// Returns whether the entry is a change that stays unless it is undone, such as a link or a
+    /// ban.
     const fn is_lasting(&self) -> bool {
         matches!(
             self.effect,
@@ -146,7 +149,7 @@ impl Entry {
         }
     }
 
-    /// The answer to the command that has begun the entry: `fault #2: kill n3 for 30s`.
+    /// Returns the answer to the command that has begun the entry: `fault #2: kill n3 for 30s`.
     pub(super) fn receipt(&self) -> Receipt {
         let Some(fault) = self.number else { return Receipt::plain(&self.text) };
 
@@ -170,8 +173,8 @@ pub(super) struct InForce {
 }
 
 impl InForce {
-    /// Adds an entry of the user's without a number or an end. The caller can make something else
-    /// of it.
+    /// Adds an entry of the user's without a number or an end, and returns it so that the caller
+    /// can adjust it.
     pub(super) fn add(&mut self, since: Duration, effect: Effect, text: String) -> &mut Entry {
         self.last_id += 1;
         self.entries.push_mut(Entry {
@@ -188,6 +191,8 @@ impl InForce {
         })
     }
 
+    /// Checks that the limit of active faults leaves room for another.
+    ///
     /// # Errors
     /// A message for the user if there is no room for another fault.
     pub(super) fn check_room(&self) -> Result<(), String> {
@@ -214,8 +219,8 @@ impl InForce {
         entry
     }
 
-    /// Adds a lasting change. Returns the oldest one if that has to make room, and so becomes
-    /// permanent.
+    /// Adds a lasting change that can be undone. If there are then too many, it evicts and returns
+    /// the oldest, which becomes permanent.
     pub(super) fn add_change(
         &mut self,
         since: Duration,
@@ -228,20 +233,21 @@ impl InForce {
         self.remove(&mut |entry| entry.id == oldest).pop()
     }
 
-    /// When the next entry's time is up.
+    /// Returns the earliest run time at which an entry expires.
     pub(super) fn next_expiry(&self) -> Option<Duration> {
         self.iter().filter_map(|entry| entry.until).min()
     }
 
-    /// Removes the entries whose time is up, and returns those that leave their host something to
-    /// do. A node ends a ban by itself.
+    /// Removes the entries that have expired, and returns those whose effect the host has to
+    /// revert. Bans aren't returned, because a node ends them by itself.
     pub(super) fn expire(&mut self, now: Duration) -> Vec<Entry> {
         let mut ended = self.remove(&mut |entry| entry.until.is_some_and(|until| until <= now));
         ended.retain(|entry| !matches!(entry.effect, Effect::Ban { .. }));
         ended
     }
 
-    /// Removes some entries, and returns them. `is_over` may change the others.
+    /// Removes and returns the entries for which `is_over` returns true. It may also modify the
+    /// entries that it keeps.
     pub(super) fn remove(&mut self, is_over: &mut dyn FnMut(&mut Entry) -> bool) -> Vec<Entry> {
         self.entries.extract_if(.., is_over).collect()
     }
@@ -269,7 +275,8 @@ impl InForce {
         self.iter_mut().find(|entry| matches!(entry.effect, Effect::DoubleSpend { attacker, .. } if attacker == node))
     }
 
-    /// Whether the automatic payments go on; `None` if no entry says so.
+    /// Returns whether the latest entry about automatic payments turns them on, or `None` if there
+    /// is no such entry.
     pub(super) fn payments(&self) -> Option<bool> {
         self.iter().rev().find_map(|entry| match entry.effect {
             Effect::Payments(is_on) => Some(is_on),

@@ -7,8 +7,8 @@ use crate::values::NameTable;
 use std::mem::discriminant;
 
 impl InForce {
-    /// The latest fault, or change of the user's. A newcomer's slow start is undone together with
-    /// the node.
+    /// Returns the entry that an undo would take back: the latest fault, or change of the user's. A
+    /// new node's throttled links are skipped, because they are undone together with the node.
     pub(in crate::run::faults) fn next_undo(&self) -> Option<&Entry> {
         self.iter()
             .rfind(|entry| (entry.is_users || entry.number.is_some()) && !entry.is_slow_start())
@@ -47,8 +47,8 @@ impl InForce {
         Ok(self.remove(&mut |entry| entry.id == id))
     }
 
-    /// The user gets the entry that the dashboard has offered or none, whatever has begun or ended
-    /// since.
+    /// Checks that the entry which the dashboard has offered to undo can still be undone. The user
+    /// gets that entry or none, whatever has begun or ended since.
     fn check_offer(&self, offered: EntryId) -> Result<EntryId, Refusal> {
         let mut entries = self.iter().skip_while(|entry| entry.id != offered);
         let entry = entries
@@ -98,7 +98,7 @@ fn needless(reason: impl Into<String>) -> Refusal {
     Refusal::Needless(reason.into())
 }
 
-/// The answer to a command that has undone these entries.
+/// Returns the answer to a command that has undone these entries.
 pub(in crate::run::faults) fn describe_undo(ended: &[Entry]) -> Receipt {
     let text = match ended {
         [Entry { number: Some(number), text, .. }] => format!("undid fault #{number}: {text}"),
@@ -109,12 +109,13 @@ pub(in crate::run::faults) fn describe_undo(ended: &[Entry]) -> Receipt {
 }
 
 impl Entry {
-    /// No other fault of a preset's kind waits for something besides its time.
+    /// Returns whether the entry throttles a new node's links until it has caught up. No other
+    /// fault of a preset's kind waits for anything besides its time.
     fn is_slow_start(&self) -> bool {
         self.fault().is_some() && self.ending != Ending::Nothing
     }
 
-    /// The entry as the footer and the menu offer it.
+    /// Describes the entry as the dashboard's footer and menu offer it for undoing.
     pub(in crate::run::faults) fn undoable(&self, names: &NameTable) -> Undoable {
         let name = match &self.effect {
             Effect::Fault { .. } => {
