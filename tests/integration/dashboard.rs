@@ -141,7 +141,8 @@ fn save_keeps_the_payments_from_the_dashboard_and_by_rpc() {
     terminal.wait(TIMEOUT, "some blocks", |screen| screen.matches(BLOCK).count() >= 4);
     terminal.expect(":pause\r", "paused");
     terminal.expect(":pay n0 n1 12.50\r", "Your payment has reached 1 of 3 nodes");
-    let payment = serde_json::json!({ "to": rumormill_scenario::node_keys(1, 0).account_id().to_string(), "amount": 300, "node": "n2" });
+    let receiver = rumormill_scenario::node_keys(1, 0).account_id().to_string();
+    let payment = serde_json::json!({ "to": receiver, "amount": 300, "node": "n2" });
     crate::common::background::with_client(home.path(), async |client| {
         client.call::<String>("node_pay", payment).await.unwrap()
     });

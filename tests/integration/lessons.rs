@@ -68,7 +68,8 @@ macro_rules! lessons {
 
         #[test]
         fn every_lesson_is_checked() {
-            let files = std::fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/presets/lessons")).unwrap();
+            let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/presets/lessons");
+            let files = std::fs::read_dir(folder).unwrap();
             // The other one is the introduction.
             assert_eq!(files.count() - 1, [$($file),*].len());
         }

@@ -100,11 +100,10 @@ fn process_tells_the_id_of_its_message() {
             data: vec![0; size],
         };
         if let Some(sent) = backend.originate(0, publish).unwrap() {
-            return wait_for(
-                &events,
-                "the message",
-                |_, event| matches!(*event, Event::Published { id, bytes, .. } if id == sent && bytes == size),
-            );
+            return wait_for(&events, "the message", |_, event| match *event {
+                Event::Published { id, bytes, .. } => id == sent && bytes == size,
+                _ => false,
+            });
         }
     }
     panic!("the process never answers");

@@ -89,7 +89,11 @@ fn simulated_commands_of_the_readme_match_their_transcripts() {
     let (_, _, after_log) = run_in(home.path(), "cluster double-spend");
     let (_, story, advice) = run_in(home.path(), "cluster partition-heal --brief");
 
-    insta::with_settings!({ snapshot_path => "../transcripts", prepend_module_to_snapshot => false, omit_expression => true }, {
+    insta::with_settings!({
+        snapshot_path => "../transcripts",
+        prepend_module_to_snapshot => false,
+        omit_expression => true
+    }, {
         insta::assert_snapshot!("piped-double-spend", after_log);
         insta::assert_snapshot!("brief-partition-heal", story + &advice);
     });

@@ -11,9 +11,13 @@ use wasm_bindgen::prelude::wasm_bindgen;
 pub fn presets() -> String {
     let preset = |&(name, text): &(&'static str, &'static str)| {
         let preset = Preset::parse(name, text).ok()?;
-        Some(
-            json!({ "name": name, "title": preset.title, "about": preset.about, "text": text, "isDemo": DEMOS.contains(&(name, text)) }),
-        )
+        Some(json!({
+            "name": name,
+            "title": preset.title,
+            "about": preset.about,
+            "text": text,
+            "isDemo": DEMOS.contains(&(name, text)),
+        }))
     };
     BUILT_IN.iter().filter_map(preset).collect::<serde_json::Value>().to_string()
 }

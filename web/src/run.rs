@@ -171,7 +171,12 @@ impl Run {
             return String::new();
         };
         let hash = outcome.trace_hash.map(|hash| hash.to_string());
-        let (elapsed, graded) = (format::clock(outcome.elapsed), outcome.has_verdict);
-        json!({ "trace_hash": hash, "elapsed": elapsed, "failed": outcome.has_failed(), "graded": graded }).to_string()
+        json!({
+            "trace_hash": hash,
+            "elapsed": format::clock(outcome.elapsed),
+            "failed": outcome.has_failed(),
+            "graded": outcome.has_verdict,
+        })
+        .to_string()
     }
 }

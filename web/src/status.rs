@@ -2,7 +2,7 @@
 //! member of a class.
 
 use crate::run::Run;
-use rumormill_node::chain::NodeId;
+use rumormill_node::chain::{AccountId, NodeId};
 use rumormill_scenario::limits::DEFAULT_FEE;
 use rumormill_scenario::preset::{Sequel, Stage};
 use rumormill_scenario::state::model::{
@@ -11,7 +11,6 @@ use rumormill_scenario::state::model::{
 use rumormill_scenario::values::{format, parse_coins};
 use rumormill_ui::App;
 use serde_json::{Value, json};
-use std::sync::Arc;
 use std::time::Duration;
 
 /// The number of latest payments that the page shows a class member.
@@ -120,19 +119,42 @@ fn step(shown: &Snapshot) -> Option<u32> {
 fn account(snapshot: &Snapshot) -> Option<Value> {
     let own = snapshot.nodes.first()?;
     let account = own.id.parse::<NodeId>().ok()?.account();
-    let payment = |payment: &Arc<Payment>| {
-        let (transfer, is_sent) = (payment.transfer, payment.transfer.from == account);
-        let other = snapshot.account_name(if is_sent { &transfer.to } else { &transfer.from });
-        let state: &str = (&payment.status).into();
-        (is_sent || transfer.to == account)
-            .then(|| json!({ "isSent": is_sent, "other": other, "amount": format::coins(transfer.amount), "state": state }))
-    };
-    let others = snapshot.others.iter().filter(|(_, id)| *id != own.id);
+    let payments: Value = snapshot
+        .payments
+        .iter()
+        .filter_map(|payment| own_payment(snapshot, account, payment))
+        .take(PAYMENTS)
+        .collect();
+    let receivers: Value = snapshot
+        .others
+        .iter()
+        .filter(|(_, id)| *id != own.id)
+        .map(|(name, id)| json!({ "name": name, "account": id }))
+        .collect();
+
     Some(json!({
         "name": own.name,
         "balance": format::coins(own.balance),
-        "payments": snapshot.payments.iter().filter_map(payment).take(PAYMENTS).collect::<Value>(),
-        "receivers": others.map(|(name, id)| json!({ "name": name, "account": id })).collect::<Value>(),
+        "payments": payments,
+        "receivers": receivers,
+    }))
+}
+
+/// Describes a payment as JSON for the page, if it is from or to `account`.
+fn own_payment(snapshot: &Snapshot, account: AccountId, payment: &Payment) -> Option<Value> {
+    let transfer = payment.transfer;
+    let is_sent = transfer.from == account;
+    if !is_sent && transfer.to != account {
+        return None;
+    }
+
+    let other = snapshot.account_name(if is_sent { &transfer.to } else { &transfer.from });
+    let state: &str = (&payment.status).into();
+    Some(json!({
+        "isSent": is_sent,
+        "other": other,
+        "amount": format::coins(transfer.amount),
+        "state": state,
     }))
 }
 

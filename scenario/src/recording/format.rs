@@ -30,11 +30,15 @@ pub enum RecordingError {
     )]
     Empty,
     #[error(
-        "it has format version {found}, but this program plays version {VERSION}: replay it with {} rumormill, or record the run again",
+        "it has format version {found}, but this program plays version {VERSION}: replay it with \
+         {} rumormill, or record the run again",
         if *found > u64::from(VERSION) { "a newer" } else { "an older" }
     )]
     Version { found: u64 },
-    #[error("line {line} is longer than {} MiB: this is not a recording of Rumormill", MAX_LINE_BYTES >> 20)]
+    #[error(
+        "line {line} is longer than {} MiB: this is not a recording of Rumormill",
+        MAX_LINE_BYTES >> 20
+    )]
     LineTooLong { line: u64 },
 }
 
@@ -477,11 +481,13 @@ mod tests {
     #[test]
     fn links_of_older_recordings_are_read() {
         let line = |conditions: &str| {
-            format!(
-                r#"{{"t":1,"c":{{"control":"links","links":[{{"from":0,"to":1,"there":{conditions},"back":{conditions}}}]}}}}"#
-            )
+            let link = format!(r#"{{"from":0,"to":1,"there":{conditions},"back":{conditions}}}"#);
+            format!(r#"{{"t":1,"c":{{"control":"links","links":[{link}]}}}}"#)
         };
-        let old = r#"{"latency":{"secs":0,"nanos":5000000},"jitter":{"secs":0,"nanos":0},"loss":7,"bandwidth":null,"cut":false}"#;
+        let old = concat!(
+            r#"{"latency":{"secs":0,"nanos":5000000},"jitter":{"secs":0,"nanos":0},"#,
+            r#""loss":7,"bandwidth":null,"cut":false}"#,
+        );
         let Some(Record::Control { control: RunEvent::Links { links }, .. }) =
             Record::read(Time(0), line(old).as_bytes())
         else {

@@ -206,7 +206,8 @@ mod tests {
     }
 
     fn is_skipped(control: Option<RunEvent>) -> bool {
-        matches!(control, Some(RunEvent::Log { text, .. }) if text.starts_with("line 2 of the recording is too large"))
+        let Some(RunEvent::Log { text, .. }) = control else { return false };
+        text.starts_with("line 2 of the recording is too large")
     }
 
     #[test]
@@ -222,9 +223,10 @@ mod tests {
         for (zeros, is_null) in [(most, false), (most + 1, true)] {
             let played =
                 play(&line(&RunEvent::History { node: 7, history: vec![0; zeros].into() }));
-            assert!(
-                matches!(played, Some(RunEvent::History { node: 7, history }) if history.is_null() == is_null)
-            );
+            assert!(matches!(
+                played,
+                Some(RunEvent::History { node: 7, history }) if history.is_null() == is_null
+            ));
         }
     }
 

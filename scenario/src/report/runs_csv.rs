@@ -99,7 +99,10 @@ mod tests {
     fn each_run_is_a_line() {
         let run = |seed: u64, events: Value| {
             json!({
-                "title": "A \"ring\", small", "seed": seed, "set": ["a = 1", "b = 2"], "trace_hash": null,
+                "title": "A \"ring\", small",
+                "seed": seed,
+                "set": ["a = 1", "b = 2"],
+                "trace_hash": null,
                 "figures": { "blocks": { "p95_us": 12 }, "stale_rate": 0.5, "events": events },
                 "heights": [1, 2],
             })
@@ -118,7 +121,11 @@ mod tests {
 
     #[test]
     fn what_a_run_has_not_measured_is_empty() {
-        let measured = json!({ "seed": 1, "protocol": { "coverage": 0.5 }, "figures": { "values": { "round": { "mean": 2 } } } });
+        let measured = json!({
+            "seed": 1,
+            "protocol": { "coverage": 0.5 },
+            "figures": { "values": { "round": { "mean": 2 } } },
+        });
         assert_eq!(
             to_csv(&[measured, json!({ "seed": 2 })]),
             "seed,values_round_mean,protocol_coverage\n1,2,0.5\n2,,\n"

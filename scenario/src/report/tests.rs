@@ -207,8 +207,20 @@ fn report_has_the_faults_the_spread_of_a_block_and_the_block_tree() {
     let list = |name: &str| json[name].as_array().unwrap().clone();
     let faults = [
         json!({ "number": 1, "text": "pause n1", "at_ms": 0, "end_ms": 2_000, "manual": true }),
-        json!({ "number": 2, "text": "partition n0..n1 | n2..n3", "at_ms": 5_000, "end_ms": 10_000, "manual": false }),
-        json!({ "number": 3, "text": "kill n2", "at_ms": 12_000, "end_ms": 15_000, "manual": false }),
+        json!({
+            "number": 2,
+            "text": "partition n0..n1 | n2..n3",
+            "at_ms": 5_000,
+            "end_ms": 10_000,
+            "manual": false,
+        }),
+        json!({
+            "number": 3,
+            "text": "kill n2",
+            "at_ms": 12_000,
+            "end_ms": 15_000,
+            "manual": false,
+        }),
     ];
     assert_eq!(list("faults"), faults);
 
@@ -294,7 +306,10 @@ fn headings_are_part_of_a_report_once_they_are_reached() {
             .headings;
     assert_eq!(
         json!(headings),
-        json!([{ "at_ms": 0, "text": "All is well" }, { "at_ms": 3_000, "text": "The network splits" }])
+        json!([
+            { "at_ms": 0, "text": "All is well" },
+            { "at_ms": 3_000, "text": "The network splits" },
+        ])
     );
 }
 

@@ -56,7 +56,10 @@ pub fn preset_with_faults(preset: &Preset, manual: &[TimelineEntry]) -> (String,
             continue;
         }
         let is_coins = |hundredths| (1..=MAX_COINS * COIN).contains(&hundredths);
-        let is_beyond_limits = matches!(entry.fault.kind, Fault::Pay { amount, fee, .. } if !is_coins(amount) || !is_coins(fee));
+        let is_beyond_limits = match entry.fault.kind {
+            Fault::Pay { amount, fee, .. } => !is_coins(amount) || !is_coins(fee),
+            _ => false,
+        };
         let selects_none =
             entry.fault.kind.selections_mut().iter().any(|nodes| nodes.size(count) == 0);
         match entry.fault.objections(&context)[..] {
@@ -242,11 +245,18 @@ mod tests {
     }
 
     fn time() -> impl Strategy<Value = Duration> {
-        prop_oneof![5 => number().prop_map(Duration::from_nanos), 1 => Just(MAX_DURATION), 1 => Just(Duration::MAX)]
+        prop_oneof![
+            5 => number().prop_map(Duration::from_nanos),
+            1 => Just(MAX_DURATION),
+            1 => Just(Duration::MAX),
+        ]
     }
 
     fn nodes() -> impl Strategy<Value = Selection> {
-        prop_oneof![1 => Just(Selection::All), 5 => vec(0..5_u32, 0..3).prop_map(Selection::of_nodes)]
+        prop_oneof![
+            1 => Just(Selection::All),
+            5 => vec(0..5_u32, 0..3).prop_map(Selection::of_nodes),
+        ]
     }
 
     fn change() -> impl Strategy<Value = LinkChange> {
@@ -277,7 +287,8 @@ mod tests {
         prop_oneof![
             3 => (0..of_nodes.len(), nodes()).prop_map(move |(kind, nodes)| of_nodes[kind](nodes)),
             1 => vec(nodes(), 0..3).prop_map(|groups| Fault::Partition { groups }),
-            1 => (nodes(), number()).prop_map(|(nodes, millis)| Fault::ClockSkew { nodes, millis: millis as i64 }),
+            1 => (nodes(), number())
+                .prop_map(|(nodes, millis)| Fault::ClockSkew { nodes, millis: millis as i64 }),
             3 => (change(), nodes(), nodes(), any::<bool>())
                 .prop_map(|(change, from, to, one_way)| Fault::Link { change, from, to, one_way }),
         ]
@@ -285,7 +296,9 @@ mod tests {
 
     proptest! {
         #[test]
-        fn saved_preset_loads_after_any_faults(steps in vec((number(), fault(), option::of(time()), any::<bool>()), 1..6)) {
+        fn saved_preset_loads_after_any_faults(
+            steps in vec((number(), fault(), option::of(time()), any::<bool>()), 1..6)
+        ) {
             let (preset, mut scheduler) = started();
             let mut now = Duration::ZERO;
             for (wait, fault, duration, undoes) in steps {
@@ -298,8 +311,11 @@ mod tests {
                 let _ = scheduler.inject(now, fault, duration);
             }
             let (text, remark) = preset_with_faults(&preset, scheduler.manual_faults());
-            let read = Preset::parse("saved", &text).map_err(|error| TestCaseError::fail(format!("{error}\n{text}")))?;
-            prop_assert!(read.timeline.len() >= scheduler.manual_faults().len() || !remark.is_empty());
+            let read = Preset::parse("saved", &text)
+                .map_err(|error| TestCaseError::fail(format!("{error}\n{text}")))?;
+            prop_assert!(
+                read.timeline.len() >= scheduler.manual_faults().len() || !remark.is_empty()
+            );
         }
     }
 }

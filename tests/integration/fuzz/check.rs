@@ -175,7 +175,10 @@ fn check_event(event: &NodeEvent, honest: &BTreeMap<NodeId, u32>, outcome: &mut 
 /// Reports the first exceeded limit of each node.
 fn check_limits(simulation: &Simulation, honest: &[u32], violations: &mut Vec<Violation>) {
     for index in honest {
-        let is_reported = |known: &Violation| matches!(known, Violation::LimitExceeded { node, .. } if node == index);
+        let is_reported = |known: &Violation| match known {
+            Violation::LimitExceeded { node, .. } => node == index,
+            _ => false,
+        };
         if let Some(limit) = simulation.node(*index as usize).and_then(State::exceeded_limit)
             && !violations.iter().any(is_reported)
         {

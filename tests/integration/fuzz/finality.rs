@@ -72,7 +72,10 @@ pub(super) struct FinalBlocks {
 impl FinalBlocks {
     pub(super) fn new(scenario: &Scenario) -> Self {
         let is_full = |node: &u32| {
-            scenario.timeline.iter().any(|entry| matches!(&entry.fault.kind, Fault::DiskFull(nodes) if nodes.contains(*node)))
+            scenario.timeline.iter().any(|entry| match &entry.fault.kind {
+                Fault::DiskFull(nodes) => nodes.contains(*node),
+                _ => false,
+            })
         };
         Self { forgetful: (0..scenario.nodes).filter(is_full).collect(), ..Self::default() }
     }
@@ -81,14 +84,16 @@ impl FinalBlocks {
         let height = self.last.get(&node).map_or(0, |(_, height)| *height);
         match *event {
             Event::Finalized { id, height: new } if new >= height => {
-                drop(self.last.insert(node, (id, new)))
+                self.last.insert(node, (id, new));
             }
-            Event::Finalized { .. } => drop(self.dropped.insert(node)),
+            Event::Finalized { .. } => {
+                self.dropped.insert(node);
+            }
             Event::Reorg { fork_height, .. } if fork_height < height => {
-                drop(self.dropped.insert(node))
+                self.dropped.insert(node);
             }
             Event::Started { .. } if self.forgetful.contains(&node) => {
-                drop(self.last.remove(&node))
+                self.last.remove(&node);
             }
             Event::TipChanged { height, .. } => {
                 self.retreats += usize::from(self.heights.insert(node, height) > Some(height))

@@ -5,9 +5,16 @@ use super::Folder;
 use serde_json::Value;
 
 /// Each node greets its peers. n1 claims that it has started once, which a restart refutes.
-const COUNTS_STARTS: &str = r#"*'"start"'*'"n1"'*'"seen"'*) echo '{"do":"agree","key":"starts of n1","value":"more"}' ;;
-*'"start"'*'"n1"'*) echo '{"do":"store","key":"seen","value":1}'; echo '{"do":"agree","key":"starts of n1","value":"one"}' ;;
-*'"peer-connected"'*) peer=${line#*'"peer":"'}; echo '{"do":"send","to":"'${peer%%\"*}'","kind":"hello","data":{"a":"<b>"}}' ;;"#;
+const COUNTS_STARTS: &str = concat!(
+    r#"*'"start"'*'"n1"'*'"seen"'*) "#,
+    r#"echo '{"do":"agree","key":"starts of n1","value":"more"}' ;;"#,
+    "\n",
+    r#"*'"start"'*'"n1"'*) echo '{"do":"store","key":"seen","value":1}'; "#,
+    r#"echo '{"do":"agree","key":"starts of n1","value":"one"}' ;;"#,
+    "\n",
+    r#"*'"peer-connected"'*) peer=${line#*'"peer":"'}; "#,
+    r#"echo '{"do":"send","to":"'${peer%%\"*}'","kind":"hello","data":{"a":"<b>"}}' ;;"#,
+);
 
 const RANDOM_FAULTS: &str = "
 [[timeline]]
@@ -55,8 +62,13 @@ fn violation_is_shrunk_to_its_cause_and_the_printed_command_repeats_it() {
 #[test]
 fn exception_keeps_its_type_while_it_is_shrunk() {
     // Without the kill of n0, the restart of n2 would fail with another type.
-    let fails = r#"*'"start"'*'"n0"'*) n=$((n + 1)) ;;
-*'"start"'*'"n2"'*) m=$((m + 1)); [ $m = 2 ] && { [ $n = 2 ] && echo 'KeyError: 1' >&2 || echo 'TypeError: 2' >&2; exit 1; } ;;"#;
+    let fails = concat!(
+        r#"*'"start"'*'"n0"'*) n=$((n + 1)) ;;"#,
+        "\n",
+        r#"*'"start"'*'"n2"'*) m=$((m + 1)); "#,
+        r#"[ $m = 2 ] && { [ $n = 2 ] && echo 'KeyError: 1' >&2 || echo 'TypeError: 2' >&2; "#,
+        r#"exit 1; } ;;"#,
+    );
     let timeline = "timeline = [{ at = '1s', fault = { restart = 'n0' } }, { at = '1500ms', fault \
                     = { restart = 'n1' } }, { at = '2s', fault = { restart = 'n2' } }, { at = \
                     '3s', fault = { restart = 'n1' } }]";
@@ -223,9 +235,14 @@ fn run_without_blocks_says_nothing_about_them() {
 
 #[test]
 fn diagram_names_the_timer_behind_a_claim() {
-    let program = r#"*'"start"'*'"n0"'*) echo '{"do":"agree","key":"outcome","value":"commit"}' ;;
-*'"start"'*'"n1"'*) echo '{"do":"timer","after":1,"name":"idle"}'; echo '{"do":"timer","after":2,"name":"patience"}' ;;
-*'"timer"'*'"patience"'*) echo '{"do":"agree","key":"outcome","value":"abort"}' ;;"#;
+    let program = concat!(
+        r#"*'"start"'*'"n0"'*) echo '{"do":"agree","key":"outcome","value":"commit"}' ;;"#,
+        "\n",
+        r#"*'"start"'*'"n1"'*) echo '{"do":"timer","after":1,"name":"idle"}'; "#,
+        r#"echo '{"do":"timer","after":2,"name":"patience"}' ;;"#,
+        "\n",
+        r#"*'"timer"'*'"patience"'*) echo '{"do":"agree","key":"outcome","value":"abort"}' ;;"#,
+    );
     let folder = Folder::new("", program);
     assert_eq!(folder.cluster("--report run.html").0, Some(1));
 

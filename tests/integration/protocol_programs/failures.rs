@@ -20,8 +20,11 @@ fn wait_until(what: &str, mut is_done: impl FnMut() -> bool) {
 
 #[test]
 fn agreement_is_a_verdict() {
-    let agrees = r#"*'"start"'*) n=$((n + 1)); [ $n = 2 ] && v='{"b":1.0,"a":2}' || v='{"a":2, "b":1}'
-echo '{"do":"agree","key":"k","value":'"$v}" ;;"#;
+    let agrees = concat!(
+        r#"*'"start"'*) n=$((n + 1)); [ $n = 2 ] && v='{"b":1.0,"a":2}' || v='{"a":2, "b":1}'"#,
+        "\n",
+        r#"echo '{"do":"agree","key":"k","value":'"$v}" ;;"#,
+    );
     let (code, output, errors) = Folder::new("", agrees).cluster("");
     assert!(
         code == Some(0)
@@ -29,8 +32,12 @@ echo '{"do":"agree","key":"k","value":'"$v}" ;;"#;
         "{output}{errors}"
     );
 
-    let changes = r#"*'"timer"'*) echo '{"do":"agree","key":"k","value":18446744073709551617}' ;;
-*'"n1"'*) echo '{"do":"agree","key":"k","value":18446744073709551616}'; echo '{"do":"timer","after":2,"name":"a"}' ;;"#;
+    let changes = concat!(
+        r#"*'"timer"'*) echo '{"do":"agree","key":"k","value":18446744073709551617}' ;;"#,
+        "\n",
+        r#"*'"n1"'*) echo '{"do":"agree","key":"k","value":18446744073709551616}'; "#,
+        r#"echo '{"do":"timer","after":2,"name":"a"}' ;;"#,
+    );
     let folder = Folder::new("[[expect]]\nwhat = 'same-tip'", changes);
     let (code, output, _) =
         folder.cluster("--report report.json --junit junit.xml --record run.jsonl");
@@ -113,9 +120,8 @@ fn failing_event_sends_nothing() {
 #[test]
 fn each_warning_is_given_once_and_is_never_hidden() {
     let absent = "0".repeat(64);
-    let warns = format!(
-        r#"*'"start"'*) echo 'warning: odd' >&2; echo '{{"do":"send","to":"{absent}","kind":"vote"}}' ;;"#
-    );
+    let send = format!(r#"{{"do":"send","to":"{absent}","kind":"vote"}}"#);
+    let warns = format!(r#"*'"start"'*) echo 'warning: odd' >&2; echo '{send}' ;;"#);
     let folder = Folder::new("", &warns);
     for arguments in [
         "cluster test.toml --headless",

@@ -191,8 +191,12 @@ fn preset_cannot_name_a_program() {
 
 #[test]
 fn program_runs_between_two_real_nodes() {
-    let greets = r#"*'"peer-connected"'*) peer=${line#*'"peer":'}; echo '{"do":"send","kind":"hello","to":'"${peer%%,*}"'}' ;;
-*'"hello"'*) echo '{"do":"report","text":"greeted"}' ;;"#;
+    let greets = concat!(
+        r#"*'"peer-connected"'*) peer=${line#*'"peer":'}; "#,
+        r#"echo '{"do":"send","kind":"hello","to":'"${peer%%,*}"'}' ;;"#,
+        "\n",
+        r#"*'"hello"'*) echo '{"do":"report","text":"greeted"}' ;;"#,
+    );
     let folder = Folder::new("", greets);
     let program = format!("sh '{}'", folder.0.path().join("test.sh").display());
     let mut nodes = TestNodes::new();

@@ -52,7 +52,8 @@ def on_message(self, peer, kind, data):
 #[ignore = "needs Python"]
 fn node_knows_its_situation() {
     let preset = "params = { batch = 2, rate = 0.5 }
-timeline = [{ at = '1s', fault = { add = 'n4', to = 'n0' } }, { at = '1s', fault = { clock_skew = '-90s', nodes = 'n1' } }]";
+timeline = [{ at = '1s', fault = { add = 'n4', to = 'n0' } }, \
+            { at = '1s', fault = { clock_skew = '-90s', nodes = 'n1' } }]";
     let group = "--set nodes.group=[{name='liars',count=1,names=['eve'],params={batch=3}}] --set \
                  params.rate=0.25";
     let body = "
@@ -62,7 +63,8 @@ def on_start(self):
 def on_timer(self, name, data):
     self.cancel_timer('cancelled')
     place = self.members.index(self.id) if self.id in self.members else None
-    self.send(self.id, name, f'{self.name} {place}/{len(self.members)} {self.params} {self.clock - self.now:.0f}')
+    self.send(self.id, name, f'{self.name} {place}/{len(self.members)} {self.params} \
+        {self.clock - self.now:.0f}')
 def on_message(self, peer, kind, data):
     self.report(data)";
     let (_, lines, errors) = simulate(preset, body, group);

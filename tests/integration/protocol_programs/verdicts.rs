@@ -153,7 +153,10 @@ fn sweep_is_not_continued_with_other_lists_to_draw_from() {
 
 #[test]
 fn program_can_fail_its_run() {
-    let program = r#"*'"start"'*'"n1"'*) echo '{"do":"fail","text":"the lease has expired","details":"it was held by n0"}' ;;"#;
+    let program = concat!(
+        r#"*'"start"'*'"n1"'*) "#,
+        r#"echo '{"do":"fail","text":"the lease has expired","details":"it was held by n0"}' ;;"#,
+    );
     let folder = Folder::new("", program);
     let (code, output, errors) = folder.cluster("--report report.json");
     assert!(code == Some(1) && errors.contains("it was held by n0"), "{output}{errors}");

@@ -156,13 +156,15 @@ mod demos_play {
 
         partition_heal: "partition-heal" shows ["main chain", "dropped", "from dropped blocks"];
 
-        double_spend: "double-spend" shows ["→ shop", "→ mallory", "public", "secret", "2 confirmations"];
+        double_spend: "double-spend"
+            shows ["→ shop", "→ mallory", "public", "secret", "2 confirmations"];
 
         majority_attack: "majority-attack" shows ["height of mallory", "secret", "6 confirmations"];
 
         selfish_mining: "selfish-mining" shows ["33%", "honest 67%", "secret"];
 
-        fee_market: "fee-market" shows ["have to wait", "alice pays shop, fee 0.01", "bob pays shop, fee 2.00"];
+        fee_market: "fee-market"
+            shows ["have to wait", "alice pays shop, fee 0.01", "bob pays shop, fee 2.00"];
 
         world: "world" shows ["europe", "on the slowest link"];
 
@@ -174,7 +176,8 @@ mod demos_play {
 
         eclipse: "eclipse" shows ["attackers: 3 of 3", "height of victim"];
 
-        behind_routers: "behind-routers" shows ["NAT router", "blocked", "introduce", "handshake-ack"];
+        behind_routers: "behind-routers"
+            shows ["NAT router", "blocked", "introduce", "handshake-ack"];
 
         tristream: "tristream" shows ["slow", "medium", "fast", "work", "dropped"];
 

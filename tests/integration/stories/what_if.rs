@@ -133,10 +133,13 @@ fn alternative_replaces_the_rest_of_the_script_but_not_its_faults() {
         { at = '5s', pause = true, if = ['nodes = 9'], note = 'Nine nodes.' },
         { at = '6s', pause = true, fault = { kill = 'n2' }, note = 'A failure.' },
         { at = '7s', pause = true, note = 'The end.' },
-        { when = 'time', delay = '2s', what_if = ['nodes = 1'], name = 'alone', pause = true, note = 'Alone.' },
+        { when = 'time', delay = '2s', what_if = ['nodes = 1'], name = 'alone', \
+          pause = true, note = 'Alone.' },
         { when = 'time', after = 'alone', pause = true, note = 'Still alone.' },
-        { when = 'time', delay = '5s', what_if = ['nodes < 9'], name = 'few', pause = true, note = 'Only {nodes}.' },
-        { when = 'time', delay = '6s', what_if = ['nodes < 9'], pause = true, note = 'The script is over by now.' },
+        { when = 'time', delay = '5s', what_if = ['nodes < 9'], name = 'few', \
+          pause = true, note = 'Only {nodes}.' },
+        { when = 'time', delay = '6s', what_if = ['nodes < 9'], \
+          pause = true, note = 'The script is over by now.' },
         { when = 'time', after = 'few', delay = '3s', pause = true, note = '{down} is down.' },
     ";
     assert_eq!(told(&mut story(entries)), ["1/4 One.", "2/3 Only 3 nodes.", "3/3 1 node is down."]);

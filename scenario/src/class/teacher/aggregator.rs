@@ -54,6 +54,10 @@ impl SourceName {
             Self::Member(_) => 1,
         }
     }
+
+    fn is_member_other_than(&self, id: NodeId) -> bool {
+        matches!(self, Self::Member(member) if *member != id)
+    }
 }
 
 /// What the aggregator knows about one remote run, which is a node or a cluster.
@@ -262,8 +266,8 @@ impl Aggregator {
             || lock(&self.state).sources.get(source).is_some_and(|source| source.has_history);
         match record {
             // Otherwise a member could take the place of another one.
-            Record::Event(NodeEvent { event: Event::Started { id, .. }, .. }) if matches!(source, SourceName::Member(member) if *member != id) =>
-                {}
+            Record::Event(NodeEvent { event: Event::Started { id, .. }, .. })
+                if source.is_member_other_than(id) => {}
             Record::Event(NodeEvent { at, node, event }) => {
                 let at = self.local_time(source, at);
                 if let Some(node) = self.node(source, node) {
@@ -481,9 +485,10 @@ mod tests {
         assert!(names.iter().any(|name| name.contains("node: 1, name: \"alice\"")), "{names:?}");
         aggregator.on_line(&server("three:8080"), run("alice").to_json().get());
         aggregator.add(&server("three:8080"));
-        assert!(
-            matches!(&lock(&controls)[..], [.., RunEvent::Named { node: 4, name }] if name == "alice#three:8080")
-        );
+        assert!(matches!(
+            &lock(&controls)[..],
+            [.., RunEvent::Named { node: 4, name }] if name == "alice#three:8080"
+        ));
         assert!(
             !names.concat().contains('\u{1b}') && !names.concat().contains("\\u{1b}"),
             "{names:?}"

@@ -326,7 +326,7 @@ impl Class {
                     self.links.remove(&(from, to));
                 }
                 Action::Control(from, NodeAction::SetLink { to, conditions }) => {
-                    drop(self.links.insert((from, to), conditions))
+                    self.links.insert((from, to), conditions);
                 }
                 Action::Control(node, NodeAction::Pause(paused)) => {
                     if paused {

@@ -162,9 +162,10 @@ impl Net {
 
     fn disconnected_by(&self, wanted: impl Fn(&DisconnectReason) -> bool) -> BTreeSet<u32> {
         let adversary = self.adversary();
-        self.nodes_with_event(
-            |event| matches!(event, Event::Disconnected { peer, reason, .. } if *peer == adversary && wanted(reason)),
-        )
+        self.nodes_with_event(|event| match event {
+            Event::Disconnected { peer, reason, .. } => *peer == adversary && wanted(reason),
+            _ => false,
+        })
     }
 
     fn all(&self) -> BTreeSet<u32> {

@@ -152,8 +152,11 @@ impl Story {
             variables.extend(variables_of(&trigger.scene, &trigger.what_if));
         }
 
-        self.entries.iter().any(|entry| entry.trigger.when == When::Waiting)
-            || variables.iter().any(|variable| matches!(variable, Variable::Measure(measure) if measure.entry().needs_readings))
+        let uses_counters = variables.iter().any(|variable| match variable {
+            Variable::Measure(measure) => measure.entry().needs_readings,
+            Variable::Event(_) => false,
+        });
+        uses_counters || self.entries.iter().any(|entry| entry.trigger.when == When::Waiting)
     }
 
     /// Updates the story's metrics after the nodes have reported their counters.

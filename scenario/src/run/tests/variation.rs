@@ -32,7 +32,10 @@ fn random_faults_repeat_and_are_part_of_the_report() {
     let random = first.faults.history().len() - 2;
     assert!((3..12).contains(&random), "{:?}", first.faults.history());
     assert_eq!(report(&text, &first, |_| {})["faults"].as_array().unwrap().len(), random + 2);
-    let logged = |control: &&RunEvent| matches!(control, RunEvent::Log { text, .. } if text.contains(": kill n"));
+    let logged = |control: &&RunEvent| match control {
+        RunEvent::Log { text, .. } => text.contains(": kill n"),
+        _ => false,
+    };
     assert!(first.observer.controls.lock().unwrap().iter().filter(logged).count() > random);
     assert_ne!(
         first.faults.history(),

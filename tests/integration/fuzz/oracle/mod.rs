@@ -18,7 +18,7 @@
 //! | `views`, `operator` | What users see |
 //! | `claims` | The comparisons, and their tolerances |
 //! | `run` | Runs a scenario, and calls the others |
-//! | `play` | Plays with the default cluster through its menu, and checks the line that follows each action |
+//! | `play` | Uses the default cluster's menu, and checks the line that follows each action |
 //! | `transcripts` | Writes down what the dashboard says during actions and incidents |
 
 mod claims;

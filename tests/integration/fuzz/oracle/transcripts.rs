@@ -66,7 +66,11 @@ impl Transcript {
                 group.event.text
             ));
         }
-        insta::with_settings!({ snapshot_path => "../../../transcripts", prepend_module_to_snapshot => false, omit_expression => true }, {
+        insta::with_settings!({
+            snapshot_path => "../../../transcripts",
+            prepend_module_to_snapshot => false,
+            omit_expression => true
+        }, {
             insta::assert_snapshot!(name, self.lines.join("\n"));
         });
     }
@@ -148,7 +152,8 @@ fn observe(name: &str, viewer: Viewer, begins: u32, tables: &str) {
 fn mesh(nodes: u32, duration: &str, timeline: &str) -> String {
     format!(
         "duration = '{duration}'
-        nodes = {{ count = {nodes}, mining = {{ nodes = 'all', block_time = '4s', tries_per_second = 50 }} }}
+        nodes = {{ count = {nodes}, \
+                   mining = {{ nodes = 'all', block_time = '4s', tries_per_second = 50 }} }}
         topology = {{ kind = 'mesh' }}
         timeline = [{timeline}]"
     )

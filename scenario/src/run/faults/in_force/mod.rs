@@ -272,7 +272,10 @@ impl InForce {
     }
 
     pub(super) fn double_spend(&mut self, node: u32) -> Option<&mut Entry> {
-        self.iter_mut().find(|entry| matches!(entry.effect, Effect::DoubleSpend { attacker, .. } if attacker == node))
+        self.iter_mut().find(|entry| match entry.effect {
+            Effect::DoubleSpend { attacker, .. } => attacker == node,
+            _ => false,
+        })
     }
 
     /// Returns whether the latest entry about automatic payments turns them on, or `None` if there
