@@ -30,11 +30,11 @@ use std::time::Duration;
 /// The index of the browser page's own node in its simulation.
 const OWN: usize = 0;
 /// How often the counters of the page's node are read.
-const COUNTERS: Duration = Duration::from_secs(1);
+const COUNTER_INTERVAL: Duration = Duration::from_secs(1);
 /// The gap between two turns from which the browser is taken to have suspended the page.
-const SUSPENDED: Duration = Duration::from_secs(5);
+const SUSPENSION_GAP: Duration = Duration::from_secs(5);
 /// How long the page may wait before it gives its node the next turn.
-const WAIT: Duration = Duration::from_millis(20);
+const TURN_INTERVAL: Duration = Duration::from_millis(20);
 
 /// The message queues between the simulation's gateway node and the WebSocket connection.
 #[derive(Default)]
@@ -283,14 +283,14 @@ impl Member {
             // Any input makes the gateway pass on the messages that have arrived.
             self.simulation.read(gateway, Counters::Traffic);
         }
-        if now.since(self.counted) >= COUNTERS {
+        if now.since(self.counted) >= COUNTER_INTERVAL {
             self.counted = now;
             self.simulation.read(OWN, Counters::Traffic);
             self.simulation.read(OWN, Counters::Statistics);
         }
         let passed = now.since(self.simulation.now());
         // A page that the browser has suspended doesn't catch up on the mining that it missed.
-        let was_suspended = passed >= SUSPENDED;
+        let was_suspended = passed >= SUSPENSION_GAP;
         self.simulation.set_paused(OWN, was_suspended);
         self.simulation.run_for(passed);
         self.simulation.set_paused(OWN, false);
@@ -301,7 +301,7 @@ impl Member {
         if std::mem::take(&mut exchange.is_closed) {
             self.connection = None;
         }
-        Ok(WAIT)
+        Ok(TURN_INTERVAL)
     }
 
     /// Takes the encrypted bytes that the WebSocket has to send.

@@ -14,7 +14,7 @@ use serde_json::{Value, json};
 use std::time::Duration;
 
 /// The number of latest payments that the page shows a class member.
-const PAYMENTS: usize = 8;
+const SHOWN_PAYMENTS: usize = 8;
 
 pub(crate) fn to_json(
     snapshot: &Snapshot,
@@ -123,7 +123,7 @@ fn account(snapshot: &Snapshot) -> Option<Value> {
         .payments
         .iter()
         .filter_map(|payment| own_payment(snapshot, account, payment))
-        .take(PAYMENTS)
+        .take(SHOWN_PAYMENTS)
         .collect();
     let receivers: Value = snapshot
         .others

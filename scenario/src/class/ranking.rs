@@ -9,7 +9,7 @@ use std::cmp::Reverse;
 
 /// The most blocks that one update of the ranking counts, because the node waits meanwhile. The
 /// rest follow a second later.
-const BLOCKS: usize = 20_000;
+const BLOCKS_PER_UPDATE: usize = 20_000;
 
 /// Counts the blocks of each miner on the main chain of the dashboard's own node, which decides,
 /// not what the members report.
@@ -32,7 +32,7 @@ impl Ranking {
             }
             self.chain.pop();
         }
-        for _ in 0..BLOCKS {
+        for _ in 0..BLOCKS_PER_UPDATE {
             let next = ledger.at_height(self.chain.len() as u64 + 1);
             let Some((id, header)) = next.and_then(|id| Some((id, ledger.header(&id)?))) else {
                 return;

@@ -15,7 +15,7 @@ use std::sync::Mutex;
 
 /// The most blocks that a member can plausibly be ahead of the dashboard, for example after a
 /// partition. Higher blocks are taken to be invented, and aren't counted.
-const AHEAD: u64 = 1_000;
+const MAX_BLOCKS_AHEAD: u64 = 1_000;
 
 struct Measures {
     checker: ExpectationChecker,
@@ -50,7 +50,7 @@ impl ClassReport {
             }) => *tip = *height,
             Record::Event(NodeEvent { node: 0, .. }) => {}
             Record::Event(NodeEvent { event: Event::BlockMined { height, .. }, .. })
-                if *height > tip.saturating_add(AHEAD) => {}
+                if *height > tip.saturating_add(MAX_BLOCKS_AHEAD) => {}
             Record::Event(event) => checker.on_event(event),
             Record::Control {
                 at,

@@ -104,7 +104,7 @@ fn append(whole: &mut Record, piece: Option<Record>) -> bool {
 /// Returns a small line to play in place of the oversized line `number`: a warning, or an empty
 /// history, which a watcher waits for. Returns `None` if `beginning` isn't that of a line of a
 /// recording.
-pub(super) fn stand_in(beginning: &[u8], number: u64) -> Option<Vec<u8>> {
+pub(super) fn placeholder_line(beginning: &[u8], number: u64) -> Option<Vec<u8>> {
     const HISTORY: &[u8] = br#","history":"#;
 
     let head = [&beginning[..beginning.len().min(HEAD_BYTES)], b"}"].concat();

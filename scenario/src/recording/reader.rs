@@ -3,7 +3,7 @@
 
 use super::RecordingError;
 use super::format::is_from_newer_version;
-use super::large_lines::{List, has_too_many_values, shorten_texts, stand_in};
+use super::large_lines::{List, has_too_many_values, placeholder_line, shorten_texts};
 use super::limits::{HEADER_BYTES, MAX_LINE_BYTES, READ_BYTES, WHOLE_LINE_BYTES};
 use crate::state::{Record, RunInfo};
 use serde::de::IgnoredAny;
@@ -206,7 +206,7 @@ impl Reader {
             self.unread_list =
                 Some(UnreadList { list, head, offset: self.position.offset + head as u64 });
             self.line = List::line(&self.line[..head], b"");
-        } else if let Some(line) = stand_in(&self.line, number) {
+        } else if let Some(line) = placeholder_line(&self.line, number) {
             self.line = line;
             self.oversized_lines += 1;
         } else {

@@ -16,7 +16,7 @@ use std::io::Write;
 
 /// The most arrivals of blocks, transactions and messages whose vector clocks are kept. Later
 /// arrivals of an older item start without the sender's clock.
-const ITEMS: usize = 100_000;
+const MAX_ITEM_CLOCKS: usize = 100_000;
 
 /// The regular expression with which ShiViz parses the log. It is the default of its page.
 pub const EXPRESSION: &str = r"(?<event>.*)\n(?<host>\S*) (?<clock>{.*})";
@@ -47,7 +47,7 @@ impl Clocks {
             }
             self.items.insert((node, item), clock.clone());
             self.order.push_back((node, item));
-            if self.order.len() > ITEMS
+            if self.order.len() > MAX_ITEM_CLOCKS
                 && let Some(oldest) = self.order.pop_front()
             {
                 self.items.remove(&oldest);

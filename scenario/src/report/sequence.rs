@@ -6,10 +6,10 @@ use serde::{Deserialize, Serialize};
 
 /// How many rows before the failure a sequence diagram shows in full: some screens of a browser,
 /// and several seconds of a small cluster.
-const ROWS: usize = 200;
+const DETAILED_ROWS: usize = 200;
 /// How many rows a sequence diagram shows in full before an earlier claim that is evidence of the
 /// failure.
-const BEFORE_CLAIM: usize = 30;
+const ROWS_BEFORE_CLAIM: usize = 30;
 
 /// A row of a sequence diagram.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -50,13 +50,13 @@ pub(super) fn last_moments(sequence: &Sequence) -> Vec<DiagramRow> {
     let shown: Vec<_> = (0..=last).filter(|position| !repeats[*position]).collect();
 
     let mut is_detailed = vec![false; shown.len()];
-    is_detailed[shown.len().saturating_sub(ROWS)..].fill(true);
+    is_detailed[shown.len().saturating_sub(DETAILED_ROWS)..].fill(true);
     for (index, position) in shown.iter().enumerate() {
         if matches!(
             sequence.rows[*position].entry,
             SequenceEntry::Mark { mark: Mark::Evidence(_), .. }
         ) {
-            is_detailed[index.saturating_sub(BEFORE_CLAIM)..=index].fill(true);
+            is_detailed[index.saturating_sub(ROWS_BEFORE_CLAIM)..=index].fill(true);
         }
     }
 
@@ -181,6 +181,6 @@ mod tests {
             kinds,
             ["gap", "values", "evidence", "gap", "fault", "gap", "values", "evidence", "failure"]
         );
-        assert!(rows.len() < ROWS + BEFORE_CLAIM + 10);
+        assert!(rows.len() < DETAILED_ROWS + ROWS_BEFORE_CLAIM + 10);
     }
 }

@@ -32,7 +32,7 @@ impl Report<'_> {
                 if has_gone_on { length } else { self.outcome.elapsed },
                 self.ending(),
             )];
-        lines.extend(self.on_screen().course(length));
+        lines.extend(self.on_screen().fault_and_figure_lines(length));
 
         lines.push(String::new());
         if has_gone_on {
@@ -74,7 +74,7 @@ impl Report<'_> {
     /// it or watched it.
     pub fn account(&self, length: Duration) -> String {
         let mut lines = vec![self.introduction(length, "")];
-        lines.extend(self.on_screen().course(length));
+        lines.extend(self.on_screen().fault_and_figure_lines(length));
         lines.join("\n")
     }
 
@@ -85,7 +85,7 @@ impl Report<'_> {
     }
 
     /// Returns the lines of the summary that list the run's faults and main figures.
-    fn course(&self, length: Duration) -> Vec<String> {
+    fn fault_and_figure_lines(&self, length: Duration) -> Vec<String> {
         let data = &self.data();
         let mut lines = faults(&self.facts.faults);
         match self.preset.measure_from {

@@ -17,7 +17,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 /// The capacity of a live simulation's event queue: several times the events of one turn.
-const EVENTS: usize = 1 << 18;
+const EVENT_CAPACITY: usize = 1 << 18;
 /// The largest recording of a live simulation, in bytes. It is held in memory until it is saved,
 /// and ends at this size.
 const MAX_RECORDING: usize = 256 << 20;
@@ -102,7 +102,7 @@ impl LiveSimulation {
 
         let info = RunInfo::new(&preset, scenario.plan.count, start, settings.speed);
         let collector = Arc::new(Collector {
-            lines: EventQueue::with_capacity(EVENTS),
+            lines: EventQueue::with_capacity(EVENT_CAPACITY),
             reports: Mutex::default(),
             now: Mutex::new(start),
         });

@@ -23,7 +23,6 @@ mod cluster;
 mod commands;
 mod conversations;
 mod effects;
-mod exhibits;
 mod failures;
 mod faults;
 mod judge;
@@ -33,6 +32,7 @@ mod live_simulation;
 mod node_factory;
 pub(crate) mod node_requests;
 mod pace;
+mod panel_data;
 mod presenter;
 #[cfg(feature = "tcp")]
 mod reorg;

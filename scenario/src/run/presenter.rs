@@ -7,9 +7,9 @@
 use super::audience::Audience;
 use super::cluster::Cluster;
 use super::conversations::Conversations;
-use super::exhibits;
 use super::judge::{AfterVerdict, Judge};
 use super::pace::Pace;
+use super::panel_data;
 use super::settings::RunSettings;
 use crate::state::RunEvent;
 use crate::state::model::{ClockMode, LogLevel};
@@ -232,7 +232,7 @@ impl Presenter {
         }
 
         self.conversations.publish_on_stage(cluster, &self.audience);
-        exhibits::collect(cluster);
+        panel_data::collect(cluster);
 
         let (story, run) = cluster.story_at(now);
         if let Some(stage) = story.new_stage(run) {

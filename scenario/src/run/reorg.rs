@@ -142,13 +142,13 @@ struct Branch {
 }
 
 /// The work of a node's main chain, which a new branch has to outweigh, and the node's clock.
-struct Rival {
+struct MainChain {
     work: u128,
     /// The node's clock, in Unix milliseconds.
     now: u64,
 }
 
-impl Rival {
+impl MainChain {
     /// Reads the node's chain work and clock, or returns `None` if its main chain already has the
     /// branch that begins with the block `first`.
     fn of(state: &State, first: Option<&Block>) -> Option<Self> {
@@ -186,13 +186,17 @@ impl Branch {
     /// Makes the branch heavier than the node's chain, unless it is already, and submits it.
     async fn overtake(self, client: &NodeClient) -> Result<Self, String> {
         let first = self.blocks.first().cloned();
-        let rival =
-            client.query(move |state| Rival::of(state, first.as_deref())).await.map_err(stopped)?;
-        let Some(rival) = rival.filter(|rival| rival.work >= self.ledger.tip().work) else {
+        let main_chain = client
+            .query(move |state| MainChain::of(state, first.as_deref()))
+            .await
+            .map_err(stopped)?;
+        let Some(main_chain) =
+            main_chain.filter(|main_chain| main_chain.work >= self.ledger.tip().work)
+        else {
             return Ok(self);
         };
 
-        let branch = spawn_blocking(move || self.outweigh(&rival))
+        let branch = spawn_blocking(move || self.outweigh(&main_chain))
             .await
             .map_err(|error| error.to_string())??;
         // From its start, because the node may have dropped a branch that fell behind.
@@ -204,12 +208,12 @@ impl Branch {
 
     /// Mines blocks on the branch until it has more work than the node's main chain. It blocks the
     /// thread.
-    fn outweigh(mut self, rival: &Rival) -> Result<Self, String> {
+    fn outweigh(mut self, main_chain: &MainChain) -> Result<Self, String> {
         // The old blocks may have a higher difficulty.
-        while self.ledger.tip().work <= rival.work {
+        while self.ledger.tip().work <= main_chain.work {
             let job =
-                self.ledger.requested_mining_job(self.miner, self.usual_difficulty, rival.now);
-            let Some(block) = mine_block(&mut self.ledger, &job, rival.now) else {
+                self.ledger.requested_mining_job(self.miner, self.usual_difficulty, main_chain.now);
+            let Some(block) = mine_block(&mut self.ledger, &job, main_chain.now) else {
                 return Err(MiningError::ClockBehind.to_string());
             };
             self.blocks.push(block);

@@ -15,7 +15,7 @@ use super::judge::Judge;
 use super::listener::RunListener;
 use super::presenter::Presenter;
 use super::sampler::{self, Interval, Sampler};
-use super::saved_network::{Keeper, SavedNetwork};
+use super::saved_network::{NetworkSaver, SavedNetwork};
 use super::scenario::{RunResult, Scenario};
 use super::settings::RunSettings;
 use super::user_changes;
@@ -56,7 +56,7 @@ pub struct ScenarioRunner<'a> {
     pub(super) controls: Controls,
     /// Saves the run's nodes and links whenever they change, if a later run is to continue this
     /// one.
-    keeper: Option<Keeper>,
+    network_saver: Option<NetworkSaver>,
 }
 
 /// A point in run time that the nodes have reached, at which the runner applies faults, samples,
@@ -113,7 +113,7 @@ impl<'a> ScenarioRunner<'a> {
             judge: Judge::new(&plan, &settings),
             presenter: Presenter::new(Audience::new(listener, failures), &settings, &cluster),
             controls: Controls::new(host, save),
-            keeper: None,
+            network_saver: None,
             cluster,
         }
     }
@@ -138,7 +138,8 @@ impl<'a> ScenarioRunner<'a> {
         earlier: Option<SavedNetwork>,
         store: impl FnMut(&SavedNetwork) -> Result<(), String> + 'static,
     ) {
-        self.keeper = Some(Keeper::resume(&mut self.cluster, earlier, Box::new(store)));
+        self.network_saver =
+            Some(NetworkSaver::resume(&mut self.cluster, earlier, Box::new(store)));
     }
 
     /// Runs and takes commands until `shutdown` is set or the run ends by itself. The nodes still
@@ -456,8 +457,8 @@ impl<'a> ScenarioRunner<'a> {
     }
 
     pub(super) fn store_network(&mut self) {
-        if let Some(keeper) = &mut self.keeper {
-            keeper.update(&self.cluster, &self.presenter.audience);
+        if let Some(network_saver) = &mut self.network_saver {
+            network_saver.update(&self.cluster, &self.presenter.audience);
         }
     }
 

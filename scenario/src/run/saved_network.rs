@@ -72,13 +72,13 @@ impl SavedNetwork {
 type Store = Box<dyn FnMut(&SavedNetwork) -> Result<(), String>>;
 
 /// Saves a cluster's nodes and links whenever they change, so that a later run can continue.
-pub(super) struct Keeper {
+pub(super) struct NetworkSaver {
     stored: Option<SavedNetwork>,
     store: Store,
     has_failed: bool,
 }
 
-impl Keeper {
+impl NetworkSaver {
     /// Restores the network of an `earlier` run in the cluster, if there is one, and returns a
     /// saver that passes later changes to `store`.
     pub(super) fn resume(

@@ -18,7 +18,7 @@ use std::sync::Arc;
 
 /// The most event messages that a class member sends per timer tick. With 64 KiB each, this limits
 /// a node to 1 MB per second.
-const MESSAGES: usize = 4;
+const MESSAGES_PER_TICK: usize = 4;
 /// The most names of class members that a node remembers, including those of members that have
 /// left.
 const KNOWN_NAMES: usize = 10 * MAX_MEMBERS;
@@ -219,7 +219,7 @@ impl Protocol for Reporter {
                 Err(Missed) => break true,
             }
         };
-        for _ in 0..MESSAGES {
+        for _ in 0..MESSAGES_PER_TICK {
             let mut data = Vec::new();
             while let Some(line) = waiting
                 .pop_front_if(|line| data.is_empty() || data.len() + line.get().len() < MAX_DATA)

@@ -48,7 +48,7 @@ impl fmt::Display for SourceName {
 impl SourceName {
     /// Returns the most nodes that this source may add to the dashboard. Without a limit, a member
     /// that claims thousands would keep all later ones out.
-    fn most(&self) -> usize {
+    fn max_nodes(&self) -> usize {
         match self {
             Self::Server(_) => NODES,
             Self::Member(_) => 1,
@@ -89,8 +89,8 @@ impl Source {
         let offset = self.offsets.into_iter().flatten().min().unwrap_or(0);
         // A measured offset includes the events' transit time, which would distort the propagation
         // times between nodes.
-        let longest_way = if self.has_history { SAME_CLOCK_OF_NODE } else { SAME_CLOCK };
-        if self.is_local && (0..longest_way.as_micros() as i64).contains(&offset) {
+        let longest_transit = if self.has_history { SAME_CLOCK_OF_NODE } else { SAME_CLOCK };
+        if self.is_local && (0..longest_transit.as_micros() as i64).contains(&offset) {
             0
         } else {
             offset
@@ -399,7 +399,7 @@ impl Aggregator {
         if let Some(index) = entry.nodes.get(&node) {
             return Some(*index);
         }
-        if *count as usize >= NODES || entry.nodes.len() >= source.most() {
+        if *count as usize >= NODES || entry.nodes.len() >= source.max_nodes() {
             return None;
         }
         let index = *count;

@@ -14,10 +14,11 @@ use rumormill_node::util::{Rate, TokenBucket};
 use std::time::Duration;
 
 /// The most member names in one message. They take less than 100 bytes each.
-const NAMES_SENT: usize = 500;
+const NAMES_PER_MESSAGE: usize = 500;
 /// The rate limit for the lines that the dashboard accepts from one member. A new member sends its
 /// whole state, and a busy one a few hundred lines per second.
-const LINES: Rate = Rate { burst: 3 * WAITING as u64, count: 2_000, per: Duration::from_secs(1) };
+const LINE_RATE_LIMIT: Rate =
+    Rate { burst: 3 * WAITING as u64, count: 2_000, per: Duration::from_secs(1) };
 
 /// The protocol that runs on the teacher's node: it asks all peers for their events, and sends the
 /// members names and orders.
@@ -48,7 +49,7 @@ struct ConnectedPeer {
 impl ConnectedPeer {
     /// Counts one line against the member's rate limit, and returns whether the line is allowed.
     fn take_line(&mut self, now: Time) -> bool {
-        self.lines.take(1, &LINES, now)
+        self.lines.take(1, &LINE_RATE_LIMIT, now)
     }
 }
 
@@ -140,7 +141,7 @@ impl Protocol for Collector {
                 continue;
             }
             let (names, version) = self.members.names_after(connected.names);
-            for names in names.chunks(NAMES_SENT) {
+            for names in names.chunks(NAMES_PER_MESSAGE) {
                 cx.send(*id, NAMES, serde_json::to_vec(names).unwrap_or_default());
             }
             connected.names = version;
@@ -174,8 +175,8 @@ mod tests {
         let mut connected = ConnectedPeer::default();
         let start = Time(1_000_000);
         let mut taken = |at| (0..100_000).filter(|_| connected.take_line(at)).count() as u64;
-        assert_eq!(taken(start), LINES.burst);
-        assert_eq!(taken(start + Duration::from_millis(500)), LINES.count / 2);
-        assert_eq!(taken(start + Duration::from_secs(3_600)), LINES.burst);
+        assert_eq!(taken(start), LINE_RATE_LIMIT.burst);
+        assert_eq!(taken(start + Duration::from_millis(500)), LINE_RATE_LIMIT.count / 2);
+        assert_eq!(taken(start + Duration::from_secs(3_600)), LINE_RATE_LIMIT.burst);
     }
 }

@@ -12,10 +12,10 @@ use std::collections::BTreeSet;
 use std::hash::{Hash, Hasher};
 
 /// The number of links of each member in a mesh topology. A smaller class is linked completely.
-const MESH: u32 = 32;
+const MESH_DEGREE: u32 = 32;
 /// The number of links that each member makes in a random topology. With three, all members are
 /// connected in practice.
-const RANDOM: usize = 3;
+const RANDOM_LINKS: usize = 3;
 
 /// Returns the links of a topology as pairs of positions in `members`, or `None` if members find
 /// their peers themselves.
@@ -26,7 +26,9 @@ pub(super) fn edges(topology: ClassTopology, members: &[NodeId]) -> Option<Vec<(
         ClassTopology::Line => Topology::Line,
         ClassTopology::Ring => Topology::Ring,
         ClassTopology::Star => Topology::Star,
-        ClassTopology::Mesh => Topology::Mesh { degree: (count > MESH + 1).then_some(MESH) },
+        ClassTopology::Mesh => {
+            Topology::Mesh { degree: (count > MESH_DEGREE + 1).then_some(MESH_DEGREE) }
+        }
         ClassTopology::Random => return Some(random(members)),
     };
     Some(regular.edges(count, 0).into_iter().map(|(a, b)| (a as usize, b as usize)).collect())
@@ -45,7 +47,10 @@ fn random(members: &[NodeId]) -> Vec<(usize, usize)> {
         let mut others: Vec<_> = (0..members.len()).filter(|other| *other != position).collect();
         others.shared_sort_by_key(rank);
         edges.extend(
-            others.into_iter().take(RANDOM).map(|other| (position.min(other), position.max(other))),
+            others
+                .into_iter()
+                .take(RANDOM_LINKS)
+                .map(|other| (position.min(other), position.max(other))),
         );
     }
     edges.into_iter().collect()

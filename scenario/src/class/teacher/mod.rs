@@ -36,7 +36,7 @@ use std::time::Duration;
 /// The longest that a fault or ban lasts in a class, so that nobody has to remember to undo one.
 const MAX_FAULT: Duration = Duration::from_secs(600);
 /// How long a ban lasts in a class if the teacher gives no duration.
-const BAN: Duration = Duration::from_secs(60);
+const DEFAULT_BAN: Duration = Duration::from_secs(60);
 /// The node index of the teacher's own node on the dashboard.
 const DASHBOARD: u32 = 0;
 
@@ -187,7 +187,7 @@ impl Class {
                         Err("only members can be banned from other members".to_owned().into())
                     });
                 }
-                let duration = duration.unwrap_or(BAN).min(MAX_FAULT);
+                let duration = duration.unwrap_or(DEFAULT_BAN).min(MAX_FAULT);
                 // As on a single node, the latest ban replaces an earlier one.
                 self.bans.retain(|ban| ban.by != by || ban.peer != peer);
                 self.last_ban += 1;

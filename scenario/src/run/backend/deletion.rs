@@ -10,7 +10,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 /// The name of the component that a node reports as failing when its data directory is deleted.
-const PART: &str = "directory";
+const COMPONENT: &str = "directory";
 const POLL: Duration = Duration::from_secs(1);
 
 /// Detects the deletion of a data directory by watching one of its files. The file is kept open, so
@@ -53,6 +53,6 @@ impl DeletionWatch {
             "its data directory has been deleted, so nothing is saved until it's stopped and \
              started again ({directory})"
         );
-        node.command(Command::Report { part: PART.into(), error: Some(error) });
+        node.command(Command::Report { part: COMPONENT.into(), error: Some(error) });
     }
 }

@@ -25,7 +25,7 @@ impl FaultScheduler {
             FaultRequest::Add { node, ref to, bandwidth } => {
                 self.add_node(at, node.unwrap_or(self.count), to, bandwidth)
             }
-            FaultRequest::Undo(target) => self.take_back(at, target),
+            FaultRequest::Undo(target) => self.undo_target(at, target),
         }
     }
 

@@ -30,16 +30,16 @@ impl FaultScheduler {
     /// Ends all faults. Returns how many there were.
     pub fn undo_all(&mut self, elapsed: Duration) -> usize {
         let count = self.in_force.faults().count();
-        self.take_back(elapsed, UndoTarget::AllFaults).map_or(0, |_| count)
+        self.undo_target(elapsed, UndoTarget::AllFaults).map_or(0, |_| count)
     }
 
     fn undo_in_words(&mut self, at: Duration, target: UndoTarget) -> Result<String, String> {
-        let receipt = self.take_back(at, target).map_err(|refusal| refusal.to_string())?;
+        let receipt = self.undo_target(at, target).map_err(|refusal| refusal.to_string())?;
         Ok(receipt.text)
     }
 
     /// Undoes a fault or change at the user's request.
-    pub(super) fn take_back(&mut self, at: Duration, target: UndoTarget) -> Answer {
+    pub(super) fn undo_target(&mut self, at: Duration, target: UndoTarget) -> Answer {
         let ended = self.in_force.undo(target, &self.names)?;
         self.end(at, &ended);
 
@@ -62,7 +62,7 @@ impl FaultScheduler {
 
         let mut receipt = describe_undo(&ended);
         if let [only] = &ended[..] {
-            receipt.text.push_str(aftermath(only));
+            receipt.text.push_str(end_remark(only));
         }
         Ok(receipt)
     }
@@ -96,7 +96,7 @@ impl FaultScheduler {
                     entry.ending = Ending::Reached;
                 }
             }
-            _ => self.observe_verdict(event, index),
+            _ => self.observe_penalties(event, index),
         }
     }
 
@@ -127,7 +127,7 @@ impl FaultScheduler {
                 self.messages.push(format!(
                     "fault #{number} ended: {}{}",
                     entry.text,
-                    aftermath(entry)
+                    end_remark(entry)
                 ));
             }
         }
@@ -139,7 +139,7 @@ impl FaultScheduler {
         for entry in ended {
             self.record_end(at, entry);
             self.shorten_manual(at, entry);
-            self.lift(at, entry);
+            self.revert(at, entry);
         }
 
         if !ended.is_empty() {
@@ -159,7 +159,7 @@ impl FaultScheduler {
     }
 
     /// Reverts the effect of one entry that is no longer in force.
-    fn lift(&mut self, at: Duration, entry: &Entry) {
+    fn revert(&mut self, at: Duration, entry: &Entry) {
         match entry.effect {
             // Nodes that joined for a limited time leave.
             Effect::Fault { kind: Fault::Join(ref nodes), .. } => {
@@ -168,7 +168,7 @@ impl FaultScheduler {
             Effect::Fault { .. } => {}
             Effect::Misconduct { node, .. } => {
                 self.update_conduct(node);
-                self.pardons.note_reformed(node, at);
+                self.pardons.on_misbehavior_ended(node, at);
             }
             Effect::DoubleSpend { attacker, .. } => {
                 if entry.ending != Ending::Reached {
@@ -205,7 +205,7 @@ impl FaultScheduler {
 
 /// Returns a remark on what follows from the end of an entry, to be appended to its text, or an
 /// empty string.
-const fn aftermath(entry: &Entry) -> &'static str {
+const fn end_remark(entry: &Entry) -> &'static str {
     match entry.effect {
         Effect::Misconduct { .. } => "; any bans for that are lifted",
         _ => "",

@@ -5,6 +5,7 @@
 //! add to that list, and `endings` removes from it. Random faults and traffic have exponentially
 //! distributed intervals, drawn from the seed of the run.
 
+mod announcements;
 mod attacks;
 mod commands;
 mod edits;
@@ -14,7 +15,6 @@ mod links;
 mod miners;
 mod mining;
 mod network_state;
-mod news;
 mod own;
 mod pardons;
 mod random;

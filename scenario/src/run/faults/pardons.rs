@@ -14,38 +14,38 @@ use std::time::Duration;
 
 /// How long after the end of a node's misbehavior new penalties are pardoned too. What it has sent
 /// may still be on a slow link.
-const AFTERMATH: Duration = Duration::from_secs(90);
+const PARDON_WINDOW: Duration = Duration::from_secs(90);
 
 #[derive(Default)]
 pub(super) struct Pardons {
     /// The nodes that have stopped misbehaving, each with the time until which new penalties
     /// against it are pardoned too.
-    reformed: SmallMap<u32, Duration>,
+    window_ends: SmallMap<u32, Duration>,
     /// The pardons in progress, by the node that has misbehaved and the peer that has penalized it.
-    cases: SmallMap<(u32, u32), Case>,
+    pending: SmallMap<(u32, u32), PardonState>,
 }
 
 /// The progress of one peer's pardon of a node that has misbehaved, whose id it holds.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Case {
+enum PardonState {
     Open(NodeId),
     Ordered(NodeId),
     Granted,
 }
 
 impl Pardons {
-    pub(super) fn note_reformed(&mut self, node: u32, at: Duration) {
-        self.reformed.insert(node, at + AFTERMATH);
+    pub(super) fn on_misbehavior_ended(&mut self, node: u32, at: Duration) {
+        self.window_ends.insert(node, at + PARDON_WINDOW);
     }
 
     /// Marks the pardons that `node` was ordered to grant, but hasn't, to be ordered again, because
     /// it has gone down.
     pub(super) fn reopen(&mut self, node: u32) {
-        for (&(_, judge), case) in self.cases.iter_mut() {
-            if judge == node
-                && let Case::Ordered(id) = *case
+        for (&(_, penalizer), state) in self.pending.iter_mut() {
+            if penalizer == node
+                && let PardonState::Ordered(id) = *state
             {
-                *case = Case::Open(id);
+                *state = PardonState::Open(id);
             }
         }
     }
@@ -54,29 +54,29 @@ impl Pardons {
 impl FaultScheduler {
     /// Opens a pardon when a peer penalizes a node for ordered misbehavior, and notes when one is
     /// granted. `index` finds a node of the run by its id.
-    pub(super) fn observe_verdict(
+    pub(super) fn observe_penalties(
         &mut self,
         event: &NodeEvent,
         index: &dyn Fn(&NodeId) -> Option<u32>,
     ) {
-        let judge = event.node;
+        let penalizer = event.node;
         match &event.event {
             Event::Reputation { peer, delta: ..0, .. }
             | Event::Banned { peer, reason: BanReason::Misbehavior(_), .. } => {
                 let Some(culprit) = index(peer) else { return };
                 if self.in_force.misconduct(culprit).is_some()
-                    || self.pardons.reformed.contains_key(&culprit)
+                    || self.pardons.window_ends.contains_key(&culprit)
                 {
-                    self.pardons.cases.insert((culprit, judge), Case::Open(*peer));
+                    self.pardons.pending.insert((culprit, penalizer), PardonState::Open(*peer));
                 }
             }
             // A backend that knows no pardons only lifts the ban.
             Event::Pardoned { peer } | Event::Unbanned { peer } => {
                 if let Some(culprit) = index(peer)
-                    && let Some(case @ Case::Ordered(_)) =
-                        self.pardons.cases.get_mut(&(culprit, judge))
+                    && let Some(state @ PardonState::Ordered(_)) =
+                        self.pardons.pending.get_mut(&(culprit, penalizer))
                 {
-                    *case = Case::Granted;
+                    *state = PardonState::Granted;
                 }
             }
             _ => {}
@@ -86,21 +86,22 @@ impl FaultScheduler {
     /// Advances each pending pardon: orders it once the misbehavior has ended, and reconnects the
     /// nodes once it is granted.
     pub(super) fn advance_pardons(&mut self, at: Duration) {
-        self.pardons.reformed.retain(|_, until| *until > at);
-        self.pardons.cases.retain(|&(culprit, judge), case| {
-            if self.in_force.misconduct(culprit).is_some() || !self.applied.is_responsive(judge) {
+        self.pardons.window_ends.retain(|_, until| *until > at);
+        self.pardons.pending.retain(|&(culprit, penalizer), state| {
+            if self.in_force.misconduct(culprit).is_some() || !self.applied.is_responsive(penalizer)
+            {
                 return true;
             }
 
-            match *case {
-                Case::Open(id) => {
-                    self.orders.push((judge, NodeOrder::Pardon(id)));
-                    *case = Case::Ordered(id);
+            match *state {
+                PardonState::Open(id) => {
+                    self.orders.push((penalizer, NodeOrder::Pardon(id)));
+                    *state = PardonState::Ordered(id);
                 }
-                Case::Ordered(_) => {}
-                Case::Granted => self.actions.push(Action::Connect(culprit, judge)),
+                PardonState::Ordered(_) => {}
+                PardonState::Granted => self.actions.push(Action::Connect(culprit, penalizer)),
             }
-            *case != Case::Granted
+            *state != PardonState::Granted
         });
     }
 }

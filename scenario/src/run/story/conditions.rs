@@ -18,7 +18,7 @@ use std::collections::VecDeque;
 const COMPARED_TIPS: usize = 8;
 /// The most matching events that are queued for a story entry. That is more than happen between two
 /// checks, and more than the payments that wait for confirmations.
-const OCCURRENCES: usize = 4_096;
+const MAX_OCCURRENCES: usize = 4_096;
 
 /// A node's event that matches a story entry's trigger, with the values for the entry's note.
 pub(super) struct Occurrence {
@@ -59,7 +59,7 @@ pub(super) fn note_event(
                 *old = new;
             }
         }
-        _ => occurrences.extend((occurrences.len() < OCCURRENCES).then_some(new)),
+        _ => occurrences.extend((occurrences.len() < MAX_OCCURRENCES).then_some(new)),
     }
 }
 

@@ -1,7 +1,7 @@
 //! Finds what a note names: the nodes by their names, and the blocks and numbers by the values in
 //! its braces.
 
-use super::values::{Told, Values, blocks};
+use super::values::{NoteValue, Values, blocks};
 use crate::catalogue::{Measure, Unit};
 use crate::measure::Scope;
 use crate::preset::variable::{EventValue, Variable, fill, named_in};
@@ -87,11 +87,11 @@ fn of_event(name: EventValue, values: &Values) -> Vec<Mention> {
     };
 
     match values.get(name) {
-        Some(Told::Text(text)) => vec![number(text.clone(), label)],
-        Some(Told::Height(height)) => {
+        Some(NoteValue::Text(text)) => vec![number(text.clone(), label)],
+        Some(NoteValue::Height(height)) => {
             vec![Mention { subject: Subject::Block(*height), ..number(height.to_string(), label) }]
         }
-        Some(Told::Branches(first, second)) => {
+        Some(NoteValue::Branches(first, second)) => {
             vec![number(blocks(*first), label), number(blocks(*second), label)]
         }
         None => Vec::new(),

@@ -14,8 +14,8 @@ mod conditions;
 mod entry;
 mod mentions;
 mod observer;
+mod off_script;
 mod staging;
-mod surprise;
 mod values;
 
 use crate::measure::{Departure, RunFacts};
@@ -263,11 +263,11 @@ impl Story {
         let scope = self.observer.scope(run);
         let claims = std::mem::take(&mut scene.claims);
         if let Some(claim) = values.false_claim(&claims, &scope, run.names) {
-            let reason = values.refute(claim, &scope, run.names);
+            let reason = values.explain_false_claim(claim, &scope, run.names);
             let departure = Departure { at: run.elapsed, reason, note: scene.note };
             return self.leave_script(
                 departure,
-                surprise::of_claim(claim, &scope, run.names),
+                off_script::of_claim(claim, &scope, run.names),
                 scene.select,
             );
         }
@@ -292,7 +292,7 @@ impl Story {
     /// by which the story of a stage should have ended.
     pub(super) fn on_overtime(&mut self, now: Duration) {
         if let Some((event, departure)) = self.overdue(now) {
-            self.leave_script(departure, surprise::of_wait(event), None);
+            self.leave_script(departure, off_script::of_wait(event), None);
         }
     }
 
@@ -317,7 +317,7 @@ impl Story {
             .iter()
             .find(|entry| entry.storyline == self.storyline && entry.is_awaited_step());
         let (when, scene) = match step {
-            Some(step) => (self.obstacle(step).trigger.when, &step.trigger.scene),
+            Some(step) => (self.blocking_entry(step).trigger.when, &step.trigger.scene),
             None => {
                 (When::Time, &self.timed.iter().find(|moment| moment.scene.note.is_some())?.scene)
             }
@@ -333,7 +333,7 @@ impl Story {
 
     /// Returns the entry that holds a step up: the earliest that hasn't occurred, among the step
     /// and those that it comes after.
-    fn obstacle<'a>(&'a self, step: &'a Entry) -> &'a Entry {
+    fn blocking_entry<'a>(&'a self, step: &'a Entry) -> &'a Entry {
         let waits = std::iter::successors(Some(step), |later| {
             self.entries
                 .iter()

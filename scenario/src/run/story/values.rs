@@ -11,19 +11,19 @@ use std::fmt::{self, Display};
 /// The values that the event or state which triggered a story entry provides for the placeholders
 /// in its note.
 #[derive(Clone, Default)]
-pub(super) struct Values(SmallMap<EventValue, Told>);
+pub(super) struct Values(SmallMap<EventValue, NoteValue>);
 
 /// The value for one placeholder in a story's note: text, a block height or the lengths of two
 /// branches.
 #[derive(Clone)]
-pub(super) enum Told {
+pub(super) enum NoteValue {
     Text(String),
     Height(u64),
     /// The lengths of the two branches of a fork, in blocks.
     Branches(u64, u64),
 }
 
-impl Display for Told {
+impl Display for NoteValue {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Text(text) => f.write_str(text),
@@ -39,21 +39,21 @@ pub(super) fn blocks(count: u64) -> String {
 
 impl Values {
     pub(super) fn with(mut self, name: EventValue, value: impl Display) -> Self {
-        self.0.insert(name, Told::Text(value.to_string()));
+        self.0.insert(name, NoteValue::Text(value.to_string()));
         self
     }
 
     pub(super) fn with_fork(mut self, height: u64) -> Self {
-        self.0.insert(EventValue::Fork, Told::Height(height));
+        self.0.insert(EventValue::Fork, NoteValue::Height(height));
         self
     }
 
     pub(super) fn with_branches(mut self, first: u64, second: u64) -> Self {
-        self.0.insert(EventValue::Branches, Told::Branches(first, second));
+        self.0.insert(EventValue::Branches, NoteValue::Branches(first, second));
         self
     }
 
-    pub(super) fn get(&self, name: EventValue) -> Option<&Told> {
+    pub(super) fn get(&self, name: EventValue) -> Option<&NoteValue> {
         self.0.get(&name)
     }
 
@@ -75,7 +75,7 @@ impl Values {
                 // A note at a fixed time has no event, and may have such a word in braces for
                 // reasons of its own.
                 Variable::Event(_) if self.0.is_empty() => return None,
-                Variable::Event(name) => self.get(name).map(Told::to_string),
+                Variable::Event(name) => self.get(name).map(NoteValue::to_string),
             };
             Some(value.unwrap_or_else(|| UNKNOWN.to_owned()))
         })
@@ -88,10 +88,10 @@ impl Values {
         scope: &Scope<'_>,
         names: &NameTable,
     ) -> Option<&'a str> {
-        claims.iter().map(String::as_str).find(|claim| !self.bear_out(claim, scope, names))
+        claims.iter().map(String::as_str).find(|claim| !self.claim_holds(claim, scope, names))
     }
 
-    fn bear_out(&self, claim: &str, scope: &Scope<'_>, names: &NameTable) -> bool {
+    fn claim_holds(&self, claim: &str, scope: &Scope<'_>, names: &NameTable) -> bool {
         claim
             .parse()
             .is_ok_and(|claim: Claim| claim.holds(|variable| self.term(variable, scope, names)))
@@ -99,7 +99,12 @@ impl Values {
 
     /// Explains why a claim is false, with the values that it has compared:
     /// `it needs "stale > 5", but stale is 2 blocks`.
-    pub(super) fn refute(&self, claim: &str, scope: &Scope<'_>, names: &NameTable) -> String {
+    pub(super) fn explain_false_claim(
+        &self,
+        claim: &str,
+        scope: &Scope<'_>,
+        names: &NameTable,
+    ) -> String {
         if claim == NEVER {
             return "a setting has replaced the event that it tells of".to_owned();
         }

@@ -18,35 +18,38 @@ impl FaultScheduler {
 
     pub(super) fn announce_beginning(&mut self, fault: &Fault, is_users: bool) {
         let actor = if is_users { "You" } else { "The preset" };
-        self.announce(self.only_target(fault), format!("{actor} {}", self.deed(fault)));
+        self.announce(
+            self.only_target(fault),
+            format!("{actor} {}", self.describe_beginning(fault)),
+        );
     }
 
-    fn deed(&self, fault: &Fault) -> String {
+    fn describe_beginning(&self, fault: &Fault) -> String {
         let names = &self.names;
         match *fault {
-            Fault::Pause(ref nodes) => format!("paused {}", self.list(nodes)),
-            Fault::Kill(ref nodes) => format!("killed {}", self.list(nodes)),
-            Fault::Restart(ref nodes) => format!("restarted {}", self.list(nodes)),
-            Fault::Join(ref nodes) => format!("started {}", self.list(nodes)),
-            Fault::Leave(ref nodes) => format!("stopped {}", self.list(nodes)),
-            Fault::Remove(ref nodes) => format!("removed {}", self.list(nodes)),
-            Fault::DiskFull(ref nodes) => format!("filled the disk of {}", self.list(nodes)),
+            Fault::Pause(ref nodes) => format!("paused {}", self.list_names(nodes)),
+            Fault::Kill(ref nodes) => format!("killed {}", self.list_names(nodes)),
+            Fault::Restart(ref nodes) => format!("restarted {}", self.list_names(nodes)),
+            Fault::Join(ref nodes) => format!("started {}", self.list_names(nodes)),
+            Fault::Leave(ref nodes) => format!("stopped {}", self.list_names(nodes)),
+            Fault::Remove(ref nodes) => format!("removed {}", self.list_names(nodes)),
+            Fault::DiskFull(ref nodes) => format!("filled the disk of {}", self.list_names(nodes)),
             Fault::ClockSkew { ref nodes, millis } => {
                 let skew = format::duration(Duration::from_millis(millis.unsigned_abs()));
                 format!(
                     "set the clock of {} {skew} {}",
-                    self.list(nodes),
+                    self.list_names(nodes),
                     if millis < 0 { "back" } else { "ahead" }
                 )
             }
             Fault::Partition { ref groups } if let [only] = &groups[..] => {
-                format!("cut off {}", self.list(only))
+                format!("cut off {}", self.list_names(only))
             }
             Fault::Partition { .. } | Fault::RandomPartition { .. } => {
                 "split the network".to_owned()
             }
             Fault::Link { ref from, ref to, ref change, .. } => {
-                link_change(change, &self.links(from, to))
+                link_change(change, &self.describe_links(from, to))
             }
             Fault::Add { node, .. } => format!("added {}", names.of(node)),
             Fault::Connect { from, to } => {
@@ -83,9 +86,9 @@ impl FaultScheduler {
             {
                 let time =
                     format::duration(at.saturating_sub(entry.since).max(Duration::from_secs(1)));
-                (self.only(to), format!("{} caught up in {time}", self.list(to)))
+                (self.only(to), format!("{} caught up in {time}", self.list_names(to)))
             }
-            Effect::Fault { ref kind, .. } => (self.only_target(kind), self.recovery(kind)),
+            Effect::Fault { ref kind, .. } => (self.only_target(kind), self.describe_end(kind)),
             Effect::Misconduct { node, .. } => {
                 (Some(node), format!("{} behaves again", self.names.of(node)))
             }
@@ -107,22 +110,24 @@ impl FaultScheduler {
         self.announce(None, format!("You {verb} the automatic payments"));
     }
 
-    fn recovery(&self, fault: &Fault) -> String {
+    fn describe_end(&self, fault: &Fault) -> String {
         match fault {
-            Fault::Join(nodes) => format!("{} left", self.list(nodes)),
-            Fault::Link { from, to, .. } => format!("The fault on {} ended", self.links(from, to)),
-            Fault::DiskFull(nodes) => format!("The disk of {} was freed", self.list(nodes)),
+            Fault::Join(nodes) => format!("{} left", self.list_names(nodes)),
+            Fault::Link { from, to, .. } => {
+                format!("The fault on {} ended", self.describe_links(from, to))
+            }
+            Fault::DiskFull(nodes) => format!("The disk of {} was freed", self.list_names(nodes)),
             Fault::ClockSkew { nodes, .. } => {
-                format!("The clock of {} was reset", self.list(nodes))
+                format!("The clock of {} was reset", self.list_names(nodes))
             }
             _ => match targets(fault) {
                 Some(nodes) if !self.are_back(nodes) => {
-                    format!("One of the faults on {} ended", self.list(nodes))
+                    format!("One of the faults on {} ended", self.list_names(nodes))
                 }
                 Some(nodes) if self.only(nodes).is_some() => {
-                    format!("{} is back", self.list(nodes))
+                    format!("{} is back", self.list_names(nodes))
                 }
-                Some(nodes) => format!("{} are back", self.list(nodes)),
+                Some(nodes) => format!("{} are back", self.list_names(nodes)),
                 None => "The split ended".to_owned(),
             },
         }
@@ -153,18 +158,18 @@ impl FaultScheduler {
         nodes.next().xor(nodes.next())
     }
 
-    fn list(&self, nodes: &Selection) -> String {
+    fn list_names(&self, nodes: &Selection) -> String {
         let names: Vec<String> = nodes.iter(self.count).map(|node| self.names.of(node)).collect();
         enumerate(&names, "nodes")
     }
 
-    fn links(&self, from: &Selection, to: &Selection) -> String {
+    fn describe_links(&self, from: &Selection, to: &Selection) -> String {
         match (from, to) {
             (Selection::All, Selection::All) => "all links".to_owned(),
             (Selection::All, nodes) | (nodes, Selection::All) => {
-                format!("the links of {}", self.list(nodes))
+                format!("the links of {}", self.list_names(nodes))
             }
-            _ => format!("the way from {} to {}", self.list(from), self.list(to)),
+            _ => format!("the way from {} to {}", self.list_names(from), self.list_names(to)),
         }
     }
 }
