@@ -25,12 +25,14 @@ mod conversations;
 mod effects;
 mod failures;
 mod faults;
+mod genesis;
 mod judge;
 mod lesson;
 mod listener;
 mod live_simulation;
 mod node_factory;
 pub(crate) mod node_requests;
+mod offline_mining;
 mod pace;
 mod panel_data;
 mod presenter;
@@ -56,9 +58,10 @@ pub use backend::{
 pub use browser_host::BrowserHost;
 pub use commands::CommandRequest;
 pub use faults::{FaultScheduler, OwnFaults};
+pub use genesis::genesis_spec;
 pub use listener::RunListener;
 pub use live_simulation::{LiveSimulation, SaveRun, SaveRunAs};
-pub use node_factory::{NodeFactory, NodePlan, genesis_spec, node_keys, node_seed};
+pub use node_factory::{NodeFactory, NodePlan, node_keys, node_seed};
 pub use node_requests::{NodeAccess, NodeExecutor};
 #[cfg(feature = "tcp")]
 pub use reorg::reorg;

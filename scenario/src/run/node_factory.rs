@@ -1,32 +1,27 @@
-//! Builds the keys, the chain and the configuration of a preset's nodes, the same for every
+//! Builds the keys, the store and the configuration of a preset's nodes, the same for every
 //! backend.
 
 use super::adversary::double_spend::{self, Series};
 use super::adversary::switch;
 use super::adversary::{self, ColluderIds};
-use crate::limits::DETAILED_NODES;
-use crate::limits::{AGREEMENT_GRACE, ALLOCATION, MAX_NODES, MAX_PAYMENT, SETTLING_BLOCKS};
+use super::genesis::{genesis_spec, plot_divisor};
+use super::offline_mining::mine_chain;
+use crate::limits::{DETAILED_NODES, MAX_NODES};
 use crate::preset::link_rules::LinkRules;
-use crate::preset::{AttackKind, NetworkProfile, Preset, Seal};
+use crate::preset::{AttackKind, NetworkProfile, Preset};
 use crate::topology::components;
-use rumormill_node::chain::limits::MAX_MEMORY_PLOT;
-use rumormill_node::chain::limits::{COIN, RETARGET_BLOCKS};
-use rumormill_node::chain::{
-    AccountId, Block, ChainSpec, KeyPair, Ledger, MiningJob, Need, NodeId, Snapshot, Stream,
-};
+use rumormill_node::chain::{AccountId, ChainSpec, KeyPair, NodeId};
 use rumormill_node::link::MILLION;
 use rumormill_node::proto::{
     BehaviorWrapper, Config, Discovery, Mining, NatTraversal, ProtocolFactories, Relay, Situation,
     Timing,
 };
-use rumormill_node::shared_sort::SharedSort;
 use rumormill_node::small_map::SmallMap;
 use rumormill_node::small_set::SmallSet;
 use rumormill_node::store::{Batch, MemoryStore, Store, StoreError};
 use rumormill_node::util::derived_seed;
 use serde_json::{Map, Value};
 use sha2::{Digest, Sha256};
-use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
@@ -47,145 +42,6 @@ pub fn node_keys(seed: u64, node: u32) -> KeyPair {
 /// Derives the seed of a node's random generator in a cluster with this seed.
 pub fn node_seed(seed: u64, node: u32) -> u64 {
     derived_seed(seed, u64::from(node))
-}
-
-/// Returns the chain specification for a preset: the lab's, with the preset's block time and a
-/// funded account for each of the nodes `ids`.
-pub fn genesis_spec(preset: &Preset, ids: &[NodeId]) -> ChainSpec {
-    let chain = &preset.chain;
-    let mut spec = ChainSpec::lab();
-    spec.max_transactions = chain.max_transactions as usize;
-    spec.reward = u64::from(chain.reward) * COIN;
-    let mut allocation: BTreeMap<_, u64> = spec.allocation.into_iter().collect();
-    let balance = initial_balance(preset);
-    allocation.extend(ids.iter().map(|id| (id.account(), balance)));
-    spec.allocation = allocation.into_iter().collect();
-    // Also without miners, because a protocol can request blocks.
-    spec.constant_difficulty = chain.constant_difficulty;
-    let Some(mining) = &preset.nodes.mining else { return spec };
-    // Streams with proof of work share the hashes.
-    let seals = std::iter::once(mining.seal).chain(chain.streams.iter().map(|stream| stream.seal));
-    let searches = seals.clone().filter(|seal| *seal == Seal::Work).count().max(1) as u128;
-    let (power, divisor) = (initial_total(preset, |rate| rate), plot_divisor(preset));
-    let stream = |seal: Seal, block_time: Duration, max_transactions: u32, reward: u32| {
-        let block_time_ms = u64::try_from(block_time.as_millis()).unwrap_or(u64::MAX);
-        let difficulty = match seal {
-            Seal::Work => u128::from(block_time_ms) * power / (1_000 * searches),
-            // The expected number of plot entries or weights, whatever the block time is.
-            Seal::Space => initial_total(preset, |tries_per_second| {
-                Mining { tries_per_second }.plot_entries(divisor)
-            }),
-            Seal::Clock => power,
-        };
-        let initial_difficulty = u64::try_from(difficulty).unwrap_or(u64::MAX).max(1);
-        let (seal, max_transactions, reward) =
-            (seal.into(), max_transactions as usize, u64::from(reward) * COIN);
-        if spec.constant_difficulty {
-            return Stream { seal, block_time_ms, initial_difficulty, reward, max_transactions };
-        }
-        // With a target of T, retargeting over N blocks settles at a mean interval of T · (1 + 1 /
-        // 2N): solve times vary, and the difficulty follows their inverse.
-        let twice = 2 * RETARGET_BLOCKS;
-        let block_time_ms =
-            block_time_ms.saturating_mul(twice).saturating_add(RETARGET_BLOCKS) / (twice + 1);
-        Stream { seal, block_time_ms, initial_difficulty, reward, max_transactions }
-    };
-    let first = stream(mining.seal, mining.block_time, chain.max_transactions, chain.reward);
-    let more = chain
-        .streams
-        .iter()
-        .map(|more| stream(more.seal, more.block_time, more.max_transactions, more.reward));
-    let more_streams = more.collect();
-    if seals.into_iter().any(|seal| seal == Seal::Clock) {
-        spec.weights = (0..)
-            .zip(ids)
-            .filter_map(|(node, id)| Some((id.account(), preset.hash_rate(node)?)))
-            .collect();
-        spec.weights.shared_sort();
-    }
-    let Stream { seal, block_time_ms, initial_difficulty, .. } = first;
-    ChainSpec { seal, block_time_ms, initial_difficulty, more_streams, ..spec }
-}
-
-/// Returns each node's balance at genesis, which is enough for the transfers that it submits until
-/// they are mined.
-fn initial_balance(preset: &Preset) -> u64 {
-    let block_time =
-        preset.nodes.mining.as_ref().map_or(Duration::ZERO, |mining| mining.block_time);
-    let time = AGREEMENT_GRACE.max(block_time.saturating_mul(SETTLING_BLOCKS));
-    let payers = preset.traffic.nodes.size(preset.nodes.count).max(1);
-    let transfers = preset.traffic.transactions_per_second / f64::from(payers) * time.as_secs_f64();
-    ALLOCATION.max((transfers as u64).saturating_mul(MAX_PAYMENT + preset.traffic.max_fee))
-}
-
-/// Returns the factor by which all proof-of-space plots are scaled down, so that the largest fits
-/// into memory and the miners keep their shares.
-fn plot_divisor(preset: &Preset) -> u64 {
-    (0..preset.nodes.count)
-        .filter_map(|node| preset.hash_rate(node))
-        .max()
-        .unwrap_or(1)
-        .div_ceil(MAX_MEMORY_PLOT)
-        .max(1)
-}
-
-/// Sums `of_rate` over the hash rates of the miners that run from the start, or of all miners if
-/// none of them does.
-fn initial_total(preset: &Preset, of_rate: impl Fn(u64) -> u64) -> u128 {
-    let nodes = || {
-        (0..preset.nodes.count)
-            .filter_map(|node| Some((node, u128::from(of_rate(preset.hash_rate(node)?)))))
-    };
-    let initial: u128 = nodes()
-        .filter(|(node, _)| preset.nodes.starts.contains(*node))
-        .map(|(_, power)| power)
-        .sum();
-    if initial > 0 { initial } else { nodes().map(|(_, power)| power).sum() }
-}
-
-/// Mines a chain before the run, for nodes that others have to catch up with: `count` empty blocks
-/// on top of genesis, one block time apart, by each of `miners` in turn.
-pub(super) fn mine_chain(spec: &Arc<ChainSpec>, count: u32, miners: &[AccountId]) -> Batch {
-    let mut ledger = Ledger::new(Arc::clone(spec));
-    let blocks = extend_chain(&mut ledger, count, miners);
-    Batch {
-        snapshot: ledger
-            .snapshot()
-            .map(|(tip, state)| Snapshot { id: tip.id, state: state.clone() }),
-        ..Batch::new(blocks, ledger.tip().id, ledger.state().clone())
-    }
-}
-
-/// Mines empty blocks on the tip of a ledger, one block time apart.
-fn extend_chain(ledger: &mut Ledger, count: u32, miners: &[AccountId]) -> Vec<Arc<Block>> {
-    let mut blocks = Vec::with_capacity(count as usize);
-    for miner in miners.iter().cycle().take(count as usize) {
-        let job = ledger.mining_job(*miner);
-        let time = job.parent.time.saturating_add(job.spec.block_time_ms);
-        let Some(block) = mine_block(ledger, &job, time) else { break };
-        blocks.push(block);
-    }
-    blocks
-}
-
-/// Mines a block and adds it to the ledger. Returns `None` on a chain without proof of work.
-pub(super) fn mine_block(ledger: &mut Ledger, job: &MiningJob, now: u64) -> Option<Arc<Block>> {
-    let template = job.build(now);
-    let sealed = if template.needs_work() { template.search(0, u64::MAX) } else { None };
-    let block = Arc::new(sealed?);
-    connect_block(ledger, &block, now).map(|()| block)
-}
-
-/// Validates a block on the tip of a ledger, and adds it. `now` is Unix milliseconds.
-pub(super) fn connect_block(ledger: &mut Ledger, block: &Arc<Block>, now: u64) -> Option<()> {
-    let id = block.id();
-    let _ = ledger.insert_header(&block.header, now);
-    ledger.insert_body(id, Arc::clone(block));
-    let Need::Validate(job) = ledger.next_need() else { return None };
-    ledger.connect(&job.run());
-    // Its body may leave the ledger's memory.
-    ledger.stored(&id);
-    Some(())
 }
 
 fn group_params(preset: &Preset) -> Vec<Arc<Map<String, Value>>> {
@@ -270,26 +126,22 @@ impl NodeFactory {
             neighbors[a as usize].push(b);
             neighbors[b as usize].push(a);
         }
-        let (protocols, preloaded) = (ProtocolFactories::default(), OnceLock::new());
-        let preferred_miners = preferred_miners(preset, &ids);
-        let (longest_round_trip, plot_divisor, preset) =
-            (preset.longest_round_trip(), plot_divisor(preset), preset.clone());
-        let spec = Arc::new(spec);
+
         Self {
-            spec,
+            spec: Arc::new(spec),
             history,
             neighbors,
-            longest_round_trip,
-            plot_divisor,
+            longest_round_trip: preset.longest_round_trip(),
+            plot_divisor: plot_divisor(preset),
+            preferred_miners: preferred_miners(preset, &ids),
             keys,
             ids,
             possible_ids: OnceLock::new(),
-            preferred_miners,
             params: Arc::new(preset.params.clone()),
-            group_params: group_params(&preset),
-            preset,
-            protocols,
-            preloaded,
+            group_params: group_params(preset),
+            preset: preset.clone(),
+            protocols: ProtocolFactories::default(),
+            preloaded: OnceLock::new(),
             #[cfg(feature = "testing")]
             adjustment: None,
         }

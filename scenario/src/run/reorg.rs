@@ -1,6 +1,6 @@
 //! Replaces the last blocks of a node's chain, to show what a reorg does.
 
-use super::node_factory::{connect_block, mine_block};
+use super::offline_mining::{connect_block, mine_block};
 use crate::limits::{REORG_BLOCKS, REORG_TIMEOUT};
 use crate::values::format::plural;
 use rumormill_node::chain::{AccountId, Block, BlockId, KeyPair, Ledger, SealKind};

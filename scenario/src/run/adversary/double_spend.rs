@@ -7,7 +7,7 @@
 //! that users can make it attack.
 
 use crate::preset::AttackKind;
-use crate::run::node_factory::connect_block;
+use crate::run::offline_mining::connect_block;
 use rumormill_node::chain::{
     AccountId, Block, BlockId, KeyPair, Ledger, MiningJob, PaymentStatus, Transaction, Transfer,
     TxId,

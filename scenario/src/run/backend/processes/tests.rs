@@ -1,8 +1,11 @@
+use super::run_directory::PREFIX;
 use super::*;
 use crate::run::backend::NodeAction;
 use rumormill_node::chain::{ChainId, KeyPair, Transfer};
 use rumormill_node::link::LinkConditions;
 use rumormill_node::proto::{Command, Event, Time};
+use rumormill_node::store::DataDirectory;
+use std::fs;
 use std::time::Duration;
 
 #[test]
