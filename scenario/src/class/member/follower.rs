@@ -34,14 +34,17 @@ impl Follower {
         {
             node.set_link(*peer, *conditions);
         }
-        added(&now.banned, &before.banned)
-            .for_each(|(peer, _)| node.command(Command::Unban(*peer)));
+        for (peer, _) in added(&now.banned, &before.banned) {
+            node.command(Command::Unban(*peer));
+        }
         for (peer, time) in now.new_bans(&before) {
             node.command(Command::Ban { peer, time: Some(time) });
         }
-        if let Some(mining) = self.mining.filter(|_| now.mining_paused != before.mining_paused) {
-            node.command(Command::Mine(Some(mining).filter(|_| !now.mining_paused)));
+        if self.mining.is_some() && now.mining_paused != before.mining_paused {
+            let mining = if now.mining_paused { None } else { self.mining };
+            node.command(Command::Mine(mining));
         }
+
         let ignored = now.ignores_dashboard.then_some(dashboard);
         if std::mem::replace(&mut self.ignored, ignored) != ignored {
             node.command(Command::Ignore(ignored.into_iter().collect()));

@@ -175,63 +175,9 @@ impl Class {
                 return Some(Err(Host::class().refusal(Capability::Mining)));
             }
             NodeRequest::Ban { id, duration, .. } => {
-                let by = self.member(node, snapshot);
-                let (Ok(peer), true) = (id.parse::<NodeId>(), by.is_some() || node == DASHBOARD)
-                else {
-                    return None;
-                };
-                if !self.members.contains(&peer)
-                    || snapshot.node(DASHBOARD).is_some_and(|dashboard| dashboard.id == *id)
-                {
-                    return by.map(|_| {
-                        Err("only members can be banned from other members".to_owned().into())
-                    });
-                }
-                let duration = duration.unwrap_or(DEFAULT_BAN).min(MAX_FAULT);
-                // As on a single node, the latest ban replaces an earlier one.
-                self.bans.retain(|ban| ban.by != by || ban.peer != peer);
-                self.last_ban += 1;
-                self.bans.push(Ban {
-                    number: self.last_ban,
-                    by,
-                    peer,
-                    duration,
-                    until: now + duration,
-                });
-                self.bans.shared_sort_by_key(|ban| ban.until);
-                // A ban by the whole class is passed on, so that the dashboard's own node applies
-                // it too.
-                by?;
-                Ok(format!(
-                    "{} bans {} for {}",
-                    snapshot.node_name(node),
-                    name(&peer, snapshot),
-                    format_duration(duration)
-                ))
+                self.ban(node, id, *duration, snapshot, now)?
             }
-            NodeRequest::Unban { id, .. } => {
-                let by = self.member(node, snapshot);
-                if by.is_none() && node != DASHBOARD {
-                    return None;
-                }
-
-                let peer = id.parse::<NodeId>().ok()?;
-                let before = self.bans.len();
-                self.bans.retain(|ban| ban.by != by || ban.peer != peer);
-                let ended = self.bans.len() < before;
-                by?;
-                let own = || {
-                    format!(
-                        "{} has banned it itself: only its user can end that",
-                        snapshot.node_name(node)
-                    )
-                };
-                if ended {
-                    Ok(format!("{} unbans {}", snapshot.node_name(node), name(&peer, snapshot)))
-                } else {
-                    Err(own())
-                }
-            }
+            NodeRequest::Unban { id, .. } => self.unban(node, id, snapshot)?,
             NodeRequest::Connect { .. }
             | NodeRequest::Forget { .. }
             | NodeRequest::Disconnect { .. } => {
@@ -246,13 +192,84 @@ impl Class {
             | NodeRequest::Rumor { .. }
             | NodeRequest::Publish => {
                 self.member(node, snapshot)?;
-                Err(format!(
-                    "only its user can do that: {} runs on another machine",
-                    snapshot.node_name(node)
-                ))
+                let member = snapshot.node_name(node);
+                Err(format!("only its user can do that: {member} runs on another machine"))
             }
         };
         Some(result.map(Receipt::plain).map_err(Refusal::Impossible))
+    }
+
+    /// Orders a member to ban the peer `id`, or all members if `node` is the dashboard's.
+    ///
+    /// Returns the answer for the teacher, or `None` if `node` is no member. The dashboard's own
+    /// node then still has to carry out the request, so that it bans the peer too.
+    fn ban(
+        &mut self,
+        node: u32,
+        id: &str,
+        duration: Option<Duration>,
+        snapshot: &Snapshot,
+        now: Time,
+    ) -> Option<Result<String, String>> {
+        let by = self.member(node, snapshot);
+        if by.is_none() && node != DASHBOARD {
+            return None;
+        }
+
+        let peer = id.parse::<NodeId>().ok()?;
+        let is_dashboard = snapshot.node(DASHBOARD).is_some_and(|dashboard| dashboard.id == id);
+        if is_dashboard || !self.members.contains(&peer) {
+            return by.map(|_| Err("only members can be banned from other members".to_owned()));
+        }
+
+        // As on a single node, the latest ban replaces an earlier one.
+        self.remove_ban(by, peer);
+        self.last_ban += 1;
+        let duration = duration.unwrap_or(DEFAULT_BAN).min(MAX_FAULT);
+        self.bans.push(Ban { number: self.last_ban, by, peer, duration, until: now + duration });
+        self.bans.shared_sort_by_key(|ban| ban.until);
+        if node == DASHBOARD {
+            return None;
+        }
+
+        let member = snapshot.node_name(node);
+        let peer = name(&peer, snapshot);
+        Some(Ok(format!("{member} bans {peer} for {}", format_duration(duration))))
+    }
+
+    /// Ends the ban of the peer `id` that was ordered for a member, or for all members if `node` is
+    /// the dashboard's. Returns the answer for the teacher, or `None` if `node` is no member.
+    fn unban(
+        &mut self,
+        node: u32,
+        id: &str,
+        snapshot: &Snapshot,
+    ) -> Option<Result<String, String>> {
+        let by = self.member(node, snapshot);
+        if by.is_none() && node != DASHBOARD {
+            return None;
+        }
+
+        let peer = id.parse::<NodeId>().ok()?;
+        let was_ordered = self.remove_ban(by, peer);
+        if node == DASHBOARD {
+            return None;
+        }
+
+        let member = snapshot.node_name(node);
+        Some(if was_ordered {
+            Ok(format!("{member} unbans {}", name(&peer, snapshot)))
+        } else {
+            Err(format!("{member} has banned it itself: only its user can end that"))
+        })
+    }
+
+    /// Removes the ordered ban of `peer` by one member, or with `None` by all. Returns whether
+    /// there was one.
+    fn remove_ban(&mut self, by: Option<NodeId>, peer: NodeId) -> bool {
+        let before = self.bans.len();
+        self.bans.retain(|ban| ban.by != by || ban.peer != peer);
+        self.bans.len() < before
     }
 
     /// Tells the fault scheduler about all current members and their links, so that faults apply to
@@ -356,62 +373,85 @@ impl Class {
     /// Computes the current orders for each connected member that follows orders.
     fn orders(&self, snapshot: &Snapshot) -> BTreeMap<NodeId, Orders> {
         let connected = self.members.connected();
-        let ids: SmallMap<u32, NodeId> = snapshot
+        let present: SmallMap<u32, NodeId> = snapshot
             .nodes
             .iter()
             .filter_map(|node| Some((node.index, self.member(node.index, snapshot)?)))
+            .filter(|(_, id)| connected.contains_key(id))
             .collect();
-        let present: SmallMap<u32, NodeId> =
-            ids.into_iter().filter(|(_, id)| connected.contains_key(id)).collect();
-        let (numbers, followers): (Vec<u32>, Vec<NodeId>) = present
+        let (indexes, followers): (Vec<u32>, Vec<NodeId>) = present
             .iter()
             .filter(|(_, id)| connected.get(id) == Some(&true))
             .map(|(node, id)| (*node, *id))
             .unzip();
+
         let mut orders: BTreeMap<NodeId, Orders> =
             followers.iter().map(|id| (*id, Orders::default())).collect();
+        self.order_neighbors(&mut orders, &followers, snapshot);
+
+        // Unless it is ignored, the dashboard's node is a shortcut around a topology or a cut.
+        let is_restricted = self.topology != ClassTopology::Free
+            || self.links.values().any(|conditions| conditions.cut);
+        let relays =
+            relays(&present.keys().copied().collect(), &links(snapshot).collect(), |a, b| {
+                self.is_cut(a, b) || self.is_cut(b, a)
+            });
+
+        for (index, id) in indexes.into_iter().zip(followers) {
+            let Some(orders) = orders.get_mut(&id) else { continue };
+            let links = self.links.range((index, 0)..=(index, u32::MAX));
+            orders.links = links
+                .filter_map(|((_, to), conditions)| Some((*present.get(to)?, *conditions)))
+                .collect();
+            self.order_bans(orders, id);
+            orders.mining_paused = self.paused.contains(&index);
+            orders.ignores_dashboard = is_restricted && !relays.contains(&index);
+        }
+        orders
+    }
+
+    /// Adds each follower's neighbors in the topology to its orders, unless members find their
+    /// peers themselves.
+    fn order_neighbors(
+        &self,
+        orders: &mut BTreeMap<NodeId, Orders>,
+        followers: &[NodeId],
+        snapshot: &Snapshot,
+    ) {
+        let Some(edges) = edges(self.topology, followers) else { return };
 
         // The address of each member, as the dashboard's node sees it.
         let peers = snapshot.node(DASHBOARD).into_iter().flat_map(|dashboard| &dashboard.peers);
         let addresses: SmallMap<&str, _> =
             peers.filter_map(|peer| Some((&*peer.id, peer.address.parse().ok()?))).collect();
-        if let Some(edges) = edges(self.topology, &followers) {
-            orders.values_mut().for_each(|orders| orders.neighbors = Some(BTreeMap::new()));
-            for (a, b) in edges.into_iter().flat_map(|(a, b)| [(a, b), (b, a)]) {
-                let (member, other) = (followers[a], followers[b]);
-                let neighbors =
-                    orders.get_mut(&member).and_then(|orders| orders.neighbors.as_mut());
-                neighbors.map(|neighbors| {
-                    neighbors.insert(other, addresses.get(&*other.to_string()).copied())
-                });
+
+        for orders in orders.values_mut() {
+            orders.neighbors = Some(BTreeMap::new());
+        }
+        for (a, b) in edges.into_iter().flat_map(|(a, b)| [(a, b), (b, a)]) {
+            let other = followers[b];
+            if let Some(orders) = orders.get_mut(&followers[a])
+                && let Some(neighbors) = &mut orders.neighbors
+            {
+                neighbors.insert(other, addresses.get(&*other.to_string()).copied());
             }
         }
-        let is_cut = |a: u32, b: u32| {
-            [(a, b), (b, a)]
-                .iter()
-                .any(|pair| self.links.get(pair).is_some_and(|conditions| conditions.cut))
-        };
-        let is_restricted = self.topology != ClassTopology::Free
-            || self.links.values().any(|conditions| conditions.cut);
-        let relays = relays(&present.keys().copied().collect(), &links(snapshot).collect(), is_cut);
-        for (number, id) in numbers.iter().zip(&followers) {
-            let Some(orders) = orders.get_mut(id) else { continue };
-            let links = self.links.range((*number, 0)..=(*number, u32::MAX));
-            orders.links = links
-                .filter_map(|((_, to), conditions)| Some((*present.get(to)?, *conditions)))
-                .collect();
-            let bans =
-                self.bans.iter().filter(|ban| ban.peer != *id && ban.by.is_none_or(|by| by == *id));
-            // If a peer is banned both by this member and by the whole class, the ban that ends
-            // later counts.
-            for ban in bans {
+    }
+
+    /// Adds the bans that `member` has to apply to its orders.
+    fn order_bans(&self, orders: &mut Orders, member: NodeId) {
+        // If a peer is banned both by this member and by the whole class, the ban that ends later
+        // counts, because it comes later in the list.
+        for ban in &self.bans {
+            if ban.peer != member && ban.by.is_none_or(|by| by == member) {
                 orders.banned.insert(ban.peer, ban.duration.as_secs());
                 orders.ban_numbers.insert(ban.peer, ban.number);
             }
-            orders.mining_paused = self.paused.contains(number);
-            orders.ignores_dashboard = is_restricted && !relays.contains(number);
         }
-        orders
+    }
+
+    fn is_cut(&self, from: u32, to: u32) -> bool {
+        self.links.get(&(from, to)).is_some_and(|conditions| conditions.cut)
     }
 
     /// Ranks the members by their blocks on the chain of the dashboard's node. The future yields
