@@ -32,39 +32,30 @@ const TIME_AFTER_LAST_FAULT: Duration = Duration::from_secs(30);
 /// An entry with the time and the fault of one that the preset has already only changes how long
 /// that lasts.
 pub fn preset_with_faults(preset: &Preset, manual: &[TimelineEntry]) -> (String, String) {
-    let added = manual.iter().filter_map(|entry| {
-        if let Fault::Add { node, .. } = entry.fault.kind { Some(node + 1) } else { None }
-    });
-    let count = added.fold(preset.nodes.count, u32::max);
+    let count = node_count(preset, manual);
     let mut edges = preset.edges();
     edges.extend(manual.iter().flat_map(|entry| entry.fault.kind.new_links(count)));
     let context = FaultContext::new(&preset.nodes, Some(&edges));
+
     let mut saved = preset.clone();
     // A saved preset can be run and saved again.
     saved.title = format!("{}{TITLE_END}", preset.title.trim_end_matches(TITLE_END));
-    let (mut without_link, mut not_allowed) = (0, Vec::new());
+
+    let mut without_link = 0;
+    let mut not_allowed = Vec::new();
     for entry in manual {
-        let is_same = |own: &TimelineEntry| {
-            own.at == entry.at
-                && own.fault.kind == entry.fault.kind
-                && own.fault.kind.can_be_undone()
-        };
-        let own = preset.timeline.iter().position(is_same);
+        let planned = preset.timeline.iter().position(|planned| is_undo_of(entry, planned));
         let (mut entry, end) = as_in_preset(entry);
-        if let Some(own) = own {
-            saved.timeline[own].fault.duration = entry.fault.duration;
+        if let Some(position) = planned {
+            saved.timeline[position].fault.duration = entry.fault.duration;
             continue;
         }
-        let is_coins = |hundredths| (1..=MAX_COINS * COIN).contains(&hundredths);
-        let is_beyond_limits = match entry.fault.kind {
-            Fault::Pay { amount, fee, .. } => !is_coins(amount) || !is_coins(fee),
-            _ => false,
-        };
-        let selects_none =
-            entry.fault.kind.selections_mut().iter().any(|nodes| nodes.size(count) == 0);
+
+        let is_allowed = is_within_limits(&mut entry, count);
         match entry.fault.objections(&context)[..] {
-            [] if entry.at <= MAX_DURATION && !selects_none && !is_beyond_limits => {
-                saved.timeline.extend([entry].into_iter().chain(end))
+            [] if is_allowed => {
+                saved.timeline.push(entry);
+                saved.timeline.extend(end);
             }
             // A fault on a manually connected link has no effect in a new run.
             [Objection::NoLink { .. }] => without_link += 1,
@@ -72,27 +63,67 @@ pub fn preset_with_faults(preset: &Preset, manual: &[TimelineEntry]) -> (String,
         }
     }
     saved.timeline.shared_sort_by_key(|entry| entry.at);
-    // On the dashboard, a run continues after the preset's end, but a preset must end after its
-    // last fault.
-    let last_fault_end = saved.timeline.iter().map(|entry| entry.end().unwrap_or(entry.at)).max();
-    if let (Some(duration), Some(end)) = (&mut saved.duration, last_fault_end)
+    extend_past_last_fault(&mut saved);
+
+    (saved.to_toml(), omission_remark(without_link, &not_allowed))
+}
+
+/// Returns the number of nodes in a run, including those that the manual faults add.
+fn node_count(preset: &Preset, manual: &[TimelineEntry]) -> u32 {
+    let mut count = preset.nodes.count;
+    for entry in manual {
+        if let Fault::Add { node, .. } = entry.fault.kind {
+            count = count.max(node + 1);
+        }
+    }
+    count
+}
+
+/// Returns whether a manual entry only records that the user has ended a planned fault early.
+fn is_undo_of(manual: &TimelineEntry, planned: &TimelineEntry) -> bool {
+    planned.at == manual.at
+        && planned.fault.kind == manual.fault.kind
+        && planned.fault.kind.can_be_undone()
+}
+
+/// Returns whether an entry's time, amounts and selections are valid in a preset with `count`
+/// nodes. The entry isn't changed.
+fn is_within_limits(entry: &mut TimelineEntry, count: u32) -> bool {
+    if let Fault::Pay { amount, fee, .. } = entry.fault.kind {
+        let allowed = 1..=MAX_COINS * COIN;
+        if !allowed.contains(&amount) || !allowed.contains(&fee) {
+            return false;
+        }
+    }
+
+    let selects_none = entry.fault.kind.selections_mut().iter().any(|nodes| nodes.size(count) == 0);
+    entry.at <= MAX_DURATION && !selects_none
+}
+
+/// Lengthens a preset that would end before its last fault. That can happen because a run on the
+/// dashboard continues after the preset's end.
+fn extend_past_last_fault(preset: &mut Preset) {
+    let last_end = preset.timeline.iter().map(|entry| entry.end().unwrap_or(entry.at)).max();
+    if let (Some(duration), Some(end)) = (&mut preset.duration, last_end)
         && *duration < end
     {
-        *duration = Duration::from_secs(end.saturating_add(TIME_AFTER_LAST_FAULT).as_secs())
-            .min(MAX_DURATION);
+        let seconds = end.saturating_add(TIME_AFTER_LAST_FAULT).as_secs();
+        *duration = Duration::from_secs(seconds).min(MAX_DURATION);
     }
+}
+
+/// Returns the end of a message that tells the user which faults a saved preset lacks.
+fn omission_remark(without_link: usize, not_allowed: &[String]) -> String {
     let mut remark = match without_link {
         0 => String::new(),
         1 => ", without the fault on a manually connected link".to_owned(),
         count => format!(", without {count} faults on manually connected links"),
     };
     if !not_allowed.is_empty() {
-        remark.push_str(&format!(
-            ", without what a preset does not allow ({})",
-            not_allowed.join("; ")
-        ));
+        let faults = not_allowed.join("; ");
+        remark.push_str(&format!(", without what a preset does not allow ({faults})"));
     }
-    (saved.to_toml(), remark)
+    remark
 }
 
 /// Converts a manual fault to the form that a preset allows, and also returns the entry that ends

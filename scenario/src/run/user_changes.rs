@@ -194,24 +194,30 @@ pub(super) fn timeline(cluster: &Cluster<'_>) -> Vec<TimelineEntry> {
     changes.dedup_by(|later, earlier| {
         matches!(later.fault.kind, Fault::Connect { .. }) && later.fault == earlier.fault
     });
-    for (&(from, _), versions) in &cluster.user_changes.replaced {
-        let [Some(first), latest] = versions.map(|Transfer { to, amount, fee, .. }| {
-            owner(cluster, to).filter(|to| *to != from && amount > 0).map(|to| Fault::Pay {
-                amount,
-                from,
-                to,
-                fee,
-            })
-        }) else {
+
+    // A payment that was bumped appears as its final version, and a cancelled one not at all.
+    for (&(from, _), [first, latest]) in &cluster.user_changes.replaced {
+        let Some(first) = as_fault(cluster, from, first) else { continue };
+        let Some(position) = changes.iter().rposition(|entry| entry.fault.kind == first) else {
             continue;
         };
-        match (changes.iter().rposition(|entry| entry.fault.kind == first), latest) {
-            (Some(position), Some(latest)) => changes[position].fault.kind = latest,
-            (Some(position), None) => drop(changes.remove(position)),
-            (None, _) => {}
+        if let Some(latest) = as_fault(cluster, from, latest) {
+            changes[position].fault.kind = latest;
+        } else {
+            changes.remove(position);
         }
     }
     changes
+}
+
+/// Converts a transfer of the node `from` to a preset's payment, or returns `None` if it pays no
+/// other node of the run, as a cancellation doesn't.
+fn as_fault(cluster: &Cluster<'_>, from: u32, transfer: &Transfer) -> Option<Fault> {
+    let to = owner(cluster, transfer.to)?;
+    if to == from || transfer.amount == 0 {
+        return None;
+    }
+    Some(Fault::Pay { amount: transfer.amount, from, to, fee: transfer.fee })
 }
 
 /// Saves the user's changes as a preset, through the callback `save`. Returns a message for the

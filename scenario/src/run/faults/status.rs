@@ -85,52 +85,46 @@ impl FaultScheduler {
     /// `count` entries around the present. One line stands for the entries before them, and one for
     /// those after.
     pub(crate) fn timeline_excerpt(&self, elapsed: Duration, count: usize) -> Vec<TimelineLine> {
-        // Tenths of a second, to save room in a table.
-        let shorten = |time| {
-            if time < Duration::from_secs(1) {
-                time
-            } else {
-                truncate(time, Duration::from_millis(100))
-            }
-        };
-        let line = |entry: &TimelineEntry, suffix: &str| {
-            let duration = entry.fault.duration.map_or_else(String::new, |duration| {
-                format!(" for {}", format_duration(shorten(duration)))
-            });
-            let text = format!("{}{duration}{suffix}", entry.fault.kind.named(&self.names));
-            TimelineLine { at: entry.at, text, done: entry.at <= elapsed, more: 0 }
-        };
-        let excerpt = |entries: &[TimelineEntry], suffix: &str| {
-            let present = entries.partition_point(|entry| entry.at <= elapsed);
-            let first = present.saturating_sub(count / 2).min(entries.len().saturating_sub(count));
-            let (earlier, rest) = entries.split_at(first);
-            let (shown, later) = rest.split_at(count.min(rest.len()));
-            let summary = |omitted: &[TimelineEntry], when| {
-                let text = format!("{when} faults: {}", exact(omitted.len() as u64));
-                Some(TimelineLine {
-                    text,
-                    more: omitted.len().checked_sub(1)?,
-                    ..line(omitted.first()?, "")
-                })
-            };
-            let shown = shown.iter().map(|entry| line(entry, suffix));
-            summary(earlier, "earlier")
-                .into_iter()
-                .chain(shown)
-                .chain(summary(later, "later"))
-                .collect::<Vec<_>>()
-        };
-        let scheduled =
-            [excerpt(&self.timeline, ""), excerpt(&self.triggered, "")].into_iter().flatten();
-        let random = self.random.faults().iter().map(|fault| TimelineLine {
+        let mut lines = self.excerpt_of(&self.timeline, "", elapsed, count);
+        lines.extend(self.excerpt_of(&self.triggered, "", elapsed, count));
+        lines.extend(self.random.faults().iter().map(|fault| TimelineLine {
             at: fault.at,
             text: fault.to_string(),
             done: fault.until.is_some_and(|until| until <= elapsed),
             more: 0,
-        });
-        let manual = excerpt(&self.manual, ", manual");
-        let mut lines: Vec<_> = scheduled.chain(random).chain(manual).collect();
+        }));
+        lines.extend(self.excerpt_of(&self.manual, ", manual", elapsed, count));
+
         lines.shared_sort_by_key(|line| line.at);
+        lines
+    }
+
+    /// Returns lines for `count` of these entries around the time `elapsed`, each ending in
+    /// `suffix`, with a summary of the omitted entries on either side.
+    fn excerpt_of(
+        &self,
+        entries: &[TimelineEntry],
+        suffix: &str,
+        elapsed: Duration,
+        count: usize,
+    ) -> Vec<TimelineLine> {
+        let present = entries.partition_point(|entry| entry.at <= elapsed);
+        let first = present.saturating_sub(count / 2).min(entries.len().saturating_sub(count));
+        let (earlier, rest) = entries.split_at(first);
+        let (shown, later) = rest.split_at(count.min(rest.len()));
+
+        let mut lines = Vec::new();
+        lines.extend(summary_line(earlier, "earlier", elapsed));
+        for entry in shown {
+            let fault = entry.fault.kind.named(&self.names);
+            let duration = match entry.fault.duration {
+                Some(duration) => format!(" for {}", format_duration(shorten(duration))),
+                None => String::new(),
+            };
+            let text = format!("{fault}{duration}{suffix}");
+            lines.push(TimelineLine { at: entry.at, text, done: entry.at <= elapsed, more: 0 });
+        }
+        lines.extend(summary_line(later, "later", elapsed));
         lines
     }
 
@@ -178,4 +172,23 @@ impl FaultScheduler {
             .map(|((from, to), (there, back))| LinkLine { from, to, there, back })
             .collect()
     }
+}
+
+/// Returns the timeline line that stands for the `omitted` entries, if there are any.
+fn summary_line(omitted: &[TimelineEntry], when: &str, elapsed: Duration) -> Option<TimelineLine> {
+    let (first, rest) = omitted.split_first()?;
+    Some(TimelineLine {
+        at: first.at,
+        text: format!("{when} faults: {}", exact(omitted.len() as u64)),
+        done: first.at <= elapsed,
+        more: rest.len(),
+    })
+}
+
+/// Truncates a duration of a second or more to tenths of a second, to save room in a table.
+fn shorten(duration: Duration) -> Duration {
+    if duration < Duration::from_secs(1) {
+        return duration;
+    }
+    truncate(duration, Duration::from_millis(100))
 }
