@@ -34,6 +34,14 @@ pub(crate) struct Series {
     pub pause: Duration,
 }
 
+impl Series {
+    /// Returns the series without its first attempt, or `None` if that was the last.
+    fn rest(self) -> Option<Self> {
+        let count = self.count.map(|count| count.saturating_sub(1));
+        (count != Some(0)).then_some(Self { count, ..self })
+    }
+}
+
 /// Returns a wrapper that makes a node attempt this series of double spends from its start.
 pub(crate) fn wrapper(keys: KeyPair, series: Series) -> BehaviorWrapper {
     let keys = Arc::new(keys);
@@ -84,6 +92,16 @@ impl Race {
         Some([Some(mined), content, Some(tip)].into_iter().flatten().collect())
     }
 
+    /// Works out when the victim hands over the goods, and whether it has by `now`. The wait starts
+    /// over if the payment loses its confirmations on the `public` chain.
+    fn update_delivery(&mut self, now: Time, attempt: &DoubleSpend, public: &Ledger) {
+        let next_height = public.tip().height + 1;
+        let is_confirmed =
+            self.confirmed.is_some_and(|height| next_height >= height + attempt.confirmations);
+        self.delivery = is_confirmed.then(|| self.delivery.unwrap_or(now + attempt.wait));
+        self.is_delivered = self.delivery.is_some_and(|delivery| delivery <= now);
+    }
+
     /// Returns the lengths of the secret and the public branch, in blocks since the fork.
     fn lengths(&self, public: &Ledger) -> (u64, u64) {
         let secret = self.blocks.len() as u64;
@@ -91,8 +109,8 @@ impl Race {
     }
 
     fn event(&self, stage: DoubleSpendStage, attempt: &DoubleSpend, public: &Ledger) -> Output {
-        let ((secret, public), &DoubleSpend { victim, amount, .. }) =
-            (self.lengths(public), attempt);
+        let (secret, public) = self.lengths(public);
+        let &DoubleSpend { victim, amount, .. } = attempt;
         Output::Event(Event::DoubleSpend {
             stage,
             payment: self.payment,
@@ -282,27 +300,25 @@ impl DoubleSpender {
         block: &Arc<Block>,
         out: &mut Vec<Output>,
     ) -> Option<()> {
-        let (tip, &DoubleSpend { victim: to, amount, .. }) = (self.node.ledger().tip(), attempt);
-        if self
-            .node
-            .ledger()
-            .state()
-            .get(&block.header.miner)
-            .is_none_or(|account| account.balance < amount.saturating_add(FEE))
-        {
+        let &DoubleSpend { victim: to, amount, .. } = attempt;
+        let account = self.node.ledger().state().get(&block.header.miner);
+        if account.is_none_or(|account| account.balance < amount.saturating_add(FEE)) {
             self.series = None;
             out.push(Output::Event(Event::Warning {
                 text: "the double spend ends: the node lacks the coins to pay".to_owned(),
             }));
             return None;
         }
+
+        let tip = self.node.ledger().tip();
         if block.header.parent != tip.id
             || block.transactions.last() != Some(&self.payment(attempt, true))
         {
             return None;
         }
-        let (ledger, payment) =
-            (self.node.ledger().truncated(tip.height)?, self.payment(attempt, false).id());
+
+        let ledger = self.node.ledger().truncated(tip.height)?;
+        let payment = self.payment(attempt, false).id();
         let public_tip = tip_event(&ledger, &block.header.miner);
         let mut race = Race {
             ledger,
@@ -325,38 +341,34 @@ impl DoubleSpender {
     /// Ends the race if it is decided: publishes the secret branch if it has won, and gives up if
     /// it is too far behind.
     fn decide(&mut self, now: Time, out: &mut Vec<Output>) {
-        let (Some(series @ Series { attempt, .. }), Some(race)) = (self.series, &mut self.race)
-        else {
-            return;
-        };
-        let (ledger, (secret, public)) = (self.node.ledger(), race.lengths(self.node.ledger()));
-        let is_confirmed = race
-            .confirmed
-            .is_some_and(|height| ledger.tip().height + 1 >= height + attempt.confirmations);
-        race.delivery = is_confirmed.then(|| race.delivery.unwrap_or(now + attempt.wait));
-        race.is_delivered = race.delivery.is_some_and(|delivery| delivery <= now);
+        let Some(series) = self.series else { return };
+        let Some(race) = &mut self.race else { return };
+        let attempt = series.attempt;
+        let ledger = self.node.ledger();
+
+        race.update_delivery(now, &attempt, ledger);
         // Publishing waits for any requested blocks. Otherwise the node would count a published
         // block toward the request.
         let has_won = race.is_delivered
             && race.ledger.tip().work > ledger.tip().work
             && !self.node.has_block_request();
-        let Some(race) = self.race.take_if(|_| has_won || public >= secret + attempt.give_up)
-        else {
+        let (secret, public) = race.lengths(ledger);
+        let is_over = has_won || public >= secret + attempt.give_up;
+        if !is_over {
             return;
-        };
-        out.push(race.event(
-            if has_won { DoubleSpendStage::Published } else { DoubleSpendStage::GaveUp },
-            &attempt,
-            ledger,
-        ));
-        let count = series.count.map(|count| count.saturating_sub(1));
-        (self.series, self.paused) =
-            (None, (count != Some(0)).then_some((now + series.pause, Series { count, ..series })));
+        }
+
+        let Some(race) = self.race.take() else { return };
+        let stage = if has_won { DoubleSpendStage::Published } else { DoubleSpendStage::GaveUp };
+        out.push(race.event(stage, &attempt, ledger));
+        self.series = None;
+        self.paused = series.rest().map(|rest| (now + series.pause, rest));
+
         if has_won {
             self.reported.extend(race.blocks.iter().map(|block| block.id()));
-            race.blocks
-                .into_iter()
-                .for_each(|block| self.pass_on(now, Input::Submitted(block), out));
+            for block in race.blocks {
+                self.pass_on(now, Input::Submitted(block), out);
+            }
         } else {
             out.push(Output::Event(race.public_tip));
         }
