@@ -189,37 +189,52 @@ impl Player {
     /// # Errors
     /// [`RecordingError::Io`].
     pub fn advance(&mut self, real: Duration) -> Result<(), RecordingError> {
-        if let Some(target) = self.seeking_to {
-            (self.speed_meter, self.unmeasured) = (SpeedMeter::default(), Duration::ZERO);
-            if self.play(target, SEEK_LINES)? {
-                self.seeking_to = None;
-                let is_at_slide = self.awaited_slide.take() == Some(self.slide());
-                self.at =
-                    if is_at_slide { self.playhead.played } else { target.min(self.index.length) };
-                self.notice = None;
-                let story = self
-                    .playhead
-                    .run_state
-                    .base
-                    .story
-                    .iter()
-                    .rev()
-                    .filter(|_| self.story_sets_speed);
-                self.speed =
-                    story.filter_map(|moment| moment.scene.speed).next().unwrap_or(self.speed);
-            } else {
-                self.at = self.playhead.played;
-            }
-        } else if !self.paused && self.at < self.index.length {
-            let to = self.at.saturating_add(self.speed.run_time(real)).min(self.index.length);
-            self.play(to, u64::MAX)?;
-            if self.paused {
-                self.awaited_slide = None;
-            }
-            let to = if self.paused { self.playhead.played } else { to.min(self.index.length) };
-            self.unmeasured = self.unmeasured.saturating_add(to.saturating_sub(self.at));
-            self.at = to;
+        match self.seeking_to {
+            Some(target) => self.continue_seek(target),
+            None if !self.paused && self.at < self.index.length => self.play_for(real),
+            None => Ok(()),
         }
+    }
+
+    /// Replays one batch of lines toward the run time `target`, and ends the seek if it gets there.
+    fn continue_seek(&mut self, target: Duration) -> Result<(), RecordingError> {
+        // A jump says nothing about the playback speed.
+        self.speed_meter = SpeedMeter::default();
+        self.unmeasured = Duration::ZERO;
+
+        if !self.play(target, SEEK_LINES)? {
+            self.at = self.playhead.played;
+            return Ok(());
+        }
+
+        self.seeking_to = None;
+        self.notice = None;
+        let is_at_slide = self.awaited_slide.take() == Some(self.slide());
+        self.at = if is_at_slide { self.playhead.played } else { target.min(self.index.length) };
+
+        // The scene that has set the speed may lie before the checkpoint that the seek began at.
+        let story = &self.playhead.run_state.base.story;
+        if self.story_sets_speed
+            && let Some(speed) = story.iter().rev().find_map(|moment| moment.scene.speed)
+        {
+            self.speed = speed;
+        }
+        Ok(())
+    }
+
+    /// Plays as much of the recording as fits into the real time `real`, or up to a pause.
+    fn play_for(&mut self, real: Duration) -> Result<(), RecordingError> {
+        let target = self.at.saturating_add(self.speed.run_time(real)).min(self.index.length);
+        self.play(target, u64::MAX)?;
+        if self.paused {
+            self.awaited_slide = None;
+        }
+
+        // Playing may have found an invalid line, which shortens the recording.
+        let reached =
+            if self.paused { self.playhead.played } else { target.min(self.index.length) };
+        self.unmeasured = self.unmeasured.saturating_add(reached.saturating_sub(self.at));
+        self.at = reached;
         Ok(())
     }
 
