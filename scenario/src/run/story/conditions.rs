@@ -74,23 +74,29 @@ pub(super) fn take_event(
         return std::iter::from_fn(|| occurrences.pop_front())
             .find_map(|reorg| outweighed(&reorg, trigger.at_least, run));
     }
-    let complete =
-        |(position, Occurrence { values, number: height, payment, .. }): (usize, &Occurrence)| {
-            let Some((_, receiver)) = payment else { return Some((position, values.clone())) };
-            let (_, tip, ..) = run.facts.running_tips().find(|(node, ..)| node == receiver)?;
-            let count =
-                (tip + 1).checked_sub(*height).filter(|count| *count >= trigger.at_least)?;
-            Some((
-                position,
-                values.clone().with(
-                    EventValue::Confirmations,
-                    format::plural(count, "confirmation", "confirmations"),
-                ),
-            ))
-        };
-    let (position, values) = occurrences.iter().enumerate().find_map(complete)?;
-    occurrences.remove(position);
-    Some(values)
+
+    for (position, occurrence) in occurrences.iter().enumerate() {
+        if let Some(values) = completed(occurrence, trigger.at_least, run) {
+            occurrences.remove(position);
+            return Some(values);
+        }
+    }
+    None
+}
+
+/// Returns the note's values for an event, unless it is a payment that doesn't have `at_least`
+/// confirmations yet.
+fn completed(occurrence: &Occurrence, at_least: u64, run: RunView<'_>) -> Option<Values> {
+    let Some((_, receiver)) = occurrence.payment else { return Some(occurrence.values.clone()) };
+
+    let (_, tip, ..) = run.facts.running_tips().find(|(node, ..)| *node == receiver)?;
+    let count = (tip + 1).checked_sub(occurrence.number)?;
+    if count < at_least {
+        return None;
+    }
+
+    let confirmations = format::plural(count, "confirmation", "confirmations");
+    Some(occurrence.values.clone().with(EventValue::Confirmations, confirmations))
 }
 
 /// Returns the note's values for a reorg if its node is now on a branch that is shorter than the
@@ -215,64 +221,88 @@ fn occurrence_of(
 /// Returns the values for a trigger's note if it waits for a state, such as a height or a fork, and
 /// that state holds now.
 pub(super) fn check(trigger: &Trigger, run: RunView<'_>) -> Option<Values> {
-    let (facts, at_least) = (run.facts, trigger.at_least);
-    let tips = || facts.running_tips().filter(|(node, ..)| includes(trigger, *node, run));
-    // Nodes that are named have to run. Otherwise a condition would hold without the one that it is
-    // written for.
-    let is_missing = |(node, is_expected)| {
-        includes(trigger, node, run) && (is_expected || trigger.nodes != Selection::All)
-    };
+    let at_least = trigger.at_least;
     let holds = match trigger.when {
-        When::Height | When::Synced | When::Agreement
-            if facts.network.absent_nodes().any(is_missing) =>
-        {
-            false
-        }
-        When::Waiting => Scope::new(facts).whole(Measure::Waiting)? >= at_least,
+        When::Height | When::Synced | When::Agreement if lacks_node(trigger, run) => false,
         When::Time => true,
         When::Healed => !run.has_scripted_faults,
+        When::Waiting => Scope::new(run.facts).whole(Measure::Waiting)? >= at_least,
+        When::Height => tips(trigger, run).map(|(_, height, ..)| height).min()? >= at_least,
+        When::Synced => are_synced(trigger, run)?,
+        When::Agreement => are_agreed(trigger, run)?,
+
+        // These states have values for the note.
         When::Punched => return punched(at_least, run),
-        When::Height => tips().map(|(_, height, ..)| height).min()? >= at_least,
-        When::Synced => {
-            let best = facts
-                .running_tips()
-                .filter(|(node, ..)| facts.network.is_honest(*node))
-                .map(|(_, height, ..)| height)
-                .max()?;
-            tips()
-                .map(|(_, height, _, is_synced)| is_synced && has_caught_up(height, best))
-                .min()?
-        }
-        When::Agreement => {
-            let (first, _, tip, _) = tips().next()?;
-            tips()
-                .all(|(node, _, other, _)| other == tip && facts.network.are_connected(first, node))
-        }
+        When::Lead => return lead(trigger, run),
         When::Fork => {
-            return fork(&tips().map(|(_, height, tip, _)| (height, tip)).collect(), at_least, run);
+            let tips = tips(trigger, run).map(|(_, height, tip, _)| (height, tip)).collect();
+            return fork(&tips, at_least, run);
         }
-        When::Lead => {
-            let (node, height, ..) = tips().max_by_key(|(_, height, ..)| *height)?;
-            let others = facts.running_tips().filter(|(other, ..)| !includes(trigger, *other, run));
-            let lead = height
-                .checked_sub(others.map(|(_, height, ..)| height).max()?)
-                .filter(|lead| *lead >= at_least)?;
-            return Some(
-                Values::default()
-                    .with(EventValue::Node, run.names.of(node))
-                    .with(EventValue::Lead, blocks(lead)),
-            );
-        }
+
+        // These are events, not states.
         When::Confirmed
         | When::Reorg
         | When::Penalty
         | When::Ban
         | When::Reversed
         | When::DoubleSpend
-        | When::GaveUp => false,
-        When::Outweighed | When::Refused => false,
+        | When::GaveUp
+        | When::Outweighed
+        | When::Refused => false,
     };
     holds.then(Values::default)
+}
+
+/// Returns the running nodes that a trigger applies to, each as its index, its height, its tip and
+/// whether it is synced.
+fn tips(trigger: &Trigger, run: RunView<'_>) -> impl Iterator<Item = (u32, u64, BlockId, bool)> {
+    run.facts.running_tips().filter(move |(node, ..)| includes(trigger, *node, run))
+}
+
+/// Returns whether a node that a trigger names, or that should run, is absent. The condition could
+/// otherwise hold without the node that it is written for.
+fn lacks_node(trigger: &Trigger, run: RunView<'_>) -> bool {
+    let names_nodes = trigger.nodes != Selection::All;
+    run.facts
+        .network
+        .absent_nodes()
+        .any(|(node, is_expected)| includes(trigger, node, run) && (is_expected || names_nodes))
+}
+
+/// Returns whether all of a trigger's nodes have caught up with the best honest node, or `None` if
+/// there are no nodes to compare.
+fn are_synced(trigger: &Trigger, run: RunView<'_>) -> Option<bool> {
+    let honest = run.facts.running_tips().filter(|(node, ..)| run.facts.network.is_honest(*node));
+    let best = honest.map(|(_, height, ..)| height).max()?;
+    tips(trigger, run)
+        .map(|(_, height, _, is_synced)| is_synced && has_caught_up(height, best))
+        .min()
+}
+
+/// Returns whether all of a trigger's nodes have the same tip and can reach each other, or `None`
+/// if none of them runs.
+fn are_agreed(trigger: &Trigger, run: RunView<'_>) -> Option<bool> {
+    let (first, _, first_tip, _) = tips(trigger, run).next()?;
+    let network = &run.facts.network;
+    Some(
+        tips(trigger, run)
+            .all(|(node, _, tip, _)| tip == first_tip && network.are_connected(first, node)),
+    )
+}
+
+/// Returns the highest of a trigger's nodes and its lead as values for a note, if it is far enough
+/// ahead of all nodes that the trigger doesn't apply to.
+fn lead(trigger: &Trigger, run: RunView<'_>) -> Option<Values> {
+    let (node, height, ..) = tips(trigger, run).max_by_key(|(_, height, ..)| *height)?;
+    let others = run.facts.running_tips().filter(|(other, ..)| !includes(trigger, *other, run));
+    let best_of_others = others.map(|(_, height, ..)| height).max()?;
+
+    let lead = height.checked_sub(best_of_others)?;
+    if lead < trigger.at_least {
+        return None;
+    }
+    let values = Values::default().with(EventValue::Node, run.names.of(node));
+    Some(values.with(EventValue::Lead, blocks(lead)))
 }
 
 /// Returns the nodes of the first hole punch as values for a note, if there are `at_least` punched
