@@ -19,7 +19,15 @@ use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 /// An in-memory stream between the WebSocket and the encryption layer, with a buffer of received
 /// bytes and one of bytes to send.
 #[derive(Clone, Default)]
-struct Pipe(Arc<Mutex<(BytesMut, BytesMut)>>);
+struct Pipe(Arc<Mutex<Buffers>>);
+
+#[derive(Default)]
+struct Buffers {
+    /// The bytes from the WebSocket that haven't been read yet.
+    arrived: BytesMut,
+    /// The bytes that have been written, and that the WebSocket has yet to send.
+    written: BytesMut,
+}
 
 impl AsyncRead for Pipe {
     fn poll_read(
@@ -27,7 +35,7 @@ impl AsyncRead for Pipe {
         _: &mut Context<'_>,
         buf: &mut ReadBuf<'_>,
     ) -> Poll<io::Result<()>> {
-        let (arrived, _) = &mut *lock(&self.0);
+        let arrived = &mut lock(&self.0).arrived;
         if arrived.is_empty() {
             return Poll::Pending;
         }
@@ -42,7 +50,7 @@ impl AsyncWrite for Pipe {
         _: &mut Context<'_>,
         buf: &[u8],
     ) -> Poll<io::Result<usize>> {
-        lock(&self.0).1.extend_from_slice(buf);
+        lock(&self.0).written.extend_from_slice(buf);
         Poll::Ready(Ok(buf.len()))
     }
 
@@ -106,7 +114,7 @@ impl Connection {
         bytes: &[u8],
         messages: &mut Vec<Message>,
     ) -> Result<Option<NodeId>, String> {
-        lock(&self.pipe.0).0.extend_from_slice(bytes);
+        lock(&self.pipe.0).arrived.extend_from_slice(bytes);
         let peer = self.continue_handshake().map_err(|error| error.to_string())?;
         while self.open_record().map_err(|error| error.to_string())? {
             self.read_frames(messages)?;
@@ -118,7 +126,7 @@ impl Connection {
     /// incomplete.
     fn open_record(&mut self) -> Result<bool, SecureError> {
         let Phase::Open(channel) = &mut self.state else { return Ok(false) };
-        let (arrived, _) = &mut *lock(&self.pipe.0);
+        let arrived = &mut lock(&self.pipe.0).arrived;
         let Some(length) = channel.next(arrived)? else { return Ok(false) };
         channel.open(&arrived[..length], &mut self.plain)?;
         arrived.advance(length);
@@ -141,7 +149,7 @@ impl Connection {
     /// message is dropped.
     pub(crate) fn send(&mut self, message: &Message) -> Result<(), String> {
         let Phase::Open(channel) = &mut self.state else { return Ok(()) };
-        let (_, written) = &mut *lock(&self.pipe.0);
+        let written = &mut lock(&self.pipe.0).written;
         encode(message)
             .chunks(MAX_RECORD_PLAIN)
             .try_for_each(|part| channel.seal(part, written))
@@ -150,7 +158,7 @@ impl Connection {
 
     /// Takes the encrypted bytes that the WebSocket has to send.
     pub(crate) fn take_written(&mut self) -> Vec<u8> {
-        std::mem::take(&mut lock(&self.pipe.0).1).into()
+        std::mem::take(&mut lock(&self.pipe.0).written).into()
     }
 }
 
