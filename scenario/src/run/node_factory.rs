@@ -393,7 +393,9 @@ fn preferred_miners(preset: &Preset, ids: &[NodeId]) -> SmallMap<u32, Arc<[Accou
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::limits::ALLOCATION;
     use crate::run::{Backend, NodeAction, SimulationBackend};
+    use rumormill_node::chain::Ledger;
     use rumormill_node::store::{MemoryStore, Store};
 
     #[test]

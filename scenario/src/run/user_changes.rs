@@ -211,7 +211,7 @@ pub(super) fn timeline(cluster: &Cluster<'_>) -> Vec<TimelineEntry> {
 }
 
 /// Converts a transfer of the node `from` to a preset's payment, or returns `None` if it pays no
-/// other node of the run, as a cancellation doesn't.
+/// other node of the run, like a cancellation.
 fn as_fault(cluster: &Cluster<'_>, from: u32, transfer: &Transfer) -> Option<Fault> {
     let to = owner(cluster, transfer.to)?;
     if to == from || transfer.amount == 0 {
