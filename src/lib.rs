@@ -33,7 +33,7 @@ mod output;
 mod own_path;
 #[cfg(feature = "rpc")]
 mod page;
-mod program;
+mod protocol_program;
 pub mod rpc;
 pub mod session;
 mod shutdown;

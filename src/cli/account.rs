@@ -7,7 +7,7 @@ use super::remote::{RemoteArguments, with_client};
 use crate::error::CliError;
 use crate::output::{write_stderr, write_stdout};
 use crate::rpc::{AccountInfo, HistoryEntry, PaymentInfo};
-use crate::wallet::{Receiver, WalletFile, are_different, warn_of_lag};
+use crate::wallet::{Receiver, WalletFile, are_separate_payments, warn_of_lag};
 use rumormill_node::chain::AccountId;
 use rumormill_node::small_set::SmallSet;
 use rumormill_node::util::sanitize;
@@ -81,7 +81,8 @@ pub(super) fn balance(arguments: &AccountArguments) -> Result<ExitCode, CliError
             let rival = failed
                 .iter()
                 .find(|rival| rival.waiting && payment.rival.as_ref() == Some(&rival.transfer.id));
-            if rival.is_some_and(|rival| are_different(&payment.transfer, &rival.transfer)) {
+            if rival.is_some_and(|rival| are_separate_payments(&payment.transfer, &rival.transfer))
+            {
                 let description = sanitize(&payment.description);
                 write_stderr(format_args!(
                     "warning: {description}. That is a different payment, and only one of them \

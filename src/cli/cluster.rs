@@ -9,7 +9,7 @@ use crate::lookup::Description;
 use crate::lookup::description::PresetArguments;
 use crate::output::guard::Files;
 use crate::output::report::ReportArguments;
-use crate::program::{ProgramArguments, Protocols};
+use crate::protocol_program::{ProgramArguments, Protocols};
 use crate::rpc::{PORT_OFFSET, ServerlessCluster};
 use crate::session::cluster::{self, ClusterSettings};
 use crate::session::display::DisplayArguments;

@@ -221,7 +221,7 @@ pub fn main_with(protocols: ProtocolFactories) -> ExitCode {
     };
 
     // A thread may still be waiting on a protocol's child process, which then hasn't been dropped.
-    crate::program::end_all();
+    crate::protocol_program::end_all();
     crate::session::stop_request::finish();
     warn_of_dropped_lines();
     let exit_code = result.unwrap_or_else(|error| {

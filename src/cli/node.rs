@@ -5,7 +5,7 @@ use crate::config::{ConfigArguments, Configuration, NetworkName, data_directorie
 use crate::error::CliError;
 use crate::lookup;
 use crate::output::{write_stderr, write_stdout};
-use crate::program::{ProgramArguments, Protocols};
+use crate::protocol_program::{ProgramArguments, Protocols};
 use crate::session::node::{self, NodeProtocols, RunArguments};
 use crate::session::situation::SituationArguments;
 use crate::shutdown::Shutdown;

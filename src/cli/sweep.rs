@@ -6,7 +6,7 @@ use crate::error::CliError;
 use crate::output::file_kind::{self, ExpectedFile};
 use crate::output::guard::{Files, Force};
 use crate::output::write_stderr;
-use crate::program::{ProgramArguments, Protocols};
+use crate::protocol_program::{ProgramArguments, Protocols};
 use crate::session::cluster::INTERRUPTED;
 use crate::session::signals;
 use crate::shutdown::{Reason, Shutdown};

@@ -8,8 +8,9 @@ use crate::output::{write_stderr, write_stdout};
 use crate::rpc::client::Client;
 use crate::rpc::{AccountInfo, PaymentInfo};
 use crate::wallet::{
-    self, MAX_CONFIRMATIONS, Receiver, SMALLEST, TypedId, WalletFile, are_different, confirm,
-    is_interactive, note_twin, parse_id, parse_transfer, wait_for_block, warn_of_fee, warn_of_lag,
+    self, MAX_CONFIRMATIONS, Receiver, SMALLEST, TypedId, WalletFile, are_separate_payments,
+    confirm, is_interactive, parse_id, parse_transfer, wait_for_block, warn_of_duplicate,
+    warn_of_fee, warn_of_lag,
 };
 use rumormill_node::chain::{ChainId, ChainSpec, Transfer, TxId};
 use rumormill_scenario::values::format::{self, id_prefix};
@@ -240,7 +241,7 @@ pub(super) fn pay(arguments: &PayArguments) -> Result<ExitCode, CliError> {
         let from = keys.account_id();
         let to = arguments.to.account(&client).await?;
         let is_expensive = warn_of_fee(&client, &from, amount, fee).await?;
-        note_twin(&client, &from, &to, amount).await?;
+        warn_of_duplicate(&client, &from, &to, amount).await?;
         if name.is_some() || !yes && is_interactive() {
             let AccountInfo { balance, next_nonce, .. } = client.chain_account(&to).await?;
             let remark = match name {
@@ -310,7 +311,7 @@ pub(super) fn replace(
 
         let submitted = match holder.replacement_fee {
             None => Err(CliError::Runtime(format!("it is too late: {}", holder.description))),
-            Some(_) if are_different(&named.transfer, &holder.transfer) => {
+            Some(_) if are_separate_payments(&named.transfer, &holder.transfer) => {
                 Err(CliError::Runtime(format!(
                     "a different payment has taken the place of {}, and would be lost: {}. To \
                      replace that one, name it",
@@ -377,7 +378,7 @@ async fn versions(client: &Client, id: &TxId) -> Result<(PaymentInfo, PaymentInf
             id.short()
         ))
     })?;
-    let holder = wallet::holder(client, &named).await?.unwrap_or_else(|| named.clone());
+    let holder = wallet::nonce_holder(client, &named).await?.unwrap_or_else(|| named.clone());
     Ok((named, holder))
 }
 

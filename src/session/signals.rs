@@ -49,7 +49,7 @@ pub(crate) fn listen(shutdown: Shutdown) -> Result<(), CliError> {
             shutdown.trigger(Reason::Signal);
         } else {
             restore_terminal();
-            crate::program::end_all();
+            crate::protocol_program::end_all();
             // The exit code that shells use for a signal.
             std::process::exit(128 + number);
         }

@@ -5,7 +5,7 @@ use super::seed_list::{MAX_RUNS, Seeds};
 use super::vary::Vary;
 use crate::error::CliError;
 use crate::output::write_stderr;
-use crate::program::Protocols;
+use crate::protocol_program::Protocols;
 use rumormill_node::chain::Hash256;
 use rumormill_node::proto::Event;
 use rumormill_node::small_map::SmallMap;

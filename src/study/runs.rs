@@ -1,7 +1,7 @@
 //! Runs without a dashboard, several at the same time.
 
 use crate::error::CliError;
-use crate::program::Protocols;
+use crate::protocol_program::Protocols;
 use rumormill_node::util::lock;
 use rumormill_scenario::preset::{EngineKind, TimelineEntry};
 use rumormill_scenario::report::{FullReport, Report};

@@ -10,7 +10,7 @@ use crate::error::CliError;
 use crate::output::progress::{Progress, replace_line};
 use crate::output::report::{print_error, write_error};
 use crate::output::{self, write_stderr, write_stdout};
-use crate::program::Protocols;
+use crate::protocol_program::Protocols;
 use rumormill_node::util::catch_panic;
 use rumormill_scenario::Preset;
 use rumormill_scenario::recording::destination::is_stream;

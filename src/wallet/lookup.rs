@@ -83,7 +83,7 @@ impl TypedId {
 
 /// Returns the transaction that currently holds a payment's nonce: the payment itself, or the rival
 /// that has replaced it.
-pub(crate) async fn holder(
+pub(crate) async fn nonce_holder(
     client: &Client,
     known: &PaymentInfo,
 ) -> Result<Option<PaymentInfo>, CallError> {
@@ -95,7 +95,7 @@ pub(crate) async fn holder(
 
 /// Returns whether two transfers with the same nonce are separate payments, so that neither is a
 /// fee bump or a cancellation of the other.
-pub(crate) fn are_different(one: &TransferInfo, other: &TransferInfo) -> bool {
+pub(crate) fn are_separate_payments(one: &TransferInfo, other: &TransferInfo) -> bool {
     let is_cancellation =
         |transfer: &TransferInfo| transfer.to == transfer.from && transfer.amount == 0;
     !is_cancellation(one)

@@ -14,8 +14,8 @@ mod wait;
 mod warnings;
 
 pub(crate) use file::WalletFile;
-pub(crate) use lookup::{TypedId, are_different, holder, parse_id, parse_transfer};
+pub(crate) use lookup::{TypedId, are_separate_payments, nonce_holder, parse_id, parse_transfer};
 pub(crate) use payment::{SMALLEST, pay, replace};
 pub(crate) use receiver::Receiver;
 pub(crate) use wait::{MAX_CONFIRMATIONS, wait_for_block};
-pub(crate) use warnings::{confirm, is_interactive, note_twin, warn_of_fee, warn_of_lag};
+pub(crate) use warnings::{confirm, is_interactive, warn_of_duplicate, warn_of_fee, warn_of_lag};

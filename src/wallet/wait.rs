@@ -183,7 +183,7 @@ async fn poll(client: &Client, id: &TxId) -> Result<(Progress, Option<String>), 
     let Some(payment) = client.locate_payment(id).await? else {
         return Ok((Progress::Missing, None));
     };
-    let progress = match lookup::holder(client, &payment).await? {
+    let progress = match lookup::nonce_holder(client, &payment).await? {
         None => Progress::Missing,
         Some(PaymentInfo {
             transfer,

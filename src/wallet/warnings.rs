@@ -47,7 +47,7 @@ fn warn(warning: Option<String>, advice: &str) -> bool {
 
 /// Warns if the node already has a payment of this amount between these accounts that can still be
 /// mined. A user who repeats a command that seemed to fail would pay twice.
-pub(crate) async fn note_twin(
+pub(crate) async fn warn_of_duplicate(
     client: &Client,
     from: &AccountId,
     to: &AccountId,

@@ -6,8 +6,8 @@ use crate::session::Outputs;
 use rumormill_scenario::class::Aggregator;
 use rumormill_scenario::state::RunEvent;
 use rumormill_scenario::state::model::{
-    Answer, Began, Capability, FaultRequest, Host, HostCommand, NodeRequest, NodeState, Receipt,
-    Refusal, RunRequest, Snapshot,
+    Answer, Capability, CommandEffect, FaultRequest, Host, HostCommand, NodeRequest, NodeState,
+    Receipt, Refusal, RunRequest, Snapshot,
 };
 use std::sync::Arc;
 
@@ -87,11 +87,11 @@ impl WatchHost {
 
         let mut all_rates = Vec::new();
         for receipt in receipts {
-            if let Began::Mining(rates) = receipt.began {
+            if let CommandEffect::Mining(rates) = receipt.effect {
                 all_rates.extend(rates);
             }
         }
-        Ok(Receipt { text: done, began: Began::Mining(all_rates) })
+        Ok(Receipt { text: done, effect: CommandEffect::Mining(all_rates) })
     }
 
     /// Removes a node that doesn't run from this dashboard and from later ones.

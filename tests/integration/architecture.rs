@@ -77,8 +77,23 @@ const UI: [&str; 13] = [
 
 /// The same for the program.
 const PROGRAM: [&str; 17] = [
-    "error", "own_path", "timer", "output", "shutdown", "live_run", "rpc", "config", "lookup",
-    "program", "export", "page", "wallet", "session", "study", "watch", "cli",
+    "error",
+    "own_path",
+    "timer",
+    "output",
+    "shutdown",
+    "live_run",
+    "rpc",
+    "config",
+    "lookup",
+    "protocol_program",
+    "export",
+    "page",
+    "wallet",
+    "session",
+    "study",
+    "watch",
+    "cli",
 ];
 
 #[test]
@@ -235,7 +250,7 @@ const PROTO: [&str; 35] = [
     "timers",
     "counters",
     "io",
-    "rumor",
+    "chat",
     "block_requests",
     "barrier",
     "config",

@@ -11,17 +11,17 @@
 
 #![forbid(unsafe_code)]
 
+mod canvas;
 mod catalog;
 mod connection;
 mod member;
-mod picture;
 mod run;
 mod status;
 
 pub use catalog::{lessons, presets};
 
+use canvas::CanvasBuffer;
 use member::Member;
-use picture::Picture;
 use ratatui::layout::Rect;
 use rumormill_node::store::text_file::TextReader;
 use rumormill_scenario::recording::{Player, Reader};
@@ -52,7 +52,7 @@ pub struct Playground {
     app: App,
     /// The latest snapshot of the run.
     snapshot: RunSnapshot,
-    picture: Picture,
+    canvas: CanvasBuffer,
     /// When [`Playground::turn`] last advanced the run.
     turned: Instant,
     /// When the dashboard last got a new snapshot.
@@ -168,7 +168,7 @@ impl Playground {
             source,
             app,
             snapshot: RunSnapshot::default(),
-            picture: Picture::default(),
+            canvas: CanvasBuffer::default(),
             turned: now,
             shown: now,
             needs_drawing: true,
@@ -230,7 +230,7 @@ impl Playground {
 
     /// Sets the size of the dashboard. Everything is drawn again.
     pub fn resize(&mut self, columns: u16, rows: u16) {
-        self.picture = Picture::new(Rect::new(0, 0, columns, rows));
+        self.canvas = CanvasBuffer::new(Rect::new(0, 0, columns, rows));
         self.needs_drawing = true;
     }
 
@@ -240,23 +240,23 @@ impl Playground {
         if !std::mem::take(&mut self.needs_drawing) {
             return Vec::new();
         }
-        self.picture.draw(|area, buffer| self.app.draw(area, buffer))
+        self.canvas.draw(|area, buffer| self.app.draw(area, buffer))
     }
 
     /// Returns the symbols of the cells that the last [`Playground::draw`] changed, one per line.
     pub fn symbols(&mut self) -> String {
-        std::mem::take(&mut self.picture.symbols)
+        std::mem::take(&mut self.canvas.symbols)
     }
 
     /// The whole screen as text, for screen readers.
     pub fn text(&self) -> String {
-        self.app.text(&self.picture.shown)
+        self.app.text(&self.canvas.shown)
     }
 
     /// Returns the text that a screen reader should announce, which is empty if there is nothing
     /// new.
     pub fn news(&mut self, after_key: bool) -> String {
-        self.app.announcement(&self.picture.shown, after_key)
+        self.app.announcement(&self.canvas.shown, after_key)
     }
 
     /// Handles a key press. `name` is the browser's name for the key, such as `a` or `ArrowUp`.

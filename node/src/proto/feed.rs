@@ -13,7 +13,7 @@ pub(super) enum Feed {
 
 /// One of the two rounds in which gossip announces an item's id to peers that weren't pushed it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Stage {
+pub(super) enum AnnouncementStage {
     /// The first round of late announcements, after about two round trips, to the peers that
     /// probably lack the item.
     Prompt,

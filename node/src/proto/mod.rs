@@ -35,6 +35,8 @@
 mod barrier;
 mod block_details;
 mod block_requests;
+#[doc(hidden)]
+pub mod chat;
 mod config;
 mod connection;
 mod context;
@@ -58,8 +60,6 @@ mod realm;
 mod reason;
 mod relay;
 mod report;
-#[doc(hidden)]
-pub mod rumor;
 mod scope;
 mod state;
 mod storage;

@@ -21,13 +21,13 @@ const HOST: Prefix = [32, 64];
 
 /// The scope of an IP address: this machine, a private network, or the Internet.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Range {
+pub(crate) enum AddressReach {
     Machine,
     PrivateNetwork,
     Internet,
 }
 
-impl Range {
+impl AddressReach {
     pub(crate) fn of(ip: IpAddr) -> Self {
         match ip.to_canonical() {
             ip if ip.is_loopback() => Self::Machine,
@@ -124,7 +124,7 @@ pub(crate) fn is_private(ip: IpAddr) -> bool {
         IpAddr::V4(v4) => v4.is_link_local(),
         IpAddr::V6(v6) => v6.is_unicast_link_local(),
     };
-    Range::of(ip) == Range::PrivateNetwork && !is_link_local
+    AddressReach::of(ip) == AddressReach::PrivateNetwork && !is_link_local
 }
 
 /// Returns whether a socket that listens on `listen` accepts connections of the address family of

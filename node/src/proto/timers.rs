@@ -5,7 +5,7 @@
 //! The handler of a timer checks whether its condition still holds. Timers for answers that usually
 //! arrive in time are [cancelled](Timers::cancel), because a needless call would cost more.
 
-use super::feed::{Feed, Stage};
+use super::feed::{AnnouncementStage, Feed};
 use super::{ConnectionId, Counters, Time};
 use crate::chain::{BlockId, NodeId};
 use std::collections::BTreeSet;
@@ -36,7 +36,7 @@ pub(super) enum Timer {
     /// Sends the batch of new transactions to peers.
     Announce,
     /// Announces items to the peers that did not get them in full.
-    AnnounceLate(Feed, Stage),
+    AnnounceLate(Feed, AnnouncementStage),
     /// Dials any address that is due.
     Dial,
     /// Requests addresses from peers.
@@ -46,7 +46,7 @@ pub(super) enum Timer {
     /// Saves the address book.
     SaveAddresses,
     /// Sends queued announcements of addresses.
-    Gossip,
+    AddressGossip,
     /// Queries the DNS seeds if necessary.
     Seeds,
     /// Resolves the names of peers that are not connected.

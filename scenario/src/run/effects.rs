@@ -4,7 +4,7 @@
 use super::backend::{Action, NodeAction, NodeOrder};
 use super::runner::ScenarioRunner;
 use crate::preset::Payment;
-use crate::state::model::{Began, Receipt, RelayKind, Sent};
+use crate::state::model::{CommandEffect, Receipt, RelayKind, Sent};
 use crate::state::{Happening, RunEvent};
 use crate::values::format;
 use rumormill_node::proto::{Command, Counters, Time};
@@ -56,7 +56,7 @@ impl ScenarioRunner<'_> {
         // Only the node knows the id of a payment.
         if let [Action::Pay(payment)] = self.cluster.faults.actions[..] {
             self.cluster.faults.actions.clear();
-            receipt.began = self.pay(payment).map_or(Began::Nothing, Began::Sent);
+            receipt.effect = self.pay(payment).map_or(CommandEffect::Nothing, CommandEffect::Sent);
         }
 
         self.apply_actions();

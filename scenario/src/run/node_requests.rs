@@ -3,11 +3,11 @@
 //! Every host passes its requests to a [`NodeExecutor`]. They differ only in their [`NodeAccess`]:
 //! a task in this process, a simulation, a cluster's backend, or an RPC client.
 
-use crate::state::model::{Answer, Began, NodeRequest, Receipt, Refusal, RelayKind, Sent};
+use crate::state::model::{Answer, CommandEffect, NodeRequest, Receipt, Refusal, RelayKind, Sent};
 use crate::values::format::{coins, plural};
 use crate::values::{PEER_FORMAT, PeerAddress};
 use rumormill_node::chain::{Hash256, NodeId, Transfer};
-use rumormill_node::proto::{Command, HostPeer, rumor};
+use rumormill_node::proto::{Command, HostPeer, chat};
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::pin::pin;
 use std::task::{Context, Poll, Waker};
@@ -91,19 +91,19 @@ impl<A: NodeAccess> NodeExecutor<'_, A> {
 }
 
 fn mined(name: &str, blocks: u32, first: Option<Sent>) -> Receipt {
-    let began = match first {
-        Some(block) if blocks == 1 => Began::Sent(block),
+    let effect = match first {
+        Some(block) if blocks == 1 => CommandEffect::Sent(block),
         // The dashboard follows only one block at a time.
-        _ => Began::Nothing,
+        _ => CommandEffect::Nothing,
     };
-    Receipt { text: format!("{name} mines {}", plural(blocks.into(), "block", "blocks")), began }
+    Receipt { text: format!("{name} mines {}", plural(blocks.into(), "block", "blocks")), effect }
 }
 
 fn switched_mining(index: u32, name: &str, is_on: bool, rate: Option<u64>) -> Answer {
     match rate {
         Some(rate) => Ok(Receipt {
             text: describe_switch(name, is_on),
-            began: Began::Mining(vec![(index, rate)]),
+            effect: CommandEffect::Mining(vec![(index, rate)]),
         }),
         None if is_on => Err(Refusal::Needless(format!("{name} is mining already"))),
         None => Err(Refusal::Needless(format!("{name} isn't mining"))),
@@ -132,7 +132,7 @@ pub(crate) struct Translation {
     pin: Option<Command>,
     /// The effect of the command that the dashboard can track, unless that depends on the node's
     /// answer.
-    began: Began,
+    effect: CommandEffect,
 }
 
 /// A function that returns the listening address of a node of the same cluster, by its index.
@@ -161,7 +161,7 @@ impl Step {
                 Translation::new(message, "publishes a message of 1 KiB; view 4 shows its path")
             }
             NodeRequest::Rumor { ref text } => {
-                Translation::new(rumor::command(text), "spreads your rumor")
+                Translation::new(chat::command(text), "spreads your rumor")
             }
             NodeRequest::Pay { ref to, ref name, amount, fee } => {
                 let receiver = parse_id(to)?;
@@ -210,7 +210,7 @@ impl Step {
                     Command::Ban { peer, time: duration },
                     format!("bans {}", called(&peer, name)),
                 );
-                Translation { began: Began::Ban(peer), ..ban }
+                Translation { effect: CommandEffect::Ban(peer), ..ban }
             }
             NodeRequest::Unban { ref id, .. } if let Ok(address) = id.parse::<IpAddr>() => {
                 Translation::new(Command::UnbanAddress(address), format!("unbans {address}"))
@@ -226,22 +226,22 @@ impl Step {
 
 impl Translation {
     fn new(command: Command, description: impl Into<String>) -> Self {
-        Self { command, description: description.into(), pin: None, began: Began::Nothing }
+        Self { command, description: description.into(), pin: None, effect: CommandEffect::Nothing }
     }
 
     /// Builds the receipt for the command, once the node called `name` has run it. `id` is that of
     /// any payment or message that it has created.
     fn receipt(self, name: &str, id: Option<Hash256>) -> Receipt {
-        let began = match (&self.command, id) {
+        let effect = match (&self.command, id) {
             (Command::Publish { .. }, Some(id)) => {
-                Began::Sent(Sent::Known { kind: RelayKind::Message, id })
+                CommandEffect::Sent(Sent::Known { kind: RelayKind::Message, id })
             }
             (Command::Transfer { .. }, Some(id)) => {
-                Began::Sent(Sent::Known { kind: RelayKind::Transaction, id })
+                CommandEffect::Sent(Sent::Known { kind: RelayKind::Transaction, id })
             }
-            _ => self.began,
+            _ => self.effect,
         };
-        Receipt { text: format!("{name} {}", self.description), began }
+        Receipt { text: format!("{name} {}", self.description), effect }
     }
 }
 

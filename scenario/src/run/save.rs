@@ -1,7 +1,7 @@
 //! Saves the manual faults of a run as a preset that repeats them.
 
 use crate::limits::{MAX_COINS, MAX_DURATION};
-use crate::preset::{Fault, FaultContext, Objection, Preset, TimedFault, TimelineEntry};
+use crate::preset::{Fault, FaultContext, FaultProblem, Preset, TimedFault, TimelineEntry};
 use crate::state::is_in_name;
 use rumormill_node::chain::limits::COIN;
 use rumormill_node::shared_sort::SharedSort;
@@ -52,13 +52,13 @@ pub fn preset_with_faults(preset: &Preset, manual: &[TimelineEntry]) -> (String,
         }
 
         let is_allowed = is_within_limits(&mut entry, count);
-        match entry.fault.objections(&context)[..] {
+        match entry.fault.problems(&context)[..] {
             [] if is_allowed => {
                 saved.timeline.push(entry);
                 saved.timeline.extend(end);
             }
             // A fault on a manually connected link has no effect in a new run.
-            [Objection::NoLink { .. }] => without_link += 1,
+            [FaultProblem::NoLink { .. }] => without_link += 1,
             _ => not_allowed.push(entry.fault.kind.to_string()),
         }
     }

@@ -24,7 +24,7 @@ pub const RELAYS: [usize; 4] = [128, 96, 64, 96];
 pub(super) const RUMORS: usize = 2 * RUMORS_OF_SENDER + 8;
 /// The most chat messages that are kept from one sender. A flood then leaves those of others alone,
 /// and all that a returning peer offers at once have room.
-pub(super) const RUMORS_OF_SENDER: usize = rumormill_node::proto::rumor::OFFERED;
+pub(super) const RUMORS_OF_SENDER: usize = rumormill_node::proto::chat::OFFERED;
 /// The most nodes in the displayed path of a relayed message. Longer paths lose their beginning.
 pub const MAX_PATH: usize = 64;
 /// The most hops that are recorded for a transaction. The first ones are kept.

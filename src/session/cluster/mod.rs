@@ -20,7 +20,7 @@ use super::{SessionPlan, stop_request};
 use crate::error::CliError;
 use crate::lookup::description::PresetArguments;
 use crate::output::report::ReportArguments;
-use crate::program::Protocols;
+use crate::protocol_program::Protocols;
 use crate::shutdown::Shutdown;
 use rumormill_scenario::{Backend, Preset, Speed};
 use running::RunningCluster;

@@ -159,7 +159,7 @@ mod tests {
     use super::*;
     use crate::lookup::description::PresetArguments;
     use crate::output::report::ReportArguments;
-    use crate::program::Protocols;
+    use crate::protocol_program::Protocols;
     use crate::session::display::DisplayArguments;
     use clap::Parser;
     use rumormill_node::proto::ProtocolFactories;

@@ -5,7 +5,7 @@ use super::plan::StartPlan;
 use crate::config::Settings;
 use crate::session::Outputs;
 use crate::session::own_address::AddressWatcher;
-use rumormill_scenario::state::model::{Directions, HostReport};
+use rumormill_scenario::state::model::{HostReport, JoinHints};
 use std::convert::Infallible;
 use std::net::{IpAddr, SocketAddr};
 use std::path::Path;
@@ -25,7 +25,7 @@ pub(super) async fn keep_current(
         Some(cluster) => vec!["--cluster".to_owned(), cluster.display().to_string()],
         None => options(plan, settings),
     };
-    let directions = Directions { address: None, options, dialed_ports };
+    let join_hints = JoinHints { address: None, options, dialed_ports };
 
     let mut watcher = AddressWatcher::new();
     loop {
@@ -34,7 +34,7 @@ pub(super) async fn keep_current(
             Some(listening) if cluster.is_none() => on_network(listening, watcher.current()),
             _ => None,
         };
-        outputs.report(HostReport::Directions(Directions { address, ..directions.clone() }));
+        outputs.report(HostReport::JoinHints(JoinHints { address, ..join_hints.clone() }));
         watcher.changed().await;
     }
 }

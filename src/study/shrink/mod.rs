@@ -10,7 +10,7 @@ mod search;
 use crate::error::CliError;
 use crate::output::progress::replace_line;
 use crate::output::{write_stderr, write_stdout};
-use crate::program::Protocols;
+use crate::protocol_program::Protocols;
 use crate::session::cluster::INTERRUPTED;
 use case::Case;
 use rumormill_scenario::preset::TimelineEntry;

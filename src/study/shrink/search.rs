@@ -3,7 +3,7 @@
 use super::super::runs::{self, FinishedRun};
 use super::case::Case;
 use crate::error::CliError;
-use crate::program::Protocols;
+use crate::protocol_program::Protocols;
 use rumormill_node::shared_sort::SharedSort;
 use rumormill_scenario::preset::TimelineEntry;
 use rumormill_scenario::state::model::RunFailure;

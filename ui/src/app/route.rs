@@ -287,7 +287,7 @@ impl App {
 
     fn follow_listening(&mut self) -> Option<HostCommand> {
         let command = self.listener.update(&self.ui)?;
-        if self.ui.listening().is_some() {
+        if self.ui.observed_link().is_some() {
             self.show_present();
         }
         Some(command)

@@ -6,7 +6,7 @@ use super::outcome::Outcome;
 use super::popup::PopUp;
 use crate::state::UiState;
 use crate::state::input_line::InputLine;
-use rumormill_node::proto::rumor::MAX_LENGTH;
+use rumormill_node::proto::chat::MAX_LENGTH;
 use rumormill_scenario::state::model::{Answer, HostCommand, NodeRequest};
 use std::collections::VecDeque;
 

@@ -8,7 +8,7 @@ use crate::canvas::line_writer::width;
 use crate::state::input_line::InputLine;
 use crate::state::{Hit, RenderContext};
 use ratatui::layout::Rect;
-use rumormill_node::proto::rumor::MAX_LENGTH;
+use rumormill_node::proto::chat::MAX_LENGTH;
 use rumormill_scenario::state::model::Relay;
 use rumormill_scenario::values::format;
 

@@ -18,7 +18,7 @@ use rumormill_scenario::values::shell;
 
 /// The key hints that a screen wants to show in the footer.
 #[derive(Clone, Copy)]
-pub(crate) struct Offer {
+pub(crate) struct FooterHints {
     /// The actions to show hints for, or `None` for all bindings that are marked for the footer.
     pub actions: Option<&'static [Action]>,
     /// Labels that replace the usual names of some actions in this screen's footer.
@@ -26,9 +26,9 @@ pub(crate) struct Offer {
 }
 
 /// The footer's key hints while the messages on a link are shown.
-const CONVERSATION: Offer = {
+const CONVERSATION: FooterHints = {
     use Action::*;
-    Offer {
+    FooterHints {
         actions: Some(&[
             Up, Down, Enter, First, Last, Back, NextKind, Filter, Pause, Freeze, Help, Quit,
         ]),
@@ -37,9 +37,9 @@ const CONVERSATION: Offer = {
 };
 
 /// The footer's key hints while the matrix of links between watched nodes is shown.
-const LINKS: Offer = {
+const LINKS: FooterHints = {
     use Action::*;
-    Offer {
+    FooterHints {
         actions: None,
         names: &[
             (Up, "row"),
@@ -52,15 +52,18 @@ const LINKS: Offer = {
 };
 
 /// The key hints while the menu is open.
-const MENU: Offer = {
+const MENU: FooterHints = {
     use Action::*;
-    Offer { actions: Some(&[Up, Down, Enter, Back]), names: &[(Enter, "do it"), (Back, "close")] }
+    FooterHints {
+        actions: Some(&[Up, Down, Enter, Back]),
+        names: &[(Enter, "do it"), (Back, "close")],
+    }
 };
 
 /// The key hints while the line for rumors is open.
-const RUMOR: Offer = {
+const RUMOR: FooterHints = {
     use Action::*;
-    Offer {
+    FooterHints {
         actions: Some(&[Accept, CancelInput]),
         names: &[(Accept, "send"), (CancelInput, "stop typing")],
     }
@@ -71,7 +74,7 @@ pub(crate) fn has_use(ui: &UiState, action: Action) -> bool {
     let snapshot = &ui.snapshot;
     match action {
         Action::Left | Action::Right | Action::AllNodes | Action::Diagram
-            if ui.listening().is_some() =>
+            if ui.observed_link().is_some() =>
         {
             false
         }
@@ -110,9 +113,9 @@ pub(crate) fn keys(
     let offer = match mode {
         _ if ctx.ui.location.shows(Overlay::Menu) => MENU,
         InputMode::Rumor => RUMOR,
-        InputMode::View(ViewId::Messages) if ctx.ui.listening().is_some() => CONVERSATION,
+        InputMode::View(ViewId::Messages) if ctx.ui.observed_link().is_some() => CONVERSATION,
         InputMode::View(view) if view.is_links(ctx.snapshot) => LINKS,
-        _ => Offer {
+        _ => FooterHints {
             actions: main_actions(
                 mode,
                 ctx.ui.host.is_replay,
@@ -132,7 +135,7 @@ pub(crate) fn offered_keys(
     area: Rect,
     mode: InputMode,
     popup: Option<&PopUp>,
-    offer: Offer,
+    offer: FooterHints,
 ) {
     let mut bindings = offered_bindings(ctx, mode, offer);
     bindings.retain(|binding| deserves_hint(ctx.ui, mode, popup, binding.action));
@@ -166,7 +169,7 @@ struct Spacing {
 
 impl Hint {
     /// Creates the hint for a non-empty group of bindings that have the same name.
-    fn new(ctx: &RenderContext<'_>, group: &[&KeyBinding], offer: Offer) -> Self {
+    fn new(ctx: &RenderContext<'_>, group: &[&KeyBinding], offer: FooterHints) -> Self {
         let keys = group
             .iter()
             .map(|binding| (binding.main_key(ctx.is_covered).label(ctx.glyphs.set), binding.action))
@@ -193,7 +196,7 @@ impl Hint {
 fn offered_bindings<'a>(
     ctx: &RenderContext<'a>,
     mode: InputMode,
-    offer: Offer,
+    offer: FooterHints,
 ) -> Vec<&'a KeyBinding> {
     let context = ctx.ui.key_context();
     let all = ctx.keys.bindings().iter();
@@ -223,7 +226,7 @@ fn deserves_hint(ui: &UiState, mode: InputMode, popup: Option<&PopUp>, action: A
 }
 
 /// Returns the text after a key in the footer, which can depend on the screen and the run's state.
-fn hint_name(ctx: &RenderContext<'_>, binding: &KeyBinding, offer: Offer) -> String {
+fn hint_name(ctx: &RenderContext<'_>, binding: &KeyBinding, offer: FooterHints) -> String {
     match binding.action {
         Action::Undo if let Some(next) = ctx.ui.next_undo() => format!("undo {}", next.name),
         Action::Pause if ctx.snapshot.clock.mode == ClockMode::Paused => "continue".to_owned(),

@@ -7,7 +7,7 @@ use crate::canvas::line_writer::{width, wrap};
 use crate::state::{RenderContext, UiState};
 use ratatui::layout::Rect;
 use ratatui::style::Style;
-use rumormill_node::proto::rumor::OFFER_TIME;
+use rumormill_node::proto::chat::OFFER_TIME;
 use rumormill_node::shared_sort::SharedSort;
 use rumormill_scenario::state::model::Relay;
 

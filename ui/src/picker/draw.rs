@@ -4,7 +4,7 @@ use super::Picker;
 use super::preview::Preview;
 use crate::canvas::layout;
 use crate::keys::Action::*;
-use crate::panels::footer::{self, Offer};
+use crate::panels::footer::{self, FooterHints};
 use crate::state::{Hit, RenderContext, Switching};
 use ratatui::layout::Rect;
 use rumormill_scenario::preset::gallery::Choice;
@@ -17,11 +17,12 @@ const LIST_COLUMNS: (u16, u16) = (28, 40);
 /// The screen width in columns below which the picker shows only the list, without a preview.
 const ROOM_FOR_PREVIEW: u16 = 60;
 
-const OVER_RUN: Offer = Offer {
+const OVER_RUN: FooterHints = FooterHints {
     actions: Some(&[Up, Down, Enter, Filter, Back, Quit]),
     names: &[(Enter, "start"), (Filter, "search")],
 };
-const WITHOUT_RUN: Offer = Offer { actions: Some(&[Up, Down, Enter, Filter, Quit]), ..OVER_RUN };
+const WITHOUT_RUN: FooterHints =
+    FooterHints { actions: Some(&[Up, Down, Enter, Filter, Quit]), ..OVER_RUN };
 
 enum Row {
     Gap,

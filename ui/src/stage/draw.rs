@@ -5,7 +5,7 @@ use super::panels::{self, head, missing_mentions};
 use crate::canvas::layout;
 use crate::keys::Action::*;
 use crate::keys::InputMode;
-use crate::panels::footer::{self, Offer};
+use crate::panels::footer::{self, FooterHints};
 use crate::state::location::Overlay;
 use crate::state::pacing::Pacing;
 use crate::state::poster::Poster;
@@ -17,7 +17,7 @@ use rumormill_scenario::preset;
 
 /// The keys that the footer normally lists on the presentation stage. The other keys of the first
 /// view work too.
-const USUAL_KEYS: Offer = Offer {
+const USUAL_KEYS: FooterHints = FooterHints {
     actions: Some(&[
         PreviousStep,
         NextStep,
@@ -36,13 +36,13 @@ const USUAL_KEYS: Offer = Offer {
 };
 
 /// The keys that the footer lists while an editable copy of blocks is shown.
-const COPY_KEYS: Offer = Offer {
+const COPY_KEYS: FooterHints = FooterHints {
     actions: Some(&[PreviousStep, NextStep, Up, Down, EditPayment, Remine, Back, Help, Quit]),
     names: &[(Up, "block"), (Down, "block"), (Back, "start over")],
 };
 
 /// The keys that the footer lists while the user types a text to hash.
-const HASHING_KEYS: Offer = Offer {
+const HASHING_KEYS: FooterHints = FooterHints {
     actions: Some(&[PreviousStep, NextStep, EmptyInput, CancelInput]),
     names: &[(CancelInput, "stop typing")],
 };

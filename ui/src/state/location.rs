@@ -3,7 +3,7 @@
 //! A screen carries what it was opened with, and its [`Visit`] adds the focus and the marks. So
 //! going back finds them as they were left, and they end with their screen.
 
-use super::listening::Listening;
+use super::observed_link::ObservedLink;
 use super::relay_key;
 use crate::view_id::{Panel, ViewId};
 use rumormill_scenario::state::model::{Relay, Reorg, SequenceRow, Snapshot};
@@ -37,7 +37,7 @@ pub(crate) enum Screen {
     /// The path of a message, which may no longer be in the snapshot.
     Trace(Box<Relay>),
     /// The diagram of the messages captured on one link.
-    Conversation(Listening),
+    Conversation(ObservedLink),
     /// The details of the block with this short id.
     Block(String),
     Reorg(Arc<Reorg>),

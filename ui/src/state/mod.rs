@@ -6,9 +6,9 @@ mod condition;
 mod density;
 pub(crate) mod impairments;
 pub(crate) mod input_line;
-pub(crate) mod listening;
 pub(crate) mod location;
 mod networks;
+pub(crate) mod observed_link;
 pub(crate) mod pacing;
 pub(crate) mod peer_rows;
 pub(crate) mod poster;
@@ -29,9 +29,9 @@ use crate::view_id::{Panel, ViewId};
 use action_tracker::{ActionTracker, latest_view};
 use density::Density;
 use impairments::Impairments;
-use listening::Listening;
 use location::{Location, Screen, Visit};
 use networks::Networks;
+use observed_link::ObservedLink;
 use peer_rows::PeerRow;
 use reserved_rows::ReservedRows;
 use retarget::Retarget;
@@ -394,7 +394,7 @@ impl UiState {
     }
 
     /// Returns the link whose messages are on the screen, if any.
-    pub(crate) const fn listening(&self) -> Option<&Listening> {
+    pub(crate) const fn observed_link(&self) -> Option<&ObservedLink> {
         match self.screen() {
             Screen::Conversation(link) => Some(link),
             _ => None,

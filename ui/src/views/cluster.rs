@@ -18,8 +18,8 @@ use crate::panels::sequence::Diagram;
 use crate::panels::topology::Topology;
 use crate::panels::topology::matrix::{self, SharedRows};
 use crate::panels::{bandwidth, cards};
-use crate::state::listening::Listening;
 use crate::state::location::Screen;
+use crate::state::observed_link::ObservedLink;
 use crate::state::{RenderContext, UiState};
 use crate::view_id::{Panel, ViewId};
 use crate::widgets::table::Table;
@@ -329,7 +329,7 @@ impl View for Cluster {
                 if ui.focus() != CHAIN
                     && let Some(other) = ui.here().link_to =>
             {
-                return conversation::open(Listening::between(&ui.snapshot, ui.node, other));
+                return conversation::open(ObservedLink::between(&ui.snapshot, ui.node, other));
             }
             Action::Enter
                 if ui.focus() != CHAIN && ui.selected_node().is_some_and(is_watched_and_down) =>

@@ -11,8 +11,8 @@ use crate::panels::sequence::conversation::{
     ConversationDiagram, PURPOSE_ROWS, ROOM_FOR_SIDE, SIDE,
 };
 use crate::panels::sequence::frame::Part;
-use crate::state::listening::Listening;
 use crate::state::location::Screen;
+use crate::state::observed_link::ObservedLink;
 use crate::state::{RenderContext, UiState};
 use crate::view_id::Panel;
 use crate::widgets::list::Scroll;
@@ -32,7 +32,7 @@ const DIAGRAM_SHARE: u16 = 30;
 const BYTES_WIDTH: u16 = 33;
 
 /// Opens the messages on a link, or says why there are none to open.
-pub(super) fn open(link: Option<Listening>) -> Outcome {
+pub(super) fn open(link: Option<ObservedLink>) -> Outcome {
     match link {
         Some(link) => Outcome::Open(Screen::Conversation(link)),
         None => Outcome::rejected("select a peer or a link first"),
@@ -48,7 +48,7 @@ pub(crate) struct ConversationPage {
 
 impl ConversationPage {
     fn sequence(&mut self, ui: &UiState) -> Option<Arc<Sequence>> {
-        self.rows.update(&ui.snapshot, ui.listening()?)
+        self.rows.update(&ui.snapshot, ui.observed_link()?)
     }
 
     fn scroll_to_top(&mut self) {
@@ -134,7 +134,7 @@ impl View for ConversationPage {
     }
 
     fn draw_panel(&mut self, ctx: &mut RenderContext<'_>, area: Rect, panel: Panel) {
-        let Some(link) = ctx.ui.listening() else { return };
+        let Some(link) = ctx.ui.observed_link() else { return };
         // An enlarged panel is drawn without the diagram.
         self.rows.update(ctx.snapshot, link);
         match panel {

@@ -6,7 +6,7 @@ use crate::input::fault_keys;
 use crate::input::outcome::Outcome;
 use crate::keys::Action;
 use crate::panels::{expectations, faults, links, timeline};
-use crate::state::listening::Listening;
+use crate::state::observed_link::ObservedLink;
 use crate::state::{RenderContext, UiState};
 use crate::view_id::Panel;
 use crate::widgets::list::{Cursor, Scroll, rows};
@@ -67,8 +67,10 @@ impl View for Faults {
     fn perform(&mut self, action: Action, ui: &mut UiState) -> Outcome {
         match action {
             Action::Enter if ui.focus() == LINKS => {
-                let link =
-                    self.links.selected(ui).and_then(|link| Listening::on_link(&ui.snapshot, link));
+                let link = self
+                    .links
+                    .selected(ui)
+                    .and_then(|link| ObservedLink::on_link(&ui.snapshot, link));
                 return conversation::open(link);
             }
             Action::Enter if ui.host.can(Capability::Faults) => {

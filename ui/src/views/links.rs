@@ -6,7 +6,7 @@ use crate::input::fault_keys;
 use crate::input::outcome::Outcome;
 use crate::keys::Action;
 use crate::panels::link_matrix::{self, LinkMatrix};
-use crate::state::listening::Listening;
+use crate::state::observed_link::ObservedLink;
 use crate::state::{RenderContext, UiState};
 use crate::view_id::Panel;
 use ratatui::layout::Rect;
@@ -36,7 +36,7 @@ impl View for Links {
         match action {
             Action::Enter => conversation::open(
                 link_matrix::other_end(ui)
-                    .and_then(|other| Listening::between(&ui.snapshot, ui.node, other)),
+                    .and_then(|other| ObservedLink::between(&ui.snapshot, ui.node, other)),
             ),
             Action::Back => Outcome::Leave,
             _ => fault_keys::outcome(action, ui, Ok(None)),

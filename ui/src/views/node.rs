@@ -13,7 +13,7 @@ use crate::panels::events::Events;
 use crate::panels::peer_table::Peers;
 use crate::panels::relays::Relays;
 use crate::panels::{bandwidth, cards, downloads, header, join_hints, mining, values};
-use crate::state::listening::Listening;
+use crate::state::observed_link::ObservedLink;
 use crate::state::peer_rows::PeerRow;
 use crate::state::{RenderContext, UiState};
 use crate::view_id::{Panel, ViewId};
@@ -105,7 +105,7 @@ impl View for NodePage {
                 return open_last_lines(ui);
             }
             Action::Enter if let Some(peer) = self.selected_peer(ui) => {
-                return conversation::open(Some(Listening::to_peer(ui.node, peer)));
+                return conversation::open(Some(ObservedLink::to_peer(ui.node, peer)));
             }
             Action::Enter => return Outcome::open_view(ViewId::Peers),
             Action::Back => return Outcome::Back,

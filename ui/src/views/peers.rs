@@ -8,7 +8,7 @@ use crate::input::outcome::Outcome;
 use crate::keys::Action;
 use crate::panels::peer_details::PeerDetails;
 use crate::panels::{address_book, peer_table};
-use crate::state::listening::Listening;
+use crate::state::observed_link::ObservedLink;
 use crate::state::peer_rows::PeerRow;
 use crate::state::{RenderContext, UiState};
 use crate::view_id::{Panel, ViewId};
@@ -87,7 +87,7 @@ impl View for Peers {
             }
             Action::Enter if ui.focus() == TABLE => {
                 return conversation::open(
-                    self.table.selected(ui).map(|peer| Listening::to_peer(ui.node, peer)),
+                    self.table.selected(ui).map(|peer| ObservedLink::to_peer(ui.node, peer)),
                 );
             }
             Action::Enter => {

@@ -9,8 +9,8 @@ use crate::panels::downloads::Map;
 use crate::panels::peer_table::Peers;
 use crate::panels::progress::{Progress, is_behind};
 use crate::panels::{catch_up, chain, lag, sources};
-use crate::state::listening::Listening;
 use crate::state::location::Screen;
+use crate::state::observed_link::ObservedLink;
 use crate::state::{RenderContext, UiState};
 use crate::view_id::{Panel, ViewId};
 use crate::widgets::list::rows;
@@ -93,7 +93,7 @@ impl View for SyncPage {
                 if ui.focus() == LIST
                     && let Some(peer) = self.peers.selected(ui) =>
             {
-                return conversation::open(Some(Listening::to_peer(ui.node, peer)));
+                return conversation::open(Some(ObservedLink::to_peer(ui.node, peer)));
             }
             Action::Enter => return Outcome::open_view(ViewId::Peers),
             Action::Back => return Outcome::Back,

@@ -2,7 +2,7 @@
 
 use super::errors::{MiningError, RequestError};
 use super::events::{Events, subscription};
-use super::publish_pace::PublishPace;
+use super::publish_limiter::PublishLimiter;
 use crate::capture::{Entry, Query};
 use crate::chain::{Account, AccountId, Block, BlockId, Hash256, NodeId, Tip, Transaction, TxId};
 use crate::net::driver::Request;
@@ -18,7 +18,7 @@ use tokio::sync::{mpsc, oneshot};
 pub struct NodeClient {
     id: NodeId,
     target: Target,
-    publish_pace: Arc<PublishPace>,
+    publish_limiter: Arc<PublishLimiter>,
 }
 
 /// The destination of a [`NodeClient`]'s requests: the driver's task, or a simulation.
@@ -31,7 +31,7 @@ enum Target {
 
 impl NodeClient {
     pub(in crate::net) fn of_task(id: NodeId, requests: &mpsc::UnboundedSender<Request>) -> Self {
-        Self { id, target: Target::Task(requests.downgrade()), publish_pace: Arc::default() }
+        Self { id, target: Target::Task(requests.downgrade()), publish_limiter: Arc::default() }
     }
 
     /// Creates a client for the node with this index in a simulation.
@@ -40,7 +40,7 @@ impl NodeClient {
         index: usize,
         requests: mpsc::UnboundedSender<(usize, Request)>,
     ) -> Self {
-        Self { id, target: Target::Simulation(index, requests), publish_pace: Arc::default() }
+        Self { id, target: Target::Simulation(index, requests), publish_limiter: Arc::default() }
     }
 
     /// Whether the node runs in a simulation; see [`SimulatedClients`](super::SimulatedClients).
@@ -231,7 +231,7 @@ impl NodeClient {
     /// clones of a client share that rate.
     #[doc(hidden)]
     pub async fn pace_publishing(&self, bytes: usize) {
-        self.publish_pace.wait(bytes).await;
+        self.publish_limiter.wait(bytes).await;
     }
 
     /// Runs a function on the node's state. The node waits for it, so it should be fast.

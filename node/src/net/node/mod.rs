@@ -6,7 +6,7 @@
 mod client;
 mod errors;
 mod events;
-mod publish_pace;
+mod publish_limiter;
 mod simulated;
 
 pub use client::NodeClient;

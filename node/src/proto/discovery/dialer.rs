@@ -13,7 +13,7 @@ use crate::proto::context::Context;
 use crate::proto::counters::Metric;
 use crate::proto::dials::DialPurpose;
 use crate::proto::limits::{HEALTHY_CONNECTION, USER_CONNECTIONS};
-use crate::proto::peer_data::Known;
+use crate::proto::peer_data::KnownAddress;
 use crate::proto::peers::{Peer, Peers, Purpose};
 use crate::proto::scope::{canonical, group};
 use crate::proto::timers::Timer;
@@ -268,7 +268,7 @@ impl Discovery {
         node: NodeId,
     ) {
         if self.learn(cx, &Source::Inbound, address, Some(node), cx.now) {
-            announce(cx, peers, connection, Known { address, node, seen: cx.now });
+            announce(cx, peers, connection, KnownAddress { address, node, seen: cx.now });
         }
         self.book.note_inbound(address, node, cx.now);
     }

@@ -14,9 +14,9 @@ use crate::proto::limits::{
     EXCHANGE_DOUBLINGS, GOSSIP_FRESH, GOSSIP_PEERS, PEERS_ANSWER_LEAST, PEERS_ANSWER_PERCENT,
     REFERRED_ADDRESSES,
 };
-use crate::proto::peer_data::{Known, gossip_rate};
+use crate::proto::peer_data::{KnownAddress, gossip_rate};
 use crate::proto::peers::{Peer, Peers, Purpose};
-use crate::proto::scope::Range;
+use crate::proto::scope::AddressReach;
 use crate::proto::timers::Timer;
 use crate::proto::{ConnectionId, DisconnectReason, Event, Time, canonical};
 use crate::small_map::SmallMap;
@@ -46,7 +46,7 @@ pub(super) struct AnswerCache(SmallMap<NetworkKind, CachedAnswer>);
 
 /// The kind of network that a peer is in: its address range, and whether it is IPv4 on the
 /// Internet.
-type NetworkKind = (Range, bool);
+type NetworkKind = (AddressReach, bool);
 
 impl AnswerCache {
     pub(super) fn longest(&self) -> usize {
@@ -73,14 +73,18 @@ impl AnswerCache {
 }
 
 /// Returns the known addresses that may be shared with peers in this address range.
-fn candidates(cx: &Context, book: &AddressBook, range: Range) -> impl Iterator<Item = SocketAddr> {
+fn candidates(
+    cx: &Context,
+    book: &AddressBook,
+    range: AddressReach,
+) -> impl Iterator<Item = SocketAddr> {
     book.known()
         .filter(move |known| known.node != cx.id && range.carries(known.address.ip()))
         .map(|known| known.address)
 }
 
 /// Draws a random sample of the address book to share with peers. It is never all of a large book.
-fn draw(cx: &mut Context, book: &AddressBook, range: Range) -> Vec<SocketAddr> {
+fn draw(cx: &mut Context, book: &AddressBook, range: AddressReach) -> Vec<SocketAddr> {
     let mut known: Vec<_> =
         candidates(cx, book, range).filter(|address| book.known_at(address).is_some()).collect();
     let count = (known.len() * PEERS_ANSWER_PERCENT / 100)
@@ -195,8 +199,10 @@ impl Discovery {
         except: &[PeerAddress],
     ) -> Option<Message> {
         let peer = peers.get(&connection)?;
-        let (id, kind) =
-            (peer.id, (peer.range(), peer.range() == Range::Internet && peer.address.is_ipv4()));
+        let (id, kind) = (
+            peer.id,
+            (peer.range(), peer.range() == AddressReach::Internet && peer.address.is_ipv4()),
+        );
         let book = &self.book;
         let answer = self.answers.get(cx, book, kind);
         // The answer may be old, but the entries are current.
@@ -227,7 +233,7 @@ impl Discovery {
         let (source, range) = (Source::Peer(peer.id, peer.address.ip()), peer.range());
         // An answer that was not requested is limited like gossip.
         let is_gossip = !(answer && std::mem::take(&mut peer.discovery.addresses_requested));
-        let rate = peer.adapt(&gossip_rate(cx.config.timing.gossip_interval()));
+        let rate = peer.scale_rate_limit(&gossip_rate(cx.config.timing.gossip_interval()));
         let accepted = if is_gossip {
             peer.discovery.gossip.accept(addresses.len(), &rate, cx.now)
         } else {
@@ -249,7 +255,7 @@ impl Discovery {
                 peer.discovery.gossip.note_known(address, cx.now);
             }
             if is_gossip && is_new && age <= GOSSIP_FRESH {
-                announce(cx, peers, connection, Known { address, node, seen });
+                announce(cx, peers, connection, KnownAddress { address, node, seen });
             }
         }
         if is_gossip {
@@ -289,7 +295,7 @@ impl Discovery {
             cx.metrics.add(Metric::GossipSent, addresses.len() as u64);
             peers.send(cx, connection, Message::Peers { answer: false, addresses });
         }
-        cx.set_timer_with_jitter(interval, Timer::Gossip);
+        cx.set_timer_with_jitter(interval, Timer::AddressGossip);
     }
 
     /// Restricts the node's peers to `neighbors`, or lifts the restriction with `None`. Disconnects
@@ -324,7 +330,7 @@ pub(super) fn announce(
     cx: &mut Context,
     peers: &mut Peers,
     from: ConnectionId,
-    announcement: Known,
+    announcement: KnownAddress,
 ) {
     if !cx.config.discovery.exchange {
         return;

@@ -4,9 +4,9 @@
 use super::Discovery;
 use crate::proto::context::Context;
 use crate::proto::limits::OWN_ADDRESS_VOTES;
-use crate::proto::peer_data::Known;
+use crate::proto::peer_data::KnownAddress;
 use crate::proto::peers::{Peer, Peers};
-use crate::proto::scope::{GROUP, Range, span};
+use crate::proto::scope::{AddressReach, GROUP, span};
 use crate::proto::timers::Timer;
 use crate::proto::{AddressScope, ConnectionId, Direction, Event, Failure, NatTraversal, Time};
 use crate::small_map::SmallMap;
@@ -30,21 +30,21 @@ pub(super) struct ExternalAddress {
 pub(crate) struct Exposure {
     /// The widest address range (machine, local network or Internet) from which nodes are known to
     /// reach this node at its advertised port.
-    pub(crate) reachable_from: Option<Range>,
+    pub(crate) reachable_from: Option<AddressReach>,
     /// The time before which the node must not sign a record of its address.
     pub(crate) hidden_until: Time,
 }
 
 impl Exposure {
-    pub(crate) fn is_reachable_from(self, range: Range) -> bool {
+    pub(crate) fn is_reachable_from(self, range: AddressReach) -> bool {
         Some(range) <= self.reachable_from
     }
 
     /// Returns whether to dial an address from the listening port, so that the peer sees the
     /// external port that the NAT maps it to.
     pub(super) fn dials_from_port(self, cx: &Context, address: SocketAddr) -> bool {
-        let range = Range::of(address.ip());
-        let may_need_it = range != Range::Machine && !self.is_reachable_from(range);
+        let range = AddressReach::of(address.ip());
+        let may_need_it = range != AddressReach::Machine && !self.is_reachable_from(range);
         cx.config.traversal == NatTraversal::Punching && cx.config.port != 0 && may_need_it
     }
 }
@@ -64,14 +64,15 @@ impl Discovery {
 
     /// Returns the port at which peers in this address range can dial this node. Peers inside the
     /// router's network do not use the port that it forwards.
-    pub(crate) fn port(&self, cx: &Context, range: Range) -> u16 {
+    pub(crate) fn port(&self, cx: &Context, range: AddressReach) -> u16 {
         let outer = self
             .external
             .announced
             .or(self.external.mapped)
-            .map(|address| (Range::of(address.ip()), address.port()));
+            .map(|address| (AddressReach::of(address.ip()), address.port()));
         // The port of an announced host name is known before its IP address.
-        let outer = outer.or(cx.config.announce.as_ref().map(|(_, port)| (Range::Internet, *port)));
+        let outer =
+            outer.or(cx.config.announce.as_ref().map(|(_, port)| (AddressReach::Internet, *port)));
         outer.filter(|(outside, _)| range >= *outside).map_or(cx.config.port, |(_, port)| port)
     }
 
@@ -142,7 +143,7 @@ impl Discovery {
             .announced
             .filter(|address| is_unknown(address) && peer.range().carries(address.ip()))
         {
-            peer.discovery.gossip.push(Known { address, node: cx.id, seen: cx.now });
+            peer.discovery.gossip.push(KnownAddress { address, node: cx.id, seen: cx.now });
         }
     }
 

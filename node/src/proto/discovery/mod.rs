@@ -145,7 +145,7 @@ impl Discovery {
         self.schedule_feeler(cx);
         cx.set_timer(cx.config.timing.peer_exchange, Timer::Exchange);
         if cx.config.discovery.exchange {
-            cx.set_timer(cx.config.timing.gossip_interval(), Timer::Gossip);
+            cx.set_timer(cx.config.timing.gossip_interval(), Timer::AddressGossip);
         }
         self.kademlia.start(cx);
     }

@@ -11,7 +11,7 @@ use super::Gossip;
 use super::deliveries::Batches;
 use crate::chain::Hash256;
 use crate::proto::context::Context;
-use crate::proto::feed::{Feed, Stage};
+use crate::proto::feed::{AnnouncementStage, Feed};
 use crate::proto::limits::{LATE_ANNOUNCEMENT, PUBLISH_ANNOUNCE, SEEN_IDS};
 use crate::proto::peer_data::Asked;
 use crate::proto::peers::{Peer, Peers};
@@ -49,10 +49,10 @@ impl Gossip {
     /// Queues an item for late announcement to the peers that still lack it when their stage is
     /// due.
     pub(super) fn announce_late(&mut self, cx: &mut Context, peers: &Peers, id: Hash256) {
-        self.add_late(cx, peers, Stage::Prompt, id);
+        self.add_late(cx, peers, AnnouncementStage::Prompt, id);
     }
 
-    fn add_late(&mut self, cx: &mut Context, peers: &Peers, stage: Stage, id: Hash256) {
+    fn add_late(&mut self, cx: &mut Context, peers: &Peers, stage: AnnouncementStage, id: Hash256) {
         if self.late[stage as usize].is_empty() {
             self.set_late_timer(cx, peers, stage);
         }
@@ -70,13 +70,16 @@ impl Gossip {
         &mut self,
         cx: &mut Context,
         peers: &mut Peers,
-        stage: Stage,
+        stage: AnnouncementStage,
         is_kept: &dyn Fn(&Hash256) -> bool,
     ) {
         let interval = self.interval(cx, peers, stage);
         let has_room = peers.uplink_room(cx) > 0;
-        let parts =
-            if stage == Stage::Final && !has_room { FULL_UPLINK_PARTS } else { UPLINK_PARTS };
+        let parts = if stage == AnnouncementStage::Final && !has_room {
+            FULL_UPLINK_PARTS
+        } else {
+            UPLINK_PARTS
+        };
         let most_ids = (cx.config.uplink_bytes(interval / parts) / size_of::<Hash256>()).max(1);
 
         let mut batches = Batches::default();
@@ -93,10 +96,10 @@ impl Gossip {
         }
 
         // Items that didn't fit move to the final stage, or they would delay all newer ones.
-        while stage == Stage::Prompt
+        while stage == AnnouncementStage::Prompt
             && let Some(id) = self.take_due(stage, interval, cx.now)
         {
-            self.add_late(cx, peers, Stage::Final, id);
+            self.add_late(cx, peers, AnnouncementStage::Final, id);
         }
         if !self.late[stage as usize].is_empty() {
             self.set_late_timer(cx, peers, stage);
@@ -105,7 +108,12 @@ impl Gossip {
 
     /// Removes and returns the oldest item of an announcement stage if it has waited long enough.
     /// An announcement that overtakes a push causes a needless request.
-    fn take_due(&mut self, stage: Stage, interval: Duration, now: Time) -> Option<Hash256> {
+    fn take_due(
+        &mut self,
+        stage: AnnouncementStage,
+        interval: Duration,
+        now: Time,
+    ) -> Option<Hash256> {
         let (_, id) = self.late[stage as usize]
             .pop_front_if(|(added, _)| now.since(*added) >= interval / 2)?;
         Some(id)
@@ -117,7 +125,7 @@ impl Gossip {
         &mut self,
         cx: &mut Context,
         peers: &Peers,
-        stage: Stage,
+        stage: AnnouncementStage,
         has_room: bool,
         id: Hash256,
         batches: &mut Batches,
@@ -125,7 +133,7 @@ impl Gossip {
         let Some(mut holders) = self.inventory.holders(&id) else { return 0 };
         // An item that only its sender is known to have may depend on this node. On a full uplink,
         // that's true of most items.
-        let is_for_all = stage == Stage::Final || has_room && holders.count() <= 1;
+        let is_for_all = stage == AnnouncementStage::Final || has_room && holders.count() <= 1;
 
         let mut count = 0;
         let mut has_others = false;
@@ -139,12 +147,12 @@ impl Gossip {
         }
 
         if has_others {
-            self.add_late(cx, peers, Stage::Final, id);
+            self.add_late(cx, peers, AnnouncementStage::Final, id);
         }
         count
     }
 
-    fn set_late_timer(&self, cx: &mut Context, peers: &Peers, stage: Stage) {
+    fn set_late_timer(&self, cx: &mut Context, peers: &Peers, stage: AnnouncementStage) {
         // The time is random, so that often only one end of a link announces an item.
         let interval = self.interval(cx, peers, stage);
         let after = cx.rng.random_range(interval * 3 / 4..=interval * 5 / 4);
@@ -152,10 +160,10 @@ impl Gossip {
     }
 
     /// Returns the mean time between two batches of late announcements.
-    fn interval(&self, cx: &Context, peers: &Peers, stage: Stage) -> Duration {
+    fn interval(&self, cx: &Context, peers: &Peers, stage: AnnouncementStage) -> Duration {
         match stage {
-            Stage::Prompt => self.prompt_interval(cx, peers),
-            Stage::Final => self.prompt_interval(cx, peers).max(LATE_ANNOUNCEMENT),
+            AnnouncementStage::Prompt => self.prompt_interval(cx, peers),
+            AnnouncementStage::Final => self.prompt_interval(cx, peers).max(LATE_ANNOUNCEMENT),
         }
     }
 

@@ -104,13 +104,13 @@ pub(crate) struct PeerDiscovery {
 
 /// An address that can be sent to peers.
 #[derive(Clone, Copy)]
-pub(crate) struct Known {
+pub(crate) struct KnownAddress {
     pub(crate) address: SocketAddr,
     pub(crate) node: NodeId,
     pub(crate) seen: Time,
 }
 
-impl Known {
+impl KnownAddress {
     /// Converts the address to its wire format, with its age at `now`.
     pub(crate) fn to_message(self, now: Time) -> PeerAddress {
         PeerAddress::new(
@@ -125,7 +125,7 @@ impl Known {
 #[derive(Default)]
 pub(crate) struct AddressGossip {
     /// The addresses to announce to the peer in the next batch, at most [`GOSSIP_ADDRESSES`].
-    pending: Vec<Known>,
+    pending: Vec<KnownAddress>,
     /// Addresses that the peer knows, and since when; at most [`GOSSIP_KNOWN`].
     known: SmallMap<SocketAddr, Time>,
     /// Limits the addresses that the peer may announce.
@@ -150,7 +150,7 @@ impl AddressGossip {
         }
     }
 
-    pub(crate) fn push(&mut self, announcement: Known) {
+    pub(crate) fn push(&mut self, announcement: KnownAddress) {
         let is_pending = self.pending.iter().any(|other| other.address == announcement.address);
         if self.pending.len() < GOSSIP_ADDRESSES && !is_pending {
             self.pending.push(announcement);

@@ -14,7 +14,7 @@ use crate::proto::limits::{
     PUBLISH_RATE, SERVED_BURST, SERVED_RATE, UNKNOWN_MESSAGES, publish_cost,
 };
 use crate::proto::peer_data::{PeerDiscovery, PeerRelay, PeerSync, PushLink};
-use crate::proto::scope::Range;
+use crate::proto::scope::AddressReach;
 use crate::proto::{
     ConnectionId, Contribution, Direction, DisconnectReason, Event, HostPeer, PeerTraffic, Time,
 };
@@ -196,8 +196,8 @@ impl Peer {
         }
     }
 
-    pub(crate) fn range(&self) -> Range {
-        Range::of(self.address.ip())
+    pub(crate) fn range(&self) -> AddressReach {
+        AddressReach::of(self.address.ip())
     }
 
     pub(crate) fn is_ready(&self) -> bool {
@@ -350,7 +350,7 @@ impl Peer {
     }
 
     /// Adapts a limit to the reputation of the peer: a good one raises it up to four times.
-    pub(crate) fn adapt(&self, rate: &Rate) -> Rate {
+    pub(crate) fn scale_rate_limit(&self, rate: &Rate) -> Rate {
         let percent = 100 + self.budgets.bonus;
         Rate {
             burst: rate.burst.saturating_mul(percent.into()) / 100,
@@ -359,7 +359,8 @@ impl Peer {
         }
     }
 
-    /// Sets the peer's reputation, in hundredths, by which [`Self::adapt`] raises its rate limits.
+    /// Sets the peer's reputation, in hundredths, by which [`Self::scale_rate_limit`] raises its
+    /// rate limits.
     pub(crate) fn set_reputation(&mut self, reputation: i32) {
         self.budgets.bonus = u32::try_from(reputation * 3 / 100).unwrap_or(0);
     }
@@ -397,7 +398,7 @@ impl Peer {
 
     /// Returns the percentage that the peer has used of its rate limit for unrequested messages.
     fn rate_used(&self, cx: &Context) -> u8 {
-        let rate = self.adapt(&cx.config.limits.unrequested_messages());
+        let rate = self.scale_rate_limit(&cx.config.limits.unrequested_messages());
         (self.budgets.unrequested.used(&rate, cx.now) * 100 / rate.burst) as u8
     }
 
@@ -422,7 +423,7 @@ impl Peer {
             },
             Unrequested::Never => false,
         };
-        let rate = self.adapt(&cx.config.limits.unrequested_messages());
+        let rate = self.scale_rate_limit(&cx.config.limits.unrequested_messages());
         if !unrequested || self.budgets.unrequested.take(1, &rate, cx.now) {
             return Allowance::Within;
         }
@@ -437,7 +438,7 @@ impl Peer {
     /// Charges requested bytes to the peer's rate limit. Returns `true` once for each burst by
     /// which it exceeds the limit.
     pub(crate) fn requests_too_much(&mut self, now: Time, bytes: u64) -> bool {
-        let rate = self.adapt(&SERVED);
+        let rate = self.scale_rate_limit(&SERVED);
         let enough = self.budgets.served_bytes.take(bytes, &rate, now);
         if !enough {
             self.budgets.served_bytes = TokenBucket::default();
@@ -453,28 +454,28 @@ impl Peer {
 
     /// Charges a ping to the peer's rate limit, and returns whether to answer it.
     pub(crate) fn may_ping(&mut self, now: Time) -> bool {
-        let rate = self.adapt(&PINGS);
+        let rate = self.scale_rate_limit(&PINGS);
         self.budgets.pings.take(1, &rate, now)
     }
 
     /// Charges a new published message with `bytes` of data to the peer's rate limit, and returns
     /// whether to accept it.
     pub(crate) fn may_publish(&mut self, bytes: usize, now: Time) -> bool {
-        let rate = self.adapt(&PUBLISHED);
+        let rate = self.scale_rate_limit(&PUBLISHED);
         self.budgets.published.take(publish_cost(bytes), &rate, now)
     }
 
     /// Returns what is left of the peer's rate limit for new published messages, in units of
     /// [`publish_cost`].
     pub(crate) fn publish_allowance(&self, now: Time) -> u64 {
-        let rate = self.adapt(&PUBLISHED);
+        let rate = self.scale_rate_limit(&PUBLISHED);
         rate.burst - self.budgets.published.used(&rate, now)
     }
 
     /// Charges a `FindNode` query to the peer's rate limit, and returns whether to answer it.
     pub(crate) fn may_find_node(&mut self, now: Time) -> bool {
         self.sent_find_node = true;
-        let rate = self.adapt(&FIND_NODE);
+        let rate = self.scale_rate_limit(&FIND_NODE);
         self.budgets.find_node.take(1, &rate, now)
     }
 }

@@ -7,38 +7,38 @@
 //! | `protocol` | the [`Protocol`] trait |
 //! | `sending` | sending a message to one peer, or publishing it to all nodes |
 //! | `publish` | the gossip of published messages |
-//! | `own_rumors` | keeping the user's rumors for peers that are offline |
+//! | `own_chat` | keeping the user's rumors for peers that are offline |
 //! | `receipts` | resending a message until the peer confirms it |
 //! | `chain`, `situation` | what a protocol sees of the chain, its cluster and its parameters |
-//! | `stable` | stable storage, which survives restarts |
+//! | `stable_storage` | the data that survives restarts |
 //! | `observation` | the values and verdicts that a protocol reports to observers |
 //! | `rumors` | letting observers follow the rumors that a protocol spreads by itself |
 //! | `trace` | reporting each of a protocol's messages to observers |
 
 mod chain;
 mod observation;
-mod own_rumors;
+mod own_chat;
 mod protocol;
 mod publish;
 mod receipts;
 mod rumors;
 mod sending;
 mod situation;
-mod stable;
+mod stable_storage;
 mod trace;
 
 pub use chain::ChainReorg;
-pub(super) use own_rumors::Reader;
+pub(super) use own_chat::Reader;
 pub use protocol::{Protocol, ProtocolFactories};
 #[cfg(test)]
 pub(super) use publish::publication_id;
 pub use receipts::{Delivery, DeliveryResult};
 pub use situation::Situation;
-pub use stable::StorageError;
+pub use stable_storage::StorageError;
 pub use trace::{MessageCause, MessageContent, MessageLoss, MessageStep};
 
 use super::context::Context;
-use super::feed::Stage;
+use super::feed::AnnouncementStage;
 use super::gossip::{Deliveries, Gossip};
 use super::peers::Peers;
 use super::timers::Timer;
@@ -51,7 +51,7 @@ use bytes::Bytes;
 use publish::PublishRelay;
 use rand::Rng;
 use receipts::{Receipts, Settled, Waiter};
-use stable::StableStorage;
+use stable_storage::StableStorage;
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -333,7 +333,12 @@ impl Protocols {
         &mut self.relay.gossip
     }
 
-    pub(super) fn announce_late(&mut self, cx: &mut Context, peers: &mut Peers, stage: Stage) {
+    pub(super) fn announce_late(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        stage: AnnouncementStage,
+    ) {
         self.relay.announce_late(cx, peers, stage);
     }
 

@@ -4,14 +4,14 @@
 //! that each node downloads a single copy. The same goes for small ones while they take much of a
 //! limited uplink.
 
-use super::own_rumors::{OwnRumors, Reader};
+use super::own_chat::{OwnChat, Reader};
 use crate::chain::{Hash256, NodeId};
 use crate::proto::context::Context;
-use crate::proto::feed::{Feed, Stage};
+use crate::proto::feed::{AnnouncementStage, Feed};
 use crate::proto::gossip::{Arrival, Audience, Deliveries, Gossip, Item, Route};
 use crate::proto::limits::{PROTOCOL_BURST, PROTOCOL_RATE, PUBLICATIONS, PUSHED_DATA};
 use crate::proto::peers::{Peer, Peers};
-use crate::proto::{ConnectionId, DropReason, Event, Misbehavior, Time, rumor};
+use crate::proto::{ConnectionId, DropReason, Event, Misbehavior, Time, chat};
 use crate::small_map::SmallMap;
 use crate::small_set::SmallSet;
 use crate::util::{Rate, RecentMap, TokenBucket};
@@ -46,7 +46,7 @@ pub(super) struct PublishRelay {
     neighbors: SmallMap<ConnectionId, TokenBucket>,
     /// A cache of recent published messages, which peers can request by id.
     recent: RecentMap<Hash256, Message>,
-    own_rumors: OwnRumors,
+    own_chat: OwnChat,
     pub(super) gossip: Gossip,
     /// The recent load of published messages, as the time at which an uplink [`PUSH_HEADROOM`]
     /// times slower would have sent each of them once.
@@ -61,7 +61,7 @@ impl Default for PublishRelay {
         Self {
             neighbors: SmallMap::new(),
             recent: RecentMap::new(PUBLICATIONS),
-            own_rumors: OwnRumors::default(),
+            own_chat: OwnChat::default(),
             gossip,
             load: Time(0),
         }
@@ -139,7 +139,7 @@ impl PublishRelay {
         to: ConnectionId,
         reader: Reader,
     ) {
-        let ids = self.own_rumors.offer(cx.config.address_scope, reader, cx.now);
+        let ids = self.own_chat.offer(cx.config.address_scope, reader, cx.now);
         if !ids.is_empty() {
             self.gossip.announce(cx, peers, &ids, &[to]);
         }
@@ -147,7 +147,7 @@ impl PublishRelay {
 
     /// Returns a published message by its id, if it is still cached for peers to request.
     fn kept(&self, id: &Hash256) -> Option<&Message> {
-        self.recent.get(id).or_else(|| self.own_rumors.get(id))
+        self.recent.get(id).or_else(|| self.own_chat.get(id))
     }
 
     pub(super) fn remove_neighbor(
@@ -160,7 +160,7 @@ impl PublishRelay {
         self.gossip.on_closed(cx, peers, connection);
 
         let peer = peers.get(&connection)?;
-        self.own_rumors.note_former_peer(
+        self.own_chat.note_former_peer(
             cx.config.address_scope,
             peer.id,
             peer.times.ready.unwrap_or(cx.now),
@@ -179,7 +179,7 @@ impl PublishRelay {
     ) -> Option<NodeId> {
         let budget = self.neighbors.get_mut(&connection)?;
         let peer = peers.get(&connection)?;
-        if budget.take(1, &peer.adapt(&MESSAGES), cx.now) {
+        if budget.take(1, &peer.scale_rate_limit(&MESSAGES), cx.now) {
             return Some(peer.id);
         }
         // One penalty for each burst.
@@ -259,10 +259,10 @@ impl PublishRelay {
                 bytes: data.len(),
                 from,
             });
-            if let Some(text) = rumor::text_of(topic, kind, data) {
+            if let Some(text) = chat::text_of(topic, kind, data) {
                 cx.event(Event::Rumor { id, origin: *origin, text });
                 if from.is_none() {
-                    self.own_rumors.add(id, message.clone(), cx.now);
+                    self.own_chat.add(id, message.clone(), cx.now);
                 }
             }
         }
@@ -315,7 +315,12 @@ impl PublishRelay {
     }
 
     /// Sends a batch of late announcements, without the messages that are no longer kept.
-    pub(super) fn announce_late(&mut self, cx: &mut Context, peers: &mut Peers, stage: Stage) {
+    pub(super) fn announce_late(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        stage: AnnouncementStage,
+    ) {
         self.gossip.on_late_timer(cx, peers, stage, &|id| self.recent.get(id).is_some());
     }
 

@@ -11,7 +11,7 @@ use super::Relay;
 use crate::chain::{Hash256, Mempool, Transaction, TxId};
 use crate::proto::config::RelayMode;
 use crate::proto::context::Context;
-use crate::proto::feed::{Feed, Stage};
+use crate::proto::feed::{AnnouncementStage, Feed};
 use crate::proto::gossip::{Audience, Deliveries, Item, Route};
 use crate::proto::limits::TRANSACTIONS_BYTES;
 use crate::proto::payments::Origin;
@@ -118,7 +118,7 @@ impl Relay {
         cx: &mut Context,
         peers: &mut Peers,
         mempool: &Mempool,
-        stage: Stage,
+        stage: AnnouncementStage,
     ) {
         self.gossip.on_late_timer(cx, peers, stage, &|id| mempool.contains(&TxId(id.0)));
     }

@@ -1,6 +1,6 @@
 use super::*;
 use crate::chain::{Hash256, Ledger, Mempool, Transaction};
-use crate::proto::feed::Stage;
+use crate::proto::feed::AnnouncementStage;
 use crate::proto::limits::{FULL_LINKS, LATE_ANNOUNCEMENT, TRANSACTIONS_IN_FLIGHT};
 use crate::proto::payments::{Origin, Payments};
 use crate::proto::testing::{Fixture, peer_keys};
@@ -135,7 +135,7 @@ fn peers_get_transactions_in_full_until_they_decline() {
     // One of them announces it first. The other one missed it, and gets later ones in full.
     fixture.cx.now = fixture.cx.now + LATE_ANNOUNCEMENT;
     relay.on_announce(&mut fixture.cx, &mut fixture.peers, &mempool, connection(2), &[second.id()]);
-    relay.announce_late(&mut fixture.cx, &mut fixture.peers, &mempool, Stage::Prompt);
+    relay.announce_late(&mut fixture.cx, &mut fixture.peers, &mempool, AnnouncementStage::Prompt);
     assert_eq!([2, 3].map(|n| kinds(&mut fixture, n)), [vec![], vec![Announce]]);
     relay.on_get_data(&mut fixture.cx, &mut fixture.peers, &mempool, connection(3), &[second.id()]);
     fixture.cx.now = fixture.cx.now + fixture.cx.config.timing.announce;

@@ -424,7 +424,7 @@ impl State {
             Timer::Exchange => self.discovery.on_exchange_timer(cx, peers),
             Timer::Feeler => self.discovery.on_feeler_timer(cx, peers),
             Timer::SaveAddresses => self.discovery.on_save_timer(cx, peers),
-            Timer::Gossip => self.discovery.on_gossip_timer(cx, peers),
+            Timer::AddressGossip => self.discovery.on_gossip_timer(cx, peers),
             Timer::Traversal => self.traversal.on_timer(cx, peers, &mut self.discovery),
             Timer::Punch(number) => self.traversal.on_punch_timer(cx, number),
             Timer::AnnouncedName => self.discovery.resolve_announced(cx, peers),

@@ -219,7 +219,7 @@ fn lost_port_mapping_is_no_longer_announced() {
     assert_eq!(
         (
             announced(&mut test),
-            test.node.discovery.port(&test.node.cx, crate::proto::scope::Range::Internet)
+            test.node.discovery.port(&test.node.cx, crate::proto::scope::AddressReach::Internet)
         ),
         ((Some(mapped), Some(mapped)), 1_000)
     );
@@ -228,7 +228,7 @@ fn lost_port_mapping_is_no_longer_announced() {
     assert_eq!(
         (
             announced(&mut test),
-            test.node.discovery.port(&test.node.cx, crate::proto::scope::Range::Internet)
+            test.node.discovery.port(&test.node.cx, crate::proto::scope::AddressReach::Internet)
         ),
         ((None, None), 8_080)
     );

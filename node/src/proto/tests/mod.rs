@@ -35,7 +35,7 @@ mod misbehavior;
 mod moving_hosts;
 mod neighbors;
 mod outbound;
-mod own_rumors;
+mod own_chat;
 mod payments;
 mod pings;
 mod published;
@@ -181,7 +181,7 @@ impl TestNode {
 
     fn own_record(&mut self) -> Option<NodeRecord> {
         self.node.cx.now = self.now;
-        self.node.discovery.own_record(&self.node.cx, crate::proto::scope::Range::Machine)
+        self.node.discovery.own_record(&self.node.cx, crate::proto::scope::AddressReach::Machine)
     }
 
     fn receive(&mut self, from: u64, message: Message) {

@@ -168,9 +168,9 @@ fn messages_beyond_the_rate_are_fetched_within_it() {
 
 #[test]
 fn rumor_is_reported_as_one_printable_line_and_relayed_unchanged() {
-    let longest = "é".repeat(rumor::MAX_LENGTH);
+    let longest = "é".repeat(chat::MAX_LENGTH);
     let too_long = format!("{longest}x");
-    let cut = format!("{}…", "é".repeat(rumor::MAX_LENGTH - 1));
+    let cut = format!("{}…", "é".repeat(chat::MAX_LENGTH - 1));
     let cases: [(&str, &str, &[u8], Option<&str>); 8] = [
         ("rumor", "text", b"hello all\n", Some("hello all")),
         ("rumor", "text", "a\x1b[2J\nb\u{202e}".as_bytes(), Some("a\u{fffd}[2J\u{fffd}b\u{fffd}")),

@@ -9,7 +9,7 @@ use crate::proto::context::Context;
 use crate::proto::discovery::{Discovery, Exposure};
 use crate::proto::limits::CHECKING_PEERS;
 use crate::proto::peers::{Peer, Peers};
-use crate::proto::scope::{Range, accepts_family};
+use crate::proto::scope::{AddressReach, accepts_family};
 use crate::proto::{ConnectionId, Direction, Event, NatTraversal, Reachability, Time};
 use crate::shared_sort::SharedSort;
 use crate::wire::{Capabilities, Message};
@@ -37,7 +37,7 @@ pub(super) enum Check {
 pub(super) struct Verdict {
     /// The address range of the peer that made the check. That a neighbor in the same network can
     /// dial this node says nothing about the Internet.
-    pub(super) range: Range,
+    pub(super) range: AddressReach,
     pub(super) is_reachable: bool,
     /// Whether the address that the peer saw has the port that this node advertises.
     pub(super) keeps_port: bool,
@@ -57,7 +57,7 @@ fn listens_in_range(cx: &Context, peer: &Peer) -> bool {
         .listen
         .or(cx.config.address.map(|address| address.ip()))
         .is_some_and(|ip| ip.is_loopback());
-    cx.config.port != 0 && (!is_on_loopback || peer.range() == Range::Machine)
+    cx.config.port != 0 && (!is_on_loopback || peer.range() == AddressReach::Machine)
 }
 
 /// Returns whether this node listens on an interface and IP version that a peer could dial, unless
@@ -69,7 +69,7 @@ fn listens_for(cx: &Context, peer: &Peer) -> bool {
 
 impl Traversal {
     /// Returns whether nodes in this address range are known to be unable to dial this node.
-    pub(super) fn is_blocked_from(&self, range: Range) -> bool {
+    pub(super) fn is_blocked_from(&self, range: AddressReach) -> bool {
         self.verdict.is_some_and(|verdict| !verdict.is_reachable && range >= verdict.range)
     }
 

@@ -9,8 +9,8 @@ use crate::preset::model::claim::Claim;
 use crate::preset::model::timeline::TimelineItem;
 use crate::preset::model::variable::{Variable, doubled_unit, fill};
 use crate::preset::{
-    FaultContext, FaultRate, Moment, Nodes, Objection, RandomFault, Scene, StagePanel, Storyline,
-    TimedFault, TimelineEntry, Trigger, When,
+    FaultContext, FaultProblem, FaultRate, Moment, Nodes, RandomFault, Scene, StagePanel,
+    Storyline, TimedFault, TimelineEntry, Trigger, When,
 };
 use crate::values::exact;
 use crate::values::toml_errors::{Diagnostic, Span, nearest};
@@ -403,9 +403,9 @@ impl<'d, 'i> Reader<'d, 'i> {
         table: &SpannedValue<'_>,
         context: &FaultContext<'_>,
     ) {
-        for objection in fault.objections(context) {
+        for objection in fault.problems(context) {
             match objection {
-                Objection::CannotBeUndone => {
+                FaultProblem::CannotBeUndone => {
                     let label = if fault.kind.is_edit() {
                         "remove `for`"
                     } else {
@@ -413,7 +413,7 @@ impl<'d, 'i> Reader<'d, 'i> {
                     };
                     self.mistake(key_span(table, "for"), "this fault cannot be undone", label);
                 }
-                Objection::RunsFromStart(node) => {
+                FaultProblem::RunsFromStart(node) => {
                     let label = "leave it out of `starts` in [nodes], or use `restart`";
                     self.mistake(
                         value_span(table, "join"),
@@ -421,14 +421,14 @@ impl<'d, 'i> Reader<'d, 'i> {
                         label,
                     );
                 }
-                Objection::ChangesNothing => {
+                FaultProblem::ChangesNothing => {
                     let label = format!(
                         "wanted: one of {}",
                         keys(&Variant::all(fault_schema())).join(", ")
                     );
                     self.mistake(table.span(), "this entry has no fault", label);
                 }
-                Objection::NoLink { from, to } => {
+                FaultProblem::NoLink { from, to } => {
                     let key = if table.get_ref().get("to").is_some() { "to" } else { "from" };
                     let label = "wanted: nodes that the topology links";
                     self.mistake(
@@ -437,14 +437,14 @@ impl<'d, 'i> Reader<'d, 'i> {
                         label,
                     );
                 }
-                Objection::CanBeBypassed => {
+                FaultProblem::CanBeBypassed => {
                     let what = "nodes that look for peers would connect around this partition";
                     let label = format!(
                         "remove peer_exchange and kademlia, or use at most {MAX_MESHED} nodes"
                     );
                     self.mistake(key_span(table, "partition"), what, label);
                 }
-                Objection::InTwoGroups { node, group } => {
+                FaultProblem::InTwoGroups { node, group } => {
                     let span = items(Some(table), "partition")
                         .nth(group)
                         .map_or(table.span(), |group| group.span());
@@ -454,10 +454,10 @@ impl<'d, 'i> Reader<'d, 'i> {
                         "a node can be in one group",
                     );
                 }
-                Objection::Value(key, what, label) => {
+                FaultProblem::Value(key, what, label) => {
                     self.mistake(value_span(table, key), what, label)
                 }
-                Objection::SeparatesNothing => {
+                FaultProblem::SeparatesNothing => {
                     let label = "wanted: two groups, or one without all nodes";
                     self.mistake(
                         value_span(table, "partition"),

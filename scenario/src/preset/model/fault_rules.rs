@@ -16,7 +16,7 @@ use std::time::Duration;
 
 /// Why the timeline of a preset cannot contain a fault.
 #[derive(Debug)]
-pub(crate) enum Objection<'f> {
+pub(crate) enum FaultProblem<'f> {
     /// The fault has a duration, but is of a kind that cannot be undone.
     CannotBeUndone,
     /// The fault makes this node join, although it runs from the start.
@@ -164,29 +164,29 @@ impl TimedFault {
     }
 
     /// Returns all reasons why a preset cannot contain the fault, which is empty if it is valid.
-    pub(crate) fn objections(&self, context: &FaultContext<'_>) -> Vec<Objection<'_>> {
+    pub(crate) fn problems(&self, context: &FaultContext<'_>) -> Vec<FaultProblem<'_>> {
         let nodes = context.nodes;
-        let mut objections = Vec::new();
+        let mut problems = Vec::new();
         if self.duration.is_some() && !self.kind.can_be_undone() {
-            objections.push(Objection::CannotBeUndone);
+            problems.push(FaultProblem::CannotBeUndone);
         }
         if let Some((node, _)) = self.kind.pair().filter(|(first, second)| first == second) {
             let key = if matches!(self.kind, Fault::DoubleSpend { .. }) { "victim" } else { "to" };
-            objections.push(Objection::Value(
+            problems.push(FaultProblem::Value(
                 key,
                 format!("n{node} is named twice"),
                 "wanted: two different nodes",
             ));
         }
         if self.kind.is_partition() && nodes.count > MAX_MESHED && context.seek_peers {
-            objections.push(Objection::CanBeBypassed);
+            problems.push(FaultProblem::CanBeBypassed);
         }
         match &self.kind {
             Fault::HashPower { .. }
                 if nodes.mining.as_ref().is_none_or(|mining| mining.seal != Seal::Work) =>
             {
                 let what = "only miners with proof of work can change their speed".to_owned();
-                objections.push(Objection::Value(
+                problems.push(FaultProblem::Value(
                     "hash_power",
                     what,
                     "use seal = \"work\" in `mining` of [nodes]",
@@ -196,14 +196,14 @@ impl TimedFault {
                 if nodes.mining.as_ref().is_some_and(|mining| mining.seal != Seal::Work) =>
             {
                 let what = "only a block with proof of work can be mined on request".to_owned();
-                objections.push(Objection::Value(
+                problems.push(FaultProblem::Value(
                     "mine",
                     what,
                     "use seal = \"work\" in `mining` of [nodes]",
                 ));
             }
             Fault::DoubleSpend { .. } if nodes.mining.is_none() => {
-                objections.push(Objection::Value(
+                problems.push(FaultProblem::Value(
                     "double_spend",
                     "no node mines".to_owned(),
                     "add `mining` to [nodes]",
@@ -211,19 +211,19 @@ impl TimedFault {
             }
             Fault::Join(joining) => {
                 let running = joining.first_common(&nodes.starts, nodes.count);
-                objections.extend(running.map(Objection::RunsFromStart));
+                problems.extend(running.map(FaultProblem::RunsFromStart));
             }
             Fault::Link { change, .. } if *change == LinkChange::default() => {
-                objections.push(Objection::ChangesNothing)
+                problems.push(FaultProblem::ChangesNothing)
             }
             Fault::Link { from, to, .. } if !context.seek_peers => {
                 let has_link =
                     context.neighbors.as_ref().is_none_or(|neighbors| neighbors.has_link(from, to));
-                objections.extend((!has_link).then_some(Objection::NoLink { from, to }));
+                problems.extend((!has_link).then_some(FaultProblem::NoLink { from, to }));
             }
             Fault::RandomPartition { groups } if *groups > nodes.count => {
                 let what = format!("{} nodes cannot form {groups} groups", nodes.count);
-                objections.push(Objection::Value(
+                problems.push(FaultProblem::Value(
                     "random_partition",
                     what,
                     "wanted: at most the number of nodes",
@@ -232,16 +232,16 @@ impl TimedFault {
             Fault::Partition { groups } => {
                 let selections: Vec<_> = groups.iter().collect();
                 for Overlap { node, later, .. } in Selection::overlaps(&selections, nodes.count) {
-                    objections.push(Objection::InTwoGroups { node, group: later });
+                    problems.push(FaultProblem::InTwoGroups { node, group: later });
                 }
                 if groups.is_empty()
                     || groups.iter().any(|group| group.size(nodes.count) == nodes.count)
                 {
-                    objections.push(Objection::SeparatesNothing);
+                    problems.push(FaultProblem::SeparatesNothing);
                 }
             }
             _ => {}
         }
-        objections
+        problems
     }
 }

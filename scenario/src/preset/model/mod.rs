@@ -36,7 +36,7 @@ pub use engine::{EngineKind, TransportKind};
 pub use exhibits::{Comparison, CopiedBlock, HolePunch, PunchSide, hash_of_text};
 pub use expectation::{Expectation, What};
 pub use fault::Fault;
-pub(crate) use fault_rules::{FaultContext, Objection};
+pub(crate) use fault_rules::{FaultContext, FaultProblem};
 pub use figure::Figure;
 pub use file_format::{
     Chain, Group, LinkRule, Links, Mining, Nat, NetworkProfile, Nodes, Preset, Seal, Settings,

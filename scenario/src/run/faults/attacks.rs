@@ -5,7 +5,7 @@ use super::in_force::{Effect, Ending};
 use crate::limits::{MAX_HASH_POWER, MAX_MISCONDUCT};
 use crate::preset::{DoubleSpend, Fault, TimedFault};
 use crate::run::backend::{Action, NodeOrder};
-use crate::state::model::{Answer, Began, Misconduct, Receipt, Refusal};
+use crate::state::model::{Answer, CommandEffect, Misconduct, Receipt, Refusal};
 use std::time::Duration;
 
 /// The longest that a double spender keeps its borrowed hash power, unless its chain is slow: see
@@ -131,8 +131,9 @@ impl FaultScheduler {
         let receipt = self.begin_manual(at, TimedFault { kind: attack, duration: None });
         // The history already has the attack, as the fault with a number.
         self.history.pop();
-        let began = Began::DoubleSpend { fault: Some(fault), attacker, attempt, since: at };
-        Ok(Receipt { text: format!("fault #{fault}: {}{power}", receipt.text), began })
+        let effect =
+            CommandEffect::DoubleSpend { fault: Some(fault), attacker, attempt, since: at };
+        Ok(Receipt { text: format!("fault #{fault}: {}{power}", receipt.text), effect })
     }
 
     /// Checks that a node will be able to attempt a double spend once it has borrowed hash power.
@@ -164,18 +165,18 @@ impl FaultScheduler {
         attacker: u32,
         attempt: DoubleSpend,
         is_users: bool,
-    ) -> Began {
+    ) -> CommandEffect {
         self.actions.push(Action::DoubleSpend(attacker, attempt));
 
         let can_begin = self.is_running(attacker) && !self.rules.adversaries.contains(&attacker);
         if !can_begin || self.in_force.double_spend(attacker).is_some() {
-            return Began::Nothing;
+            return CommandEffect::Nothing;
         }
 
         let text = Fault::DoubleSpend { attacker, attempt }.named(&self.names);
         let entry = self.in_force.add(at, Effect::DoubleSpend { attacker, loan: None }, text);
         entry.is_users = is_users;
         entry.ending = Ending::Race { has_begun: false };
-        Began::DoubleSpend { fault: None, attacker, attempt, since: at }
+        CommandEffect::DoubleSpend { fault: None, attacker, attempt, since: at }
     }
 }

@@ -5,7 +5,7 @@ use super::FaultScheduler;
 use super::in_force::{Effect, Ending, Entry};
 use crate::preset::{Fault, TimedFault};
 use crate::run::backend::Action;
-use crate::state::model::{Answer, Began, FaultRequest, Receipt, Refusal};
+use crate::state::model::{Answer, CommandEffect, FaultRequest, Receipt, Refusal};
 use crate::values::{LinkChange, Selection};
 use std::time::Duration;
 
@@ -74,7 +74,7 @@ impl FaultScheduler {
 
     /// Lets the user undo a request that a node has just been sent, if it is a ban.
     pub(in crate::run) fn note_request(&mut self, at: Duration, node: u32, receipt: &Receipt) {
-        if let Began::Ban(peer) = receipt.began {
+        if let CommandEffect::Ban(peer) = receipt.effect {
             let oldest = self.in_force.add_ban(at, node, peer, &receipt.text);
             self.make_permanent(oldest);
         }

@@ -9,7 +9,7 @@ use super::in_force::{Effect, Ending, MinerSetting};
 use crate::limits::MAX_SIMULATED_NODES;
 use crate::preset::{Fault, Payment, Plan, TimedFault, TimelineEntry};
 use crate::run::backend::{Action, NodeAction};
-use crate::state::model::{Began, Refusal};
+use crate::state::model::{CommandEffect, Refusal};
 use crate::values::Selection;
 use rumormill_node::proto::Command;
 use std::collections::BTreeSet;
@@ -146,8 +146,8 @@ impl FaultScheduler {
     /// Applies a one-time edit, such as adding a node or removing a link, and returns its effect
     /// for the receipt. `is_users` says whether the user asked for it, rather than the preset; only
     /// then can it be undone.
-    pub(super) fn edit(&mut self, at: Duration, fault: &Fault, is_users: bool) -> Began {
-        let began = self.apply_edit(at, fault, is_users);
+    pub(super) fn edit(&mut self, at: Duration, fault: &Fault, is_users: bool) -> CommandEffect {
+        let effect = self.apply_edit(at, fault, is_users);
 
         let new_links = fault.new_links(self.count);
         // The links of an added node can be undone only together with the node.
@@ -169,39 +169,39 @@ impl FaultScheduler {
         if let Fault::Remove(nodes) = fault {
             self.actions.extend(nodes.iter(self.count).map(Action::Removed));
         }
-        began
+        effect
     }
 
     /// Applies the part of a one-time edit that depends on its kind, which is everything but making
     /// its new links.
-    fn apply_edit(&mut self, at: Duration, fault: &Fault, is_users: bool) -> Began {
+    fn apply_edit(&mut self, at: Duration, fault: &Fault, is_users: bool) -> CommandEffect {
         match *fault {
             Fault::Add { node, .. } => {
                 self.admit_node(at, node);
                 if is_users {
                     self.add_change(at, Effect::Added(node), fault.named(&self.names));
                 }
-                Began::Newcomer(node)
+                CommandEffect::Newcomer(node)
             }
             Fault::Remove(ref nodes) => {
                 self.should_run.retain(|node| !nodes.contains(*node));
                 self.removed_nodes.extend(nodes.iter(self.count));
                 self.settle_removal(at, nodes);
-                Began::Nothing
+                CommandEffect::Nothing
             }
-            Fault::Connect { from, to } => Began::Link(from, to),
+            Fault::Connect { from, to } => CommandEffect::Link(from, to),
             Fault::Unlink { from, to } => {
                 self.actions.extend([Action::Disconnect(from, to), Action::Disconnect(to, from)]);
                 self.links.remove(from, to);
                 if !is_users {
                     self.settle_link(from, to);
                 }
-                Began::Nothing
+                CommandEffect::Nothing
             }
             Fault::Mine { blocks, node } => {
                 let mine = Action::Control(node, NodeAction::Command(Command::MineBlock));
                 self.actions.extend(repeat_n(mine, blocks as usize));
-                Began::Nothing
+                CommandEffect::Nothing
             }
             Fault::HashPower { share, node } => {
                 let rate = self.rate_for_share(node, share);
@@ -212,17 +212,17 @@ impl FaultScheduler {
                     self.settle_hash_rate(node, rate);
                 }
                 self.apply_hash_rate(node);
-                Began::Mining(vec![(node, rate)])
+                CommandEffect::Mining(vec![(node, rate)])
             }
             Fault::Pay { amount, from, to, fee } => {
                 let payment = Payment { gap: Duration::ZERO, from, to, amount, fee };
                 self.actions.push(Action::Pay(payment));
-                Began::Nothing
+                CommandEffect::Nothing
             }
             Fault::DoubleSpend { attacker, attempt } => {
                 self.begin_race(at, attacker, attempt, is_users)
             }
-            _ => Began::Nothing,
+            _ => CommandEffect::Nothing,
         }
     }
 

@@ -6,7 +6,7 @@ use crate::limits::{MAX_HASH_POWER, MAX_TRIES};
 use crate::preset::Fault;
 use crate::run::backend::{Action, NodeAction};
 use crate::run::node_requests::describe_switch;
-use crate::state::model::{Answer, Began, Receipt, Refusal};
+use crate::state::model::{Answer, CommandEffect, Receipt, Refusal};
 use rumormill_node::link::MILLION;
 use rumormill_node::proto::{Command, Mining};
 use std::time::Duration;
@@ -102,7 +102,7 @@ impl FaultScheduler {
         );
 
         self.add_change(at, Effect::Mining(settings), text.clone());
-        Receipt { text, began: Began::Mining(self.update_mining(at)) }
+        Receipt { text, effect: CommandEffect::Mining(self.update_mining(at)) }
     }
 
     /// Returns the setting that turns a node's mining on or off, or `None` if the node is to stay

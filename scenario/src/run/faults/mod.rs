@@ -30,7 +30,7 @@ use crate::limits::MAX_MESHED;
 use crate::measure::PastFault;
 use crate::preset::{Fault, Plan, TimedFault, TimelineEntry};
 use crate::state::RunEvent;
-use crate::state::model::{Began, Receipt};
+use crate::state::model::{CommandEffect, Receipt};
 use crate::values::{NameTable, Selection, connects};
 use edits::EditRules;
 use in_force::{Effect, Entry, InForce};
@@ -393,7 +393,7 @@ impl FaultScheduler {
 
         let text = entry.fault.kind.named(&self.names);
         let receipt = match self.act_once(&entry, is_manual) {
-            Some(began) => {
+            Some(effect) => {
                 self.history.push(PastFault {
                     number: None,
                     text: text.clone(),
@@ -401,7 +401,7 @@ impl FaultScheduler {
                     end: Some(at),
                     is_manual,
                 });
-                Receipt { text, began }
+                Receipt { text, effect }
             }
             None => self.keep_in_force(&entry, &text, manual_index),
         };
@@ -411,7 +411,7 @@ impl FaultScheduler {
 
     /// Applies the immediate effect of a fault. Returns that effect if the fault is then complete,
     /// or `None` if it has to stay in force.
-    fn act_once(&mut self, entry: &TimelineEntry, is_users: bool) -> Option<Began> {
+    fn act_once(&mut self, entry: &TimelineEntry, is_users: bool) -> Option<CommandEffect> {
         match &entry.fault.kind {
             Fault::Restart(nodes) => {
                 for node in nodes.iter(self.count) {
@@ -421,11 +421,16 @@ impl FaultScheduler {
                     }
                 }
                 self.release(entry.at, nodes);
-                Some(nodes.iter(self.count).next().map_or(Began::Nothing, Began::Restart))
+                Some(
+                    nodes
+                        .iter(self.count)
+                        .next()
+                        .map_or(CommandEffect::Nothing, CommandEffect::Restart),
+                )
             }
             Fault::Join(nodes) => {
                 self.release(entry.at, nodes);
-                entry.fault.duration.is_none().then_some(Began::Nothing)
+                entry.fault.duration.is_none().then_some(CommandEffect::Nothing)
             }
             edit if edit.is_edit() => Some(self.edit(entry.at, edit, is_users)),
             _ => None,

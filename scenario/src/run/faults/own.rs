@@ -10,8 +10,8 @@ use crate::preset::{Fault, TimedFault};
 use crate::run::adversary::switch;
 use crate::state::RunEvent;
 use crate::state::model::{
-    Answer, Began, Capability, FaultKind, FaultLine, FaultRequest, Host, Misconduct, NodeRequest,
-    Receipt, Refusal, Snapshot, Undoable,
+    Answer, Capability, CommandEffect, FaultKind, FaultLine, FaultRequest, Host, Misconduct,
+    NodeRequest, Receipt, Refusal, Snapshot, Undoable,
 };
 use crate::values::NameTable;
 use rumormill_node::chain::KeyPair;
@@ -138,11 +138,11 @@ impl OwnFaults {
     /// of mining.
     pub fn note_request(&mut self, at: Duration, receipt: &Receipt) {
         // The node keeps both itself, so nothing is lost when the oldest change makes room.
-        match &receipt.began {
-            Began::Ban(peer) => {
+        match &receipt.effect {
+            CommandEffect::Ban(peer) => {
                 self.in_force.add_ban(at, NODE, *peer, &receipt.text);
             }
-            Began::Mining(rates) => {
+            CommandEffect::Mining(rates) => {
                 let switches = rates
                     .iter()
                     .map(|&(node, rate)| (node, MinerSetting::Switch(rate > 0)))

@@ -25,20 +25,20 @@ pub fn answer_text(answer: &Answer) -> String {
 pub struct Receipt {
     /// A description of what the command did, such as `fault #2: kill n3 for 30s`.
     pub text: String,
-    pub began: Began,
+    pub effect: CommandEffect,
 }
 
 impl Receipt {
     /// Creates a receipt for a command that has no lasting effect for the dashboard to track.
     pub fn plain(text: impl Into<String>) -> Self {
-        Self { text: text.into(), began: Began::Nothing }
+        Self { text: text.into(), effect: CommandEffect::Nothing }
     }
 }
 
 /// The lasting effect of a command, identified so that the dashboard can track its outcome.
 #[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Began {
+pub enum CommandEffect {
     Nothing,
     /// The command undid a fault or a change, and the network is recovering from it.
     Recovery,

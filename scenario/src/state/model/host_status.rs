@@ -17,7 +17,7 @@ pub enum HostReport {
     Answer(Answer),
     NextUndo(Option<Undoable>),
     Identity(Host),
-    Directions(Directions),
+    JoinHints(JoinHints),
     HiddenExpectations(usize),
 }
 
@@ -34,7 +34,7 @@ pub struct HostStatus {
     /// The fault or change that the undo key would end next. `None` if there is nothing to undo, or
     /// the host only lists faults.
     pub next_undo: Option<Undoable>,
-    pub directions: Directions,
+    pub join_hints: JoinHints,
     /// A sentence about each of the user's clusters that `watch` can't reach.
     pub unreachable: Vec<String>,
     /// The number of expectations at the start of the list that the dashboard hides. A protocol's
@@ -52,7 +52,7 @@ impl HostStatus {
             }
             HostReport::NextUndo(next) => self.next_undo = next,
             HostReport::Identity(host) => self.identity = Some(host),
-            HostReport::Directions(directions) => self.directions = directions,
+            HostReport::JoinHints(join_hints) => self.join_hints = join_hints,
             HostReport::HiddenExpectations(count) => self.hidden_expectations = count,
         }
     }
@@ -76,7 +76,7 @@ impl HostStatus {
 /// The address and options that a user needs to start another node that joins a single node.
 #[doc(hidden)]
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Directions {
+pub struct JoinHints {
     /// Where other machines can dial the node.
     pub address: Option<SocketAddr>,
     /// The command-line arguments that put another node on the same chain and transport.

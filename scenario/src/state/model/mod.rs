@@ -47,7 +47,7 @@ mod sync_status;
 pub use crate::compat::commands::{RunCommand, UserCommand};
 pub use crate::topology::Layout;
 pub use absent_peer::{Absence, AbsentPeer, EndedBy};
-pub use answer::{Answer, Began, Receipt, Refusal, Sent, answer_text};
+pub use answer::{Answer, CommandEffect, Receipt, Refusal, Sent, answer_text};
 pub use assessment::Remedy;
 pub use blocks::{
     BlockLine, BlockPlace, Branch, ChainBlock, EarlierBlocks, RefusedCopy, Reorg, branch_letter,
@@ -61,7 +61,7 @@ pub use curve::Curve;
 pub use discovery::{AddressBook, Dials, KnownAddress};
 pub use failure::{FailureKind, FailureMark, RunFailure};
 pub use host::{Abilities, Capability, CommandSet, Host, HostKind};
-pub use host_status::{Directions, HostReport, HostStatus, Undoable};
+pub use host_status::{HostReport, HostStatus, JoinHints, Undoable};
 pub(crate) use ids::{replace_ids, with_short_ids};
 pub use known::Known;
 pub use link::{BrokenLink, Link, LinkEnd};

@@ -11,7 +11,7 @@ use super::views::Views;
 use super::wiretap::{Disguise, Tape, Wiretap};
 use rumormill_node::chain::NodeId;
 use rumormill_node::proto::{
-    Command, Counters, EventSink, NodeBehavior, ProtocolFactories, State, Time, rumor,
+    Command, Counters, EventSink, NodeBehavior, ProtocolFactories, State, Time, chat,
 };
 use rumormill_scenario::preset::{EngineKind, StagePanel};
 use rumormill_scenario::state::{Record, RunEvent};
@@ -171,7 +171,7 @@ impl Oracle<'_> {
         if second.is_multiple_of(RUMOR_INTERVAL.as_secs())
             && self.backend.simulation().node(author as usize).is_some()
         {
-            let command = rumor::command(&format!("it's second {second}"));
+            let command = chat::command(&format!("it's second {second}"));
             self.backend.control(author, NodeAction::Command(command)).unwrap();
         }
     }

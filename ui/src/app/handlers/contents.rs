@@ -34,7 +34,7 @@ fn next_network(ui: &mut UiState) -> Outcome {
 /// Switches between the sequence diagram and the relayed messages. The messages on a link have no
 /// such choice.
 fn toggle_diagram(ui: &UiState) -> Outcome {
-    if ui.listening().is_some() {
+    if ui.observed_link().is_some() {
         return Outcome::Nothing;
     }
     if ui.snapshot.sequence.is_none() {

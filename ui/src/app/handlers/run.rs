@@ -65,7 +65,7 @@ pub(crate) struct Listener {
 
 impl Listener {
     pub(crate) fn update(&mut self, ui: &UiState) -> Option<HostCommand> {
-        let link = ui.listening().map(|link| (link.node, link.peer.clone()));
+        let link = ui.observed_link().map(|link| (link.node, link.peer.clone()));
         // A recording has all that it will ever have.
         if link == self.link || ui.snapshot.recording.is_some() {
             return None;

@@ -3,8 +3,8 @@
 use super::menu::keys;
 use super::*;
 use rumormill_scenario::state::model::{
-    Answer, Began, EntryId, HostReport, Problem, ProblemKind, Receipt, Refusal, RunKind, Severity,
-    Subject, Undoable,
+    Answer, CommandEffect, EntryId, HostReport, Problem, ProblemKind, Receipt, Refusal, RunKind,
+    Severity, Subject, Undoable,
 };
 
 const PROBLEM: &str = "alice has no peers";
@@ -33,7 +33,7 @@ fn with_answers(snapshot: Snapshot, answers: impl IntoIterator<Item = Answer>) -
 }
 
 fn stop_receipt() -> Receipt {
-    Receipt { text: "alice stops mining".to_owned(), began: Began::Mining(vec![(0, 0)]) }
+    Receipt { text: "alice stops mining".to_owned(), effect: CommandEffect::Mining(vec![(0, 0)]) }
 }
 
 fn last_lines(app: &mut App, snapshot: &RunSnapshot) -> String {

@@ -7,7 +7,7 @@ use rumormill_node::proto::{DisconnectReason, Event};
 use rumormill_node::wire::GoodbyeReason;
 use rumormill_scenario::state::RunEvent;
 use rumormill_scenario::state::model::{
-    Began, Direction, FaultKind, FaultLine, HostReport, Misconduct, Receipt,
+    CommandEffect, Direction, FaultKind, FaultLine, HostReport, Misconduct, Receipt,
 };
 use rumormill_scenario::testing::run::{Run, id};
 
@@ -41,8 +41,8 @@ impl Spammer {
         self.run.apply(self.millis, RunEvent::Faults { faults: vec![line] });
         self.run.event(self.millis, 0, Event::Misbehaving { behavior: Some("spam".to_owned()) });
 
-        let began = Began::Misconduct { fault, node: 0, how: Misconduct::Spam };
-        self.run.run_state.report(HostReport::Answer(Ok(Receipt { text: String::new(), began })));
+        let effect = CommandEffect::Misconduct { fault, node: 0, how: Misconduct::Spam };
+        self.run.run_state.report(HostReport::Answer(Ok(Receipt { text: String::new(), effect })));
     }
 
     fn stop(&mut self) {

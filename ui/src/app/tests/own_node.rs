@@ -4,7 +4,7 @@ use super::dozen::{node_with_peers, screen, showing};
 use super::*;
 use rumormill_node::proto::{BanReason, DialError, DisconnectReason, Event};
 use rumormill_node::wire::GoodbyeReason;
-use rumormill_scenario::state::model::{Direction, Directions, Host, HostReport};
+use rumormill_scenario::state::model::{Direction, Host, HostReport, JoinHints};
 use rumormill_scenario::testing::run::{Run, id};
 
 pub(super) const SMALL: (u16, u16) = (80, 24);
@@ -39,7 +39,7 @@ fn missing_node_is_the_one_that_the_user_has_named() {
     for (given, command) in cases {
         let mut run = own_node(0);
         let options = vec!["--network".to_owned(), "club".to_owned()];
-        run.run_state.report(HostReport::Directions(Directions {
+        run.run_state.report(HostReport::JoinHints(JoinHints {
             address: None,
             options,
             dialed_ports: vec![9090],
@@ -59,9 +59,9 @@ fn missing_node_is_the_one_that_the_user_has_named() {
 #[test]
 fn peer_is_awaited_for_a_minute_unless_it_has_died() {
     let mut run = own_node(1);
-    run.run_state.report(HostReport::Directions(Directions {
+    run.run_state.report(HostReport::JoinHints(JoinHints {
         dialed_ports: vec![8001],
-        ..Directions::default()
+        ..JoinHints::default()
     }));
     run.close(1_000, 0, 1, 1, DisconnectReason::Goodbye(GoodbyeReason::Idle));
     assert_shows(&mut showing(run.run_snapshot(60_999)), &["Waiting for your peers"]);
@@ -84,10 +84,10 @@ fn inviting(peers: u32, options: &[&str]) -> App {
 
     let address = "192.168.100.200:8080".parse().ok();
     let options = options.iter().map(|word| (*word).to_owned()).collect();
-    run.run_state.report(HostReport::Directions(Directions {
+    run.run_state.report(HostReport::JoinHints(JoinHints {
         address,
         options,
-        ..Directions::default()
+        ..JoinHints::default()
     }));
     showing(run.run_snapshot(1_000))
 }
@@ -116,7 +116,7 @@ fn long_command_is_continued_and_displaces_no_advice() {
 fn command_for_a_friend_gives_way_only_to_peers() {
     for (peers, is_shown) in [(0, true), (3, true), (4, false)] {
         let mut run = own_node(peers);
-        run.run_state.report(HostReport::Directions(Directions {
+        run.run_state.report(HostReport::JoinHints(JoinHints {
             address: "[fd00::1]:8080".parse().ok(),
             ..Default::default()
         }));

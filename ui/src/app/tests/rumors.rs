@@ -4,11 +4,11 @@ use super::dozen::{node_with_peers, screen, showing};
 use super::*;
 use crate::keys::CONTROL_C;
 use rumormill_node::chain::Hash256;
-use rumormill_node::proto::rumor::MAX_LENGTH;
+use rumormill_node::proto::chat::MAX_LENGTH;
 use rumormill_node::proto::{ConnectionId, Event};
 use rumormill_scenario::state::limits::RELAYS;
 use rumormill_scenario::state::model::{
-    Answer, Began, Direction, HostReport, Receipt, Refusal, RelayKind, Sent,
+    Answer, CommandEffect, Direction, HostReport, Receipt, Refusal, RelayKind, Sent,
 };
 use rumormill_scenario::testing::run::{Run, id, transaction};
 
@@ -322,8 +322,8 @@ fn long_chat_leaves_no_rows_without_text() {
         let millis = 61_000 + number;
         let message = say(&mut run, millis, &format!("line {number}"));
 
-        let began = Began::Sent(Sent::Known { kind: RelayKind::Message, id: message });
-        answer(&mut app, run.run_snapshot(millis), Ok(Receipt { text: String::new(), began }));
+        let effect = CommandEffect::Sent(Sent::Known { kind: RelayKind::Message, id: message });
+        answer(&mut app, run.run_snapshot(millis), Ok(Receipt { text: String::new(), effect }));
     }
 
     let page = screen(&mut app, (130, 40));

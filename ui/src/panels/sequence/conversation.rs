@@ -5,7 +5,7 @@ use crate::canvas::layout;
 use crate::canvas::line_writer::wrap;
 use crate::input::popup::PopUp;
 use crate::state::RenderContext;
-use crate::state::listening::Listening;
+use crate::state::observed_link::ObservedLink;
 use ratatui::layout::Rect;
 use rumormill_scenario::state::model::{
     Conversation, ConversationFilter, Glossary, Sequence, SequenceRow, Snapshot,
@@ -64,7 +64,7 @@ impl ConversationDiagram {
     pub(crate) fn update(
         &mut self,
         snapshot: &Snapshot,
-        link: &Listening,
+        link: &ObservedLink,
     ) -> Option<Arc<Sequence>> {
         let Some(conversation) = link.conversation(snapshot) else {
             self.built = None;
@@ -109,7 +109,7 @@ impl ConversationDiagram {
         run.map(|row| row.number).is_some_and(|number| self.unfolded.insert(number))
     }
 
-    pub(crate) fn draw(&mut self, ctx: &mut RenderContext<'_>, area: Rect, link: &Listening) {
+    pub(crate) fn draw(&mut self, ctx: &mut RenderContext<'_>, area: Rect, link: &ObservedLink) {
         let sequence = self.update(ctx.snapshot, link);
         let error = self.built.as_ref().and_then(|built| built.conversation.error.clone());
         let title = match sequence.as_ref().and_then(|sequence| sequence.ends.as_ref()) {

@@ -8,14 +8,14 @@ use crate::panels::sequence::conversation::{
 use crate::panels::sequence::frame;
 use crate::panels::sequence::news::{News, is_new};
 use crate::state::RenderContext;
-use crate::state::listening::Listening;
+use crate::state::observed_link::ObservedLink;
 use crate::widgets::list::Scroll;
 use ratatui::layout::Rect;
 use rumormill_scenario::state::model::{Sequence, SequenceRow, Snapshot};
 use std::time::Duration;
 
 pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, node: u32, peer: u32) {
-    let Some(link) = Listening::between(ctx.snapshot, node, peer) else {
+    let Some(link) = ObservedLink::between(ctx.snapshot, node, peer) else {
         let inside = ctx.frame(area, "Messages", "");
         return ctx.placeholder(inside, "they have not met yet");
     };

@@ -13,7 +13,9 @@ pub(crate) use progress::{Progress, Tone};
 
 use rumormill_node::util::id_prefix;
 use rumormill_scenario::state::diagnosis::Assessment;
-use rumormill_scenario::state::model::{Answer, Began, Host, Relay, RelayKind, Sent, Snapshot};
+use rumormill_scenario::state::model::{
+    Answer, CommandEffect, Host, Relay, RelayKind, Sent, Snapshot,
+};
 use std::sync::Arc;
 use std::time::Duration;
 use tracked_action::TrackedAction;
@@ -57,20 +59,20 @@ pub(crate) struct ActionTracker {
 impl ActionTracker {
     pub(crate) fn on_answer(&mut self, answer: &Answer) {
         self.age_of_news = None;
-        match answer.as_ref().map(|receipt| &receipt.began) {
+        match answer.as_ref().map(|receipt| &receipt.effect) {
             // The outcome of the tracked action may be what the user is waiting for.
-            Ok(Began::Recovery) => {}
-            Ok(Began::Nothing | Began::Ban(_)) | Err(_) => {
+            Ok(CommandEffect::Recovery) => {}
+            Ok(CommandEffect::Nothing | CommandEffect::Ban(_)) | Err(_) => {
                 if let Some(current) = &mut self.current {
                     current.is_superseded = true;
                 }
             }
-            Ok(began) => {
-                if let Began::Sent(sent) = began {
+            Ok(effect) => {
+                if let CommandEffect::Sent(sent) = effect {
                     push_latest(&mut self.unlisted, *sent);
                 }
                 self.progress = None;
-                self.current = TrackedAction::of(began).map(|action| Tracking {
+                self.current = TrackedAction::of(effect).map(|action| Tracking {
                     action,
                     snapshots_left: None,
                     is_superseded: false,

@@ -6,8 +6,8 @@ use super::{identifies, misconduct, own_fault};
 use rumormill_scenario::state::describe_status;
 use rumormill_scenario::state::diagnosis::{Assessment, Condition};
 use rumormill_scenario::state::model::{
-    Began, FaultKind, FaultLine, Host, HostKind, LinkEnd, Misconduct, Node, Relay, RelayKind, Sent,
-    Snapshot, SyncPhase,
+    CommandEffect, FaultKind, FaultLine, Host, HostKind, LinkEnd, Misconduct, Node, Relay,
+    RelayKind, Sent, Snapshot, SyncPhase,
 };
 use rumormill_scenario::values::format;
 use std::sync::Arc;
@@ -42,21 +42,23 @@ pub(super) enum TrackedAction {
 impl TrackedAction {
     /// Starts tracking the action that a command began, or returns `None` if its receipt already
     /// says everything.
-    pub(super) fn of(began: &Began) -> Option<Self> {
-        Some(match *began {
-            Began::Nothing | Began::Recovery | Began::Ban(_) => return None,
-            Began::Fault(number) => Self::Fault { number, line: None, ended_at: None },
-            Began::Misconduct { fault, node, how } => {
+    pub(super) fn of(effect: &CommandEffect) -> Option<Self> {
+        Some(match *effect {
+            CommandEffect::Nothing | CommandEffect::Recovery | CommandEffect::Ban(_) => {
+                return None;
+            }
+            CommandEffect::Fault(number) => Self::Fault { number, line: None, ended_at: None },
+            CommandEffect::Misconduct { fault, node, how } => {
                 Self::Misconduct { fault, node, how, ended_at: None }
             }
-            Began::DoubleSpend { fault, attacker, attempt, since } => {
+            CommandEffect::DoubleSpend { fault, attacker, attempt, since } => {
                 Self::DoubleSpend(Race::new(fault, attacker, attempt, since))
             }
-            Began::Sent(sent) => Self::Sent(sent),
-            Began::Newcomer(node) => Self::Newcomer(node),
-            Began::Restart(node) => Self::Restart(node),
-            Began::Link(from, to) => Self::Link(from, to),
-            Began::Mining(ref rates) => Self::Mining(rates.clone()),
+            CommandEffect::Sent(sent) => Self::Sent(sent),
+            CommandEffect::Newcomer(node) => Self::Newcomer(node),
+            CommandEffect::Restart(node) => Self::Restart(node),
+            CommandEffect::Link(from, to) => Self::Link(from, to),
+            CommandEffect::Mining(ref rates) => Self::Mining(rates.clone()),
         })
     }
 

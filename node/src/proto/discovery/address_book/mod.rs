@@ -38,7 +38,7 @@ use crate::proto::limits::{
     OWN_ADDRESSES, PREVIOUS_SOURCES, SEEN_STEP, STALE_NEW, STALE_TRIED, TRIED_CHALLENGES,
     TRIED_PER_GROUP,
 };
-use crate::proto::peer_data::Known;
+use crate::proto::peer_data::KnownAddress;
 use crate::proto::scope::{self, GROUP, Prefix, SUBNET};
 use crate::proto::{AddressScope, Config, Limits, Time};
 use crate::small_map::SmallMap;
@@ -60,11 +60,11 @@ const STREAM: u64 = 1;
 
 /// Converts an address book entry into the form that is sent to peers, if its node is known and was
 /// seen alive. Otherwise dead addresses would circulate forever.
-fn known(address: SocketAddr, entry: &AddressEntry) -> Option<Known> {
+fn known(address: SocketAddr, entry: &AddressEntry) -> Option<KnownAddress> {
     if entry.seen == Time(0) {
         return None;
     }
-    Some(Known { address, node: entry.node?, seen: entry.seen })
+    Some(KnownAddress { address, node: entry.node?, seen: entry.seen })
 }
 
 pub(crate) struct AddressBook {
@@ -564,13 +564,13 @@ impl AddressBook {
 
     /// Returns the addresses that can be passed on to peers: those with a known node that was seen
     /// alive.
-    pub(crate) fn known(&self) -> impl Iterator<Item = Known> + '_ {
+    pub(crate) fn known(&self) -> impl Iterator<Item = KnownAddress> + '_ {
         self.entries.iter().filter_map(|(address, entry)| known(*address, entry))
     }
 
     /// Returns an address in the form that is passed on to peers, or `None` if it was never seen
     /// alive, or is unreliable and only kept in case it comes back.
-    pub(crate) fn known_at(&self, address: &SocketAddr) -> Option<Known> {
+    pub(crate) fn known_at(&self, address: &SocketAddr) -> Option<KnownAddress> {
         let entry = self.entries.get(address)?;
         if entry.is_unreliable() && entry.unreachable > entry.seen {
             None

@@ -9,7 +9,7 @@ use crate::proto::discovery::Discovery;
 use crate::proto::discovery::address_book::Source;
 use crate::proto::limits::{BUCKET, QUERY_CONNECTIONS, RECORD_AHEAD, RECORD_RENEWAL};
 use crate::proto::peers::Peers;
-use crate::proto::scope::Range;
+use crate::proto::scope::AddressReach;
 use crate::proto::{ConnectionId, DropReason, Misbehavior, Time};
 use crate::util::{RecentMap, lock};
 use crate::wire::{Message, NodeRecord, mapped};
@@ -29,7 +29,7 @@ pub(super) enum RecordCheck {
 impl Discovery {
     /// Returns this node's signed address record, if it knows where a peer in this range can dial
     /// it. The record is signed again at intervals, and when the address has changed.
-    pub(crate) fn own_record(&mut self, cx: &Context, range: Range) -> Option<NodeRecord> {
+    pub(crate) fn own_record(&mut self, cx: &Context, range: AddressReach) -> Option<NodeRecord> {
         let address = self.own_address(cx).filter(|address| {
             self.exposure.hidden_until <= cx.now && range.carries(address.ip())
         })?;

@@ -14,7 +14,7 @@ mod undo;
 
 use crate::limits::MAX_FAULTS;
 use crate::preset::Fault;
-use crate::state::model::{Began, EntryId, FaultKind, Misconduct, Receipt};
+use crate::state::model::{CommandEffect, EntryId, FaultKind, Misconduct, Receipt};
 use crate::values::{LinkChange, format_duration};
 use rumormill_node::chain::NodeId;
 use std::collections::BTreeSet;
@@ -157,11 +157,11 @@ impl Entry {
         if let Some(until) = self.until {
             text.push_str(&format!(" for {}", format_duration(until.saturating_sub(self.since))));
         }
-        let began = match self.effect {
-            Effect::Misconduct { node, how } => Began::Misconduct { fault, node, how },
-            _ => Began::Fault(fault),
+        let effect = match self.effect {
+            Effect::Misconduct { node, how } => CommandEffect::Misconduct { fault, node, how },
+            _ => CommandEffect::Fault(fault),
         };
-        Receipt { text, began }
+        Receipt { text, effect }
     }
 }
 

@@ -2,7 +2,9 @@
 
 use super::{Effect, Ending, Entry, InForce, MinerSetting};
 use crate::preset::Fault;
-use crate::state::model::{Began, EntryId, Misconduct, Receipt, Refusal, UndoTarget, Undoable};
+use crate::state::model::{
+    CommandEffect, EntryId, Misconduct, Receipt, Refusal, UndoTarget, Undoable,
+};
 use crate::values::NameTable;
 use std::mem::discriminant;
 
@@ -105,7 +107,7 @@ pub(in crate::run::faults) fn describe_undo(ended: &[Entry]) -> Receipt {
         [change] => format!("undid the last change: {}", change.text),
         all => format!("undid all {} faults", all.len()),
     };
-    Receipt { text, began: Began::Recovery }
+    Receipt { text, effect: CommandEffect::Recovery }
 }
 
 impl Entry {

@@ -25,7 +25,7 @@ fn request_ban(scheduler: &mut FaultScheduler) {
     scheduler.note_request(
         S,
         1,
-        &Receipt { text: "n1 bans bob".to_owned(), began: Began::Ban(PEER) },
+        &Receipt { text: "n1 bans bob".to_owned(), effect: CommandEffect::Ban(PEER) },
     );
 }
 

@@ -4,8 +4,8 @@ use crate::limits::{MAX_FAULTS, MAX_MISCONDUCT};
 use crate::preset::Fault;
 use crate::run::OwnFaults;
 use crate::state::model::{
-    Answer, Began, Direction, FaultRequest, Host, Misconduct, NodeRequest, Receipt, Refusal,
-    RunKind, UndoTarget,
+    Answer, CommandEffect, Direction, FaultRequest, Host, Misconduct, NodeRequest, Receipt,
+    Refusal, RunKind, UndoTarget,
 };
 use crate::testing::run::{Run, id};
 use crate::values::LinkChange;
@@ -121,7 +121,10 @@ fn changes_outlast_the_limits_of_faults() {
     }
     game.faults.note_request(
         SECOND,
-        &Receipt { text: "ann stops mining".to_owned(), began: Began::Mining(vec![(0, 0)]) },
+        &Receipt {
+            text: "ann stops mining".to_owned(),
+            effect: CommandEffect::Mining(vec![(0, 0)]),
+        },
     );
 
     game.send(2_000, &FaultRequest::Undo(UndoTarget::AllFaults)).unwrap();

@@ -9,7 +9,7 @@ use crate::state::topics::peers::{Connections, Drops};
 use crate::state::topics::time::RunTime;
 use crate::values::format::percentile;
 use rumormill_node::chain::{BlockId, Hash256, NodeId, TxId};
-use rumormill_node::proto::{ConnectionId, DropReason, rumor};
+use rumormill_node::proto::{ConnectionId, DropReason, chat};
 use rumormill_node::util::{id_prefix, sanitize};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -151,7 +151,7 @@ impl Trace {
     pub(super) fn set_rumor(&mut self, origin: NodeId, text: &str) {
         self.rumor_origin = Some(origin);
         // A recording or a watched node can report anything.
-        self.note = rumor::printable(text);
+        self.note = chat::printable(text);
     }
 
     pub(super) fn rumor_sender(&self, names: &Names) -> Option<String> {

@@ -5,14 +5,14 @@ use rumormill_scenario::state::model::{Conversation, Link, LinkEnd, Snapshot};
 use std::sync::Arc;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Listening {
+pub(crate) struct ObservedLink {
     pub node: u32,
     /// The [key](PeerRow::key) of the peer.
     pub peer: String,
     pub name: String,
 }
 
-impl Listening {
+impl ObservedLink {
     pub(crate) fn to_peer(node: u32, row: PeerRow<'_>) -> Self {
         Self { node, peer: row.key().to_owned(), name: row.name().to_owned() }
     }

@@ -1,8 +1,8 @@
 //! Which of its own rumors a node offers to a peer that connects.
 
 use super::*;
+use crate::proto::chat::{OFFER_TIME, OFFERED};
 use crate::proto::limits::PUBLICATIONS;
-use crate::proto::rumor::{OFFER_TIME, OFFERED};
 
 fn node(address_scope: AddressScope, bootstrap: Vec<SocketAddr>) -> TestNode {
     TestNode::new(Config {
@@ -19,7 +19,7 @@ fn lab_node() -> TestNode {
 }
 
 fn say(test: &mut TestNode, text: &str) {
-    test.handle(Input::Command(rumor::command(text)));
+    test.handle(Input::Command(chat::command(text)));
     test.wait(SECOND);
 }
 
@@ -70,8 +70,8 @@ fn visit(test: &mut TestNode, n: u8) -> Vec<String> {
 fn only_own_rumors_are_offered() {
     let mut test = lab_node();
     join(&mut test, 1);
-    let topic = rumor::TOPIC.to_owned();
-    let kind = rumor::KIND.to_owned();
+    let topic = chat::TOPIC.to_owned();
+    let kind = chat::KIND.to_owned();
     test.receive(
         1,
         Message::Publish { origin: test.node.id(), nonce: 0, topic, kind, data: "forged".into() },

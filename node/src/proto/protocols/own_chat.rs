@@ -2,8 +2,8 @@
 //! gets them.
 
 use crate::chain::{Hash256, NodeId};
+use crate::proto::chat::{OFFER_TIME, OFFERED};
 use crate::proto::limits::FORMER_READERS;
-use crate::proto::rumor::{OFFER_TIME, OFFERED};
 use crate::proto::{AddressScope, Time};
 use crate::util::RecentMap;
 use crate::wire::Message;
@@ -23,7 +23,7 @@ pub(in crate::proto) struct Reader {
     pub is_given: bool,
 }
 
-pub(super) struct OwnRumors {
+pub(super) struct OwnChat {
     /// The last [`OFFERED`] chat messages that this node published, oldest first. Other messages
     /// don't displace them.
     rumors: VecDeque<Rumor>,
@@ -32,13 +32,13 @@ pub(super) struct OwnRumors {
     met: RecentMap<NodeId, Time>,
 }
 
-impl Default for OwnRumors {
+impl Default for OwnChat {
     fn default() -> Self {
         Self { rumors: VecDeque::new(), met: RecentMap::new(FORMER_READERS) }
     }
 }
 
-impl OwnRumors {
+impl OwnChat {
     pub(super) fn add(&mut self, id: Hash256, message: Message, now: Time) {
         if self.rumors.len() >= OFFERED {
             self.rumors.pop_front();

@@ -15,14 +15,14 @@ const PALETTE: u32 = 0x100;
 const RGB: u32 = 0x0100_0000;
 
 #[derive(Default)]
-pub(crate) struct Picture {
+pub(crate) struct CanvasBuffer {
     pub shown: Buffer,
     next: Buffer,
     /// The symbols of the cells that changed in the last draw, one per line.
     pub symbols: String,
 }
 
-impl Picture {
+impl CanvasBuffer {
     pub(crate) fn new(area: Rect) -> Self {
         Self { shown: Buffer::empty(area), next: Buffer::empty(area), symbols: String::new() }
     }

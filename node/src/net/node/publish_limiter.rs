@@ -16,7 +16,7 @@ const RATE: Rate =
 /// A rate limiter for the messages that a program publishes. It depends only on the protocol's rate
 /// limit, so neither a stalled peer nor the lack of peers can slow it down.
 #[derive(Debug)]
-pub(super) struct PublishPace {
+pub(super) struct PublishLimiter {
     started: Instant,
     /// The token bucket for published messages. Callers get the lock in the order of their calls,
     /// so their messages stay in order.
@@ -25,15 +25,15 @@ pub(super) struct PublishPace {
 
 // Programs may rely on `Node` being unwind safe. That holds, because a panic can't leave the bucket
 // in an invalid state.
-impl RefUnwindSafe for PublishPace {}
+impl RefUnwindSafe for PublishLimiter {}
 
-impl Default for PublishPace {
+impl Default for PublishLimiter {
     fn default() -> Self {
         Self { started: Instant::now(), budget: Mutex::default() }
     }
 }
 
-impl PublishPace {
+impl PublishLimiter {
     /// Waits until a message with this many bytes of data may be published, and counts it.
     pub(super) async fn wait(&self, bytes: usize) {
         let cost = publish_cost(bytes).min(RATE.burst);
@@ -50,7 +50,7 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn only_messages_beyond_the_burst_wait() {
-        let pace = PublishPace::default();
+        let pace = PublishLimiter::default();
         for _ in 0..RATE.burst {
             pace.wait(1_023).await;
         }
