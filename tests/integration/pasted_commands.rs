@@ -138,6 +138,18 @@ fn commands_of_the_manual_and_the_lessons_can_be_pasted() {
     assert_all_can_be_pasted(&commands, 300);
 }
 
+/// Joins each line that ends with a backslash to the next, as Rust does in a string. A command
+/// that was wrapped would otherwise be checked only in part.
+fn join_continued_lines(text: &str) -> String {
+    text.split("\\\n").map(str::trim_start).collect()
+}
+
+#[test]
+fn command_in_a_wrapped_string_is_found_whole() {
+    let source = "\"run `rumormill cluster \\\n     --set a=[]`\"";
+    assert_eq!(inline_commands(&join_continued_lines(source)), ["rumormill cluster --set a=[]"]);
+}
+
 /// The hints and errors of the program, the notes of presets, the examples, and the pages of the
 /// crates.
 #[test]
@@ -150,7 +162,7 @@ fn commands_in_the_sources_can_be_pasted() {
         let found = if path.extension().is_some_and(|extension| extension == "md") {
             commands_of_page(&text)
         } else {
-            text.lines().flat_map(inline_commands).collect()
+            join_continued_lines(&text).lines().flat_map(inline_commands).collect()
         };
         commands.extend(found.into_iter().map(|command| (path.display().to_string(), command)));
     }
