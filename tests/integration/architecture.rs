@@ -376,3 +376,42 @@ fn signposts_name_each_topic_and_point_at_existing_paths() {
         }
     }
 }
+
+/// rustfmt doesn't wrap comments, strings or macros, and silently skips an expression that contains
+/// a string which is too long.
+#[test]
+fn lines_fit_in_100_columns() {
+    let tests = ["tests/integration", "node/tests/integration"];
+    let mut too_long = Vec::new();
+
+    for path in SOURCES.iter().chain(&tests).flat_map(|source| rust_files(&root().join(source))) {
+        let text = fs::read_to_string(&path).unwrap();
+        for number in long_lines(&text) {
+            too_long.push(format!("{}:{number}", path.display()));
+        }
+    }
+    assert!(too_long.is_empty(), "wrap these lines: {too_long:#?}");
+
+    let widest = "é".repeat(100);
+    let sample = format!("{widest}\n{widest}.\nr#\"\n{widest}.\n\"#\n{widest}.");
+    assert_eq!(long_lines(&sample), [2, 6]);
+}
+
+/// Returns the numbers of the lines that are wider than 100 columns. The lines of a raw string are
+/// exempt, because wrapping would change the string.
+fn long_lines(text: &str) -> Vec<usize> {
+    let mut numbers = Vec::new();
+    let mut is_in_raw_string = false;
+
+    for (index, line) in text.lines().enumerate() {
+        if line.chars().count() > 100 && !is_in_raw_string {
+            numbers.push(index + 1);
+        }
+        if let Some((_, rest)) = line.rsplit_once("r#\"") {
+            is_in_raw_string = !rest.contains("\"#");
+        } else if line.contains("\"#") {
+            is_in_raw_string = false;
+        }
+    }
+    numbers
+}
