@@ -55,7 +55,7 @@ pub(crate) enum Asked {
     ToAnnounce,
 }
 
-/// What relay knows about a peer.
+/// The state that block and transaction relay keep for each peer.
 #[derive(Default)]
 pub(crate) struct PeerRelay {
     /// Whether this node and the peer push transactions to each other in full.
@@ -84,7 +84,7 @@ impl PeerRelay {
     }
 }
 
-/// What discovery knows about a peer.
+/// The state that discovery keeps for each peer.
 #[derive(Default)]
 pub(crate) struct PeerDiscovery {
     /// Whether an answer to `GetPeers` is expected.
@@ -197,11 +197,13 @@ pub(crate) struct TipCheck {
     pub(crate) quiet_since: Time,
     /// The earliest time at which the peer's tip is checked again.
     pub(crate) next: Time,
+    /// The backoff between checks, or zero while the peer reports a height that is explained.
     pub(crate) pause: Duration,
+    /// The number of checks whose answer has not arrived.
     pub(crate) unanswered: u8,
 }
 
-/// What synchronization knows about a peer.
+/// The state that chain sync keeps for each peer.
 #[derive(Default)]
 pub(crate) struct PeerSync {
     /// The height of the peer's chain, as far as it is known or claimed.

@@ -118,8 +118,8 @@ impl ChainEnd {
                 return;
             }
 
-            // Other seals can't be checked without the headers before them, so the proof ends at
-            // the first one.
+            // Only a proof of work extends the proof. Other seals can't be checked without the
+            // headers before them, so the proof ends at the first of those.
             let parent_work = work;
             work = work.saturating_add(header.difficulty.into());
             if let Some(proof) = &mut self.proof

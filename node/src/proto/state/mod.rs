@@ -404,7 +404,7 @@ impl State {
                 self.sync.on_overdue_timer(cx, peers, id, connection)
             }
             Timer::Downloads | Timer::DownloadStall => self.sync.schedule(cx, peers),
-            Timer::StateParts => self.sync.on_state_timer(cx, peers),
+            Timer::StateParts => self.sync.on_snapshot_timer(cx, peers),
             Timer::Fetch(Feed::Transactions) => self.relay.gossip.fetcher.on_timer(cx, peers),
             Timer::Fetch(Feed::Published) => {
                 self.protocols.gossip_mut().fetcher.on_timer(cx, peers)
@@ -506,7 +506,7 @@ impl State {
             peers.update_admission(cx);
         }
         if !self.sync.is_settled() {
-            self.sync.expire_refusals(cx);
+            self.sync.expire_failed_sources(cx);
             self.sync.recheck_obstacles(cx, peers);
             self.sync.prune_headers(peers);
             self.sync.schedule(cx, peers);

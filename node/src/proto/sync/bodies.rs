@@ -65,15 +65,17 @@ impl Synchronizer {
         }
 
         let size = block.size() + cx.block_padding;
-        let is_overdue =
+        let was_overdue =
             peers.get(&connection).is_some_and(|peer| peer.sync.overdue_blocks.contains(&id));
-        let delivery = if self.end_request(cx, peers, &id, connection, size) {
+        let was_expected = self.end_request(cx, peers, &id, connection, size);
+        let delivery = if was_expected {
             Delivery::Expected
         } else if answer {
             Delivery::Late
         } else {
             Delivery::Announced
         };
+
         let was_withholding = peers.get(&connection).is_some_and(|peer| peer.sync.withholding);
         if delivery == Delivery::Expected {
             self.note_size(cx, &id, size);
@@ -90,20 +92,21 @@ impl Synchronizer {
         match self.judge_body(&id, block, delivery, is_sought) {
             BodyCase::Duplicate => {
                 cx.report_dropped(Hash256(id.0), connection, DropReason::Duplicate);
-                // Answers have no rate limit. A late duplicate frees no slot, and at most makes its
-                // sender reliable again.
+                // Answers have no rate limit, so a late duplicate, which frees no slot, doesn't
+                // start the scheduler. The exception is one that makes its sender count as reliable
+                // again.
                 if delivery != Delivery::Late || was_withholding {
                     self.schedule(cx, peers);
                 }
             }
             BodyCase::Sought | BodyCase::LowWork => self.schedule(cx, peers),
             BodyCase::Rival => self.on_rival(cx, peers, connection, slice::from_ref(&block.header)),
-            // The node did ask for it, and has dropped its header since, because its branch has
-            // lost.
-            BodyCase::Unrequested if is_overdue => {}
+            // The node did request this block, and has dropped its header since, because its branch
+            // has lost. The sender isn't at fault.
+            BodyCase::Unrequested if was_overdue => {}
             BodyCase::Unrequested => peers.penalize(cx, connection, Misbehavior::LateAnswer),
             BodyCase::Forged => {
-                self.note_refusal(id, connection, cx.now);
+                self.note_failed_source(id, connection, cx.now);
                 peers.penalize(cx, connection, Misbehavior::InvalidBlock);
                 self.schedule(cx, peers);
             }
@@ -117,8 +120,8 @@ impl Synchronizer {
         let earlier = self.body_size.unwrap_or(0);
         self.body_size = Some(size.max(earlier - earlier / 8));
 
-        // The ledger never keeps such a body, so a compact block can make the node expect it again
-        // and again.
+        // The ledger never keeps the body of an invalid or rival block, so a compact block can make
+        // the node expect it again and again. Such a body must not use up the rate limit.
         let is_useless = self.ledger.is_invalid(id) || self.ledger.is_known_rival(id);
         if !is_useless {
             self.limit_bandwidth(cx, size);
@@ -140,7 +143,7 @@ impl Synchronizer {
         if is_known {
             peer.note_announced_block(id, cx.now);
         } else {
-            // It counts as useful only when its header has proved valid.
+            // The block counts as a useful announcement only once its header has proved valid.
             peer.sync.note_block(id);
         }
 
@@ -149,7 +152,7 @@ impl Synchronizer {
                 peer.note_answer(cx.now);
                 peer.sync.may_send_marker = true;
             }
-            // The peer is slow, and does send what it has.
+            // A late body shows that the peer is only slow, and isn't withholding blocks.
             Delivery::Late if is_known => {
                 peer.sync.withholding = false;
                 peer.ping.take_unanswered();
@@ -193,6 +196,7 @@ impl Synchronizer {
         block: &Arc<Block>,
     ) {
         let is_new = self.ledger.header(&id).is_none();
+        let headers = slice::from_ref(&block.header);
         match self.ledger.insert_header_with_id(id, &block.header, cx.clock()) {
             Ok(()) => {
                 if is_new && let Some(peer) = peers.get_mut(&connection) {
@@ -203,19 +207,13 @@ impl Synchronizer {
                 self.limit_headers(peers);
             }
             Err(HeaderError::UnknownParent(_)) => {
-                if !self.follow_refused(
-                    cx,
-                    peers,
-                    connection,
-                    HeaderCause::Announcement,
-                    slice::from_ref(&block.header),
-                ) {
+                let extends_refused_chain =
+                    self.follow_refused(cx, peers, connection, HeaderCause::Announcement, headers);
+                if !extends_refused_chain {
                     self.on_unknown_chain(cx, peers, connection, Some(id));
                 }
             }
-            Err(error) => {
-                self.on_header_error(cx, peers, connection, slice::from_ref(&block.header), error)
-            }
+            Err(error) => self.on_header_error(cx, peers, connection, headers, error),
         }
     }
 
@@ -231,8 +229,9 @@ impl Synchronizer {
         let is_valid = self.ledger.is_valid(&id);
         if self.ledger.insert_body(id, Arc::clone(block)) {
             if is_valid {
-                // It is from before the snapshot, or the store has lost it. Either way, it has to
-                // be stored, which `on_message` does after each answer with a block.
+                // The block is from before the snapshot, or the store has lost it. Either way it
+                // needs no validation, and is stored once the caller has taken it with
+                // `take_history`.
                 self.history.push(Arc::clone(block));
             } else if let Some(sender) = from.and_then(|connection| peers.sender(connection)) {
                 self.remember_sender(block.header.height, id, sender);
@@ -247,7 +246,8 @@ impl Synchronizer {
     /// Remembers the sender of a body until it is validated, to reward or penalize it.
     fn remember_sender(&mut self, height: u64, id: BlockId, sender: Sender) {
         if self.senders.len() >= BODY_SOURCES {
-            // The lowest block belongs to a branch that will not be validated.
+            // The lowest block's sender is forgotten, because that block belongs to a branch that
+            // will not be validated.
             self.senders.pop_first();
         }
         self.senders.insert((height, id), sender);
@@ -264,7 +264,7 @@ impl Synchronizer {
         let id = verdict.id;
         let sender = self.senders.remove(&(verdict.block.header.height, id));
         if verdict.result.is_ok() {
-            self.refusals.remove(&id);
+            self.failed_sources.remove(&id);
             if self.is_old(cx, &verdict.block.header) {
                 self.last_progress = cx.now;
             }
@@ -279,10 +279,11 @@ impl Synchronizer {
             }
             Connected::Side(_) | Connected::Replayed | Connected::Stale => {}
             Connected::Invalid(error @ BlockError::Unchecked) => {
-                // This is no peer's fault. The body is requested again, from another peer first.
+                // A block that couldn't be checked is no peer's fault. Its body is requested again,
+                // from another peer first.
                 cx.warn(format!("block {}: {error}", id.short()));
                 if let Some(sender) = sender {
-                    self.note_refusal(id, sender.connection, cx.now);
+                    self.note_failed_source(id, sender.connection, cx.now);
                 }
             }
             Connected::Invalid(error) => self.on_invalid(cx, peers, verdict, error, sender),
@@ -306,7 +307,7 @@ impl Synchronizer {
             && let Some(forger) = sender
         {
             changed = Some(Box::new(ChangedBody::new(forger.id, &verdict.block)));
-            self.note_refusal(id, forger.connection, cx.now);
+            self.note_failed_source(id, forger.connection, cx.now);
             self.forget_bodies_of(forger);
         }
 

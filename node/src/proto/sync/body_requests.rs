@@ -1,6 +1,14 @@
 //! Requests the bodies of blocks, and waits for them.
 //!
-//! A body that is late is requested from another peer.
+//! A request is given up, and the body requested from another peer, in three cases:
+//!
+//! - The peer answers `NotFound`.
+//! - The request *times out*: the peer has been silent for too long, or has sent only other data.
+//! - The download *stalls*: the block that is validated next takes much longer than it would from
+//!   the other peers.
+//!
+//! If the peer had announced the block, it still has to send it after a timeout or a stall. The
+//! block is then *overdue*, and counts as an unanswered request unless it arrives.
 
 use super::Synchronizer;
 use super::body_sources::held_height;
@@ -40,6 +48,30 @@ pub(super) struct BodyRequest {
     pub(super) partial: Option<Box<PartialBlock>>,
 }
 
+impl BodyRequest {
+    /// Returns the wait for this body that ends first.
+    ///
+    /// The timeout restarts with each answer, because a slow peer still sends what was requested
+    /// before. A second limit doesn't, because a peer that sends only other data does not have the
+    /// body.
+    fn wait(&self, peer: &Peer, body_size: Option<usize>) -> Wait {
+        let silent_since = peer.last_answer(self.at);
+        let silence = Wait { since: silent_since, until: silent_since + self.timeout };
+
+        let transfer_time = peer.sync.throughput.time_for(peer.sync.expected_bytes(body_size));
+        let allowed = transfer_time.saturating_mul(LATE_FACTOR).max(ANSWER_TIMEOUT);
+        let overall = Wait { since: self.due_since, until: self.due_since + allowed };
+
+        if overall.until <= silence.until { overall } else { silence }
+    }
+}
+
+/// A period at whose end a requested body is late.
+struct Wait {
+    since: Time,
+    until: Time,
+}
+
 /// The pending request for the block that is validated next.
 struct NextBody {
     connection: ConnectionId,
@@ -60,19 +92,19 @@ impl Synchronizer {
     ) {
         self.expect_body(cx, peers, connection, id);
         cx.event(Event::RequestSent { connection, request: Requested::Block(height) });
-        // The transactions of old blocks are not in the mempool.
+
+        // Only a new block is requested in compact form, because the transactions of old blocks are
+        // not in the mempool.
         let is_new = !self.ledger.is_valid(&id)
             && height.abs_diff(self.ledger.height()) <= COMPACT_BLOCK_DISTANCE
             && self.ledger.best_header().height <= height.saturating_add(COMPACT_BLOCK_DISTANCE);
-        let supports = |peer: &Peer| peer.capabilities.has(Capabilities::COMPACT_BLOCKS);
-        let compact = is_new
+        let supports_compact = |peer: &Peer| peer.capabilities.has(Capabilities::COMPACT_BLOCKS);
+        let wants_compact = is_new
             && cx.config.relay.compact_blocks
-            && peers.get(&connection).is_some_and(supports);
-        peers.send(
-            cx,
-            connection,
-            if compact { Message::GetCompactBlock { id } } else { Message::GetBlock { id } },
-        );
+            && peers.get(&connection).is_some_and(supports_compact);
+        let request =
+            if wants_compact { Message::GetCompactBlock { id } } else { Message::GetBlock { id } };
+        peers.send(cx, connection, request);
     }
 
     /// Registers a body as expected from a peer, with a timeout after which it is requested from
@@ -85,32 +117,22 @@ impl Synchronizer {
         id: BlockId,
     ) {
         self.begin_waiting(cx.now);
-        let (least, most) = cx.config.timing.request;
         let Some(peer) = peers.get_mut(&connection) else { return };
-        // Three round trips for each queued block, or twice the usual time of a body. The window of
-        // a peer that was late is smaller, and its timeout longer.
-        let window = peer.sync.body_window.size();
-        let slowness = (peer.sync.body_window.initial() / window.max(1)).max(1) as u32;
-        let counts_against_peer = peer.sync.bodies.len() < BODIES_PER_PEER;
-        let queue = (peer.sync.bodies.len() + 1).min(BODIES_PER_PEER) as u32;
-        let timeout = peer.ping.rtt.unwrap_or(most / 10) * 3 * queue * slowness;
-        // Large bodies arrive in chunks.
-        let chunk = peer.sync.throughput.time_for(SMALL_CHUNK);
-        let timeout = timeout.max(peer.sync.body_time * 2).max(chunk * 2).min(most).max(least);
+
+        let timeout = body_timeout(cx, peer);
+        let request = BodyRequest {
+            from: connection,
+            at: cx.now,
+            due_since: cx.now,
+            timeout,
+            window: peer.sync.body_window.size(),
+            counts_against_peer: peer.sync.bodies.len() < BODIES_PER_PEER,
+            has_compact: false,
+            partial: None,
+        };
+
         peer.sync.bodies.push_back(id);
-        self.requests.insert(
-            id,
-            BodyRequest {
-                from: connection,
-                at: cx.now,
-                due_since: cx.now,
-                timeout,
-                window,
-                counts_against_peer,
-                has_compact: false,
-                partial: None,
-            },
-        );
+        self.requests.insert(id, request);
         self.ledger.set_requested(&id, true);
         cx.set_timer(timeout, Timer::Body(id, connection));
     }
@@ -125,8 +147,8 @@ impl Synchronizer {
     pub(super) fn limit_bandwidth(&mut self, cx: &mut Context, bytes: usize) {
         let Some(bandwidth) = cx.config.sync.bandwidth else { return };
         let time = Duration::from_secs_f64(bytes as f64 / bandwidth.max(1) as f64);
-        self.paused_until = self.paused_until.max(cx.now) + time;
-        cx.timers.set(self.paused_until, Timer::Downloads);
+        self.throttled_until = self.throttled_until.max(cx.now) + time;
+        cx.timers.set(self.throttled_until, Timer::Downloads);
     }
 
     /// Ends the request for a body that arrived with `bytes`, or won't arrive, and updates the
@@ -140,32 +162,18 @@ impl Synchronizer {
         bytes: usize,
     ) -> bool {
         let Some(peer) = peers.get_mut(&connection) else { return false };
-        let expected = peer.sync.remove_body(id);
-        peer.sync.withholding &= !expected;
+        let was_expected = peer.sync.remove_body(id);
         peer.sync.overdue_blocks.remove(id);
         let request = match self.requests.get(id) {
             Some(request) if request.from == connection => self.remove_request(id),
             _ => None,
         };
-        if expected {
-            let time = request.as_ref().map_or(Duration::ZERO, |request| cx.now.since(request.at));
-            peer.sync.body_time = (peer.sync.body_time * 3 + time) / 4;
-            if let Some(request) = &request {
-                let rate_limit =
-                    cx.config.sync.bandwidth.map(|bandwidth| bandwidth / bytes.max(1) as u64);
-                peer.sync.body_window.on_answer(&Sample {
-                    window: request.window,
-                    time,
-                    ping: peer.probes.round_trip,
-                    rate_limit,
-                });
-            }
-            // Most of a compact block was not transferred.
-            if let Some(request) = request.filter(|request| !request.has_compact) {
-                peer.sync.throughput.add(bytes, request.at, cx.now);
-            }
+
+        if was_expected {
+            peer.sync.withholding = false;
+            measure_answer(cx, peer, request.as_ref(), bytes);
         }
-        expected
+        was_expected
     }
 
     /// Handles a peer's `NotFound` for a block. Returns `false` if the block wasn't requested from
@@ -186,46 +194,68 @@ impl Synchronizer {
             return false;
         }
 
-        // The peer has declined the request, and gets no further ones until it answers an earlier
-        // one.
-        if peer.capabilities.has(Capabilities::QUEUED_BLOCKS)
-            && peer.sync.bodies.front() != Some(&id)
-        {
+        // An answer that overtakes earlier requests means that the peer's queue is full; see
+        // `relay::uploads`. The peer gets no further requests until it answers one of those.
+        let is_declined = peer.capabilities.has(Capabilities::QUEUED_BLOCKS)
+            && peer.sync.bodies.front() != Some(&id);
+        if is_declined {
             peer.sync.remove_body(&id);
             peer.sync.body_window.shrink_to(peer.sync.bodies.len());
             self.remove_request(&id);
-            return true;
+        } else {
+            self.on_missing_body(cx, peers, connection, id);
         }
+        true
+    }
 
-        let announced = peer.sync.knows_block(&id);
-        let is_tip = peer.sync.best_known == Some(id) || self.ledger.header(&id).is_none();
-        // A peer that has just jumped to a snapshot lacks the body of its tip.
-        let may_be_snapshot = self
-            .ledger
-            .header(&id)
-            .is_some_and(|header| header.height.is_multiple_of(SNAPSHOT_INTERVAL));
-        // The node asks again every few seconds, so a disk that fails for a while would otherwise
-        // cost the peer its connection.
+    /// Handles a peer that doesn't have a requested body. It gets fewer requests, and a penalty if
+    /// the block is the tip that it has announced.
+    fn on_missing_body(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        connection: ConnectionId,
+        id: BlockId,
+    ) {
+        let Some(peer) = peers.get_mut(&connection) else { return };
+        let was_announced = peer.sync.knows_block(&id);
+
+        // Without an announcement, this node only guessed from the peer's height that it has the
+        // block. Each tip is penalized only once: the node asks again every few seconds, so a disk
+        // that fails for a while would otherwise cost the peer its connection.
         let is_broken_promise =
-            announced && is_tip && !may_be_snapshot && peer.sync.denied_tip.replace(id) != Some(id);
+            was_announced && self.must_have_body(peer, id) && peer.sync.denied_tip != Some(id);
+        if is_broken_promise {
+            peer.sync.denied_tip = Some(id);
+        }
         self.end_request(cx, peers, &id, connection, 0);
-        // A search asks every peer again and again, which must not slow down their other blocks.
-        if (announced || !self.search.includes(&id))
-            && let Some(peer) = peers.get_mut(&connection)
-        {
-            // Otherwise its fast answers would attract all requests.
+
+        // The peer's window shrinks, or its fast answers would attract all requests. But a search
+        // for a protocol's block asks every peer again and again, which must not slow down their
+        // other blocks.
+        let was_asked_blindly = !was_announced && self.search.includes(&id);
+        if !was_asked_blindly && let Some(peer) = peers.get_mut(&connection) {
             peer.sync.body_window.shrink_to(peer.sync.body_window.size() / 4);
             peer.sync.withholding = true;
         }
-        self.note_refusal(id, connection, cx.now);
+
+        self.note_failed_source(id, connection, cx.now);
         self.note_gap(id, cx.now);
-        // Without an announcement this node only guessed from the peer's height that it has the
-        // block. And even an honest peer can lack those below its tip: its disk may be busy, or it
-        // may have pruned or lost them.
         if is_broken_promise {
             peers.penalize(cx, connection, Misbehavior::NotFound);
         }
-        true
+    }
+
+    /// Returns whether an honest peer has the body of a block that it has announced.
+    ///
+    /// That holds only for its tip. It can lack older bodies because its disk is busy, or because
+    /// it has pruned or lost them.
+    fn must_have_body(&self, peer: &Peer, id: BlockId) -> bool {
+        let Some(header) = self.ledger.header(&id) else { return true };
+
+        // A peer that has just jumped to a snapshot lacks even the body of its tip.
+        let may_be_snapshot = header.height.is_multiple_of(SNAPSHOT_INTERVAL);
+        peer.sync.best_known == Some(id) && !may_be_snapshot
     }
 
     /// Handles the timeout of a body request by asking another peer that has the block. If there is
@@ -237,55 +267,60 @@ impl Synchronizer {
         id: BlockId,
         connection: ConnectionId,
     ) {
-        let at = match self.requests.get(&id) {
+        let requested_at = match self.requests.get(&id) {
             Some(request) if request.from == connection => request.at,
             _ => return,
         };
         let Some(peer) = peers.get(&connection) else { return };
-        let oldest = peer.sync.bodies.front().and_then(|id| self.requests.get(id));
-        let is_next = !peer.is_sending(cx.now) && oldest.is_none_or(|oldest| oldest.at >= at);
-        let Some(request) = self.requests.get_mut(&id) else { return };
-        let timeout = request.timeout;
 
-        // A slow peer still sends what was requested before. But one that sends only other data
-        // does not have the body.
-        let silent_since = peer.last_answer(at);
-        if !is_next {
+        let is_queued = self.is_busy_with_earlier(peer, requested_at, cx.now);
+        let Some(request) = self.requests.get_mut(&id) else { return };
+        if is_queued {
             request.due_since = cx.now;
         }
-        let expected = peer.sync.throughput.time_for(peer.sync.expected_bytes(self.body_size));
-        let latest = request.due_since + expected.saturating_mul(LATE_FACTOR).max(ANSWER_TIMEOUT);
 
-        // Compares the same sum that the timer is set to. Comparing durations would differ by
+        // This compares the very time that the timer is set to. Comparing durations would differ by
         // rounding, and the block would never be requested again.
-        let due = (silent_since + timeout).min(latest);
-        if cx.now < due {
-            return cx.timers.set(due, Timer::Body(id, connection));
+        let Wait { since, until } = request.wait(peer, self.body_size);
+        if cx.now < until {
+            return cx.timers.set(until, Timer::Body(id, connection));
         }
 
-        let waiting_since = if due == latest { request.due_since } else { silent_since };
-        let waited = cx.now.since(waiting_since);
+        let waited = cx.now.since(since);
         let has_other_source = self.has_other_source(peers, &id, connection, cx.now);
         let Some(request) = self.requests.get_mut(&id) else { return };
 
-        // If no peer sends anything, this node's own connection is slow or dead.
-        let is_slow = waited < LONGEST_ANSWER_TIMEOUT && !peers.has_received(at);
-        let longest = if is_slow { LONGEST_ANSWER_TIMEOUT } else { ANSWER_TIMEOUT };
+        // With nobody else to ask, the timeout doubles up to a limit. The limit is higher if no
+        // peer has sent anything, because this node's own link is then slow or dead.
+        let is_own_link_slow = waited < LONGEST_ANSWER_TIMEOUT && !peers.has_received(requested_at);
+        let longest = if is_own_link_slow { LONGEST_ANSWER_TIMEOUT } else { ANSWER_TIMEOUT };
         if !has_other_source && waited < longest {
-            request.timeout = (timeout * 2).min(longest);
-            return cx.timers.set(waiting_since + request.timeout, Timer::Body(id, connection));
+            request.timeout = (request.timeout * 2).min(longest);
+            return cx.timers.set(since + request.timeout, Timer::Body(id, connection));
         }
 
-        // Peers drop blocks that wait for too long on a slow link.
-        let is_at_fault = request.counts_against_peer && !peer.has_sent_chunk(at);
+        // A peer that has been sending long messages isn't blamed, because an outbox drops blocks
+        // that wait for too long on a slow link.
+        let is_at_fault = request.counts_against_peer
+            && waited >= ANSWER_TIMEOUT
+            && !is_own_link_slow
+            && !peer.has_sent_chunk(requested_at);
         self.give_up(cx, peers, id, connection, waited);
-        if waited >= ANSWER_TIMEOUT && !is_slow && is_at_fault {
+        if is_at_fault {
+            // The request counts as unanswered now, and must not count again as an overdue block.
             if let Some(peer) = peers.get_mut(&connection) {
                 peer.sync.overdue_blocks.remove(&id);
             }
             peers.on_request_timeout(cx, connection);
         }
         self.schedule(cx, peers);
+    }
+
+    /// Returns whether a peer is still sending a long message, or owes a body that was requested
+    /// before `requested_at`.
+    fn is_busy_with_earlier(&self, peer: &Peer, requested_at: Time, now: Time) -> bool {
+        let oldest = peer.sync.bodies.front().and_then(|id| self.requests.get(id));
+        peer.is_sending(now) || oldest.is_some_and(|oldest| oldest.at < requested_at)
     }
 
     /// Returns whether any peer other than `late` may have a block, and has room for a request.
@@ -312,23 +347,25 @@ impl Synchronizer {
         connection: ConnectionId,
         waited: Duration,
     ) {
-        let counts_against_peer =
-            self.remove_request(&id).is_some_and(|request| request.counts_against_peer);
-        self.note_refusal(id, connection, cx.now);
+        let request = self.remove_request(&id);
+        let counts_against_peer = request.is_some_and(|request| request.counts_against_peer);
+        self.note_failed_source(id, connection, cx.now);
+
         let Some(peer) = peers.get_mut(&connection) else { return };
         let sync = &mut peer.sync;
         sync.remove_body(&id);
         sync.body_window.shrink_to(sync.body_window.size() / 2);
         sync.withholding = true;
-        // The next body gets twice this time.
+        // The timeout of the peer's next body is twice this time.
         sync.body_time = sync.body_time.max(waited);
+
         // A peer that announced the block still has to send it.
         let is_owed = counts_against_peer && sync.knows_block(&id);
-        if is_owed
-            && sync.overdue_blocks.len() < KNOWN_BLOCKS_PER_PEER
-            && sync.overdue_blocks.insert(id)
-        {
-            cx.set_timer(ANSWER_TIMEOUT, Timer::OverdueBlock(id, connection));
+        if is_owed && sync.overdue_blocks.len() < KNOWN_BLOCKS_PER_PEER {
+            let is_new = sync.overdue_blocks.insert(id);
+            if is_new {
+                cx.set_timer(ANSWER_TIMEOUT, Timer::OverdueBlock(id, connection));
+            }
         }
         peer.note_timeout(waited, cx.now);
     }
@@ -338,18 +375,16 @@ impl Synchronizer {
     pub(super) fn replace_stalled(&mut self, cx: &mut Context, peers: &mut Peers) {
         while let Some(NextBody { connection, at, mut patience }) = self.next_body(cx, peers) {
             if cx.now >= at + patience && !self.is_held_up() {
-                // If all links are slower than before, the other peers are late too.
+                // All links may be slower than before. The other peers are then late too, and this
+                // one gets more time.
                 patience = patience.max(self.shortest_wait(cx.now, connection) * STALL_FACTOR);
             }
             if cx.now < at + patience {
-                // There is one such timer, because each one that fires would set another.
-                if let Some(earlier) = self.next_check.replace(at + patience) {
-                    cx.timers.cancel(earlier, Timer::DownloadStall);
-                }
-                return cx.timers.set(at + patience, Timer::DownloadStall);
+                return self.set_stall_timer(cx, at + patience);
             }
 
-            // The peer's other blocks will not arrive sooner.
+            // All of the peer's requests that are as old are given up, since those blocks will not
+            // arrive sooner.
             let is_late = |request: &BodyRequest| {
                 request.from == connection && cx.now >= request.at + patience
             };
@@ -363,6 +398,15 @@ impl Synchronizer {
                 self.give_up(cx, peers, id, connection, cx.now.since(at));
             }
         }
+    }
+
+    /// Moves the check for a stalled download to `due`. Only one such timer may be set, because
+    /// each one that fires would set another.
+    fn set_stall_timer(&mut self, cx: &mut Context, due: Time) {
+        if let Some(earlier) = self.stall_check_at.replace(due) {
+            cx.timers.cancel(earlier, Timer::DownloadStall);
+        }
+        cx.timers.set(due, Timer::DownloadStall);
     }
 
     /// Returns the pending request for the next block to validate, with the time that it may take.
@@ -379,7 +423,8 @@ impl Synchronizer {
         let mut total = Duration::ZERO;
         let mut count = 0;
         for (other, peer) in peers.ready() {
-            // A newcomer answers quickly, but has few of the blocks that would be given up.
+            // A peer that is catching up itself isn't compared: it answers quickly, but has few of
+            // the blocks that would be given up.
             if *other == request.from || peer.sync.has_shared_within(SHARING_TIMEOUT, cx.now) {
                 continue;
             }
@@ -422,12 +467,54 @@ impl Synchronizer {
         id: BlockId,
         connection: ConnectionId,
     ) {
-        let since = Time(cx.now.0.saturating_sub(ANSWER_TIMEOUT.as_micros() as u64));
-        let is_overdue = peers.get_mut(&connection).is_some_and(|peer| {
-            peer.sync.overdue_blocks.remove(&id) && !peer.has_sent_chunk(since)
-        });
-        if is_overdue && peers.has_received(since) {
+        let Some(peer) = peers.get_mut(&connection) else { return };
+        let is_still_overdue = peer.sync.overdue_blocks.remove(&id);
+
+        // The peer is excused if it has been sending long messages, or if nothing has arrived from
+        // any peer.
+        let given_up_at = Time(cx.now.0.saturating_sub(ANSWER_TIMEOUT.as_micros() as u64));
+        if is_still_overdue && !peer.has_sent_chunk(given_up_at) && peers.has_received(given_up_at)
+        {
             peers.on_request_timeout(cx, connection);
         }
+    }
+}
+
+/// Returns how long a peer may stay silent after one more body is requested from it.
+fn body_timeout(cx: &Context, peer: &Peer) -> Duration {
+    let (shortest, longest) = cx.config.timing.request;
+
+    // Allow three round trips for each queued block. A peer that was late has a smaller window, and
+    // gets more time in proportion.
+    let window = &peer.sync.body_window;
+    let slowness = (window.initial() / window.size().max(1)).max(1) as u32;
+    let queued = (peer.sync.bodies.len() + 1).min(BODIES_PER_PEER) as u32;
+    let for_round_trips = peer.ping.rtt.unwrap_or(longest / 10) * 3 * queued * slowness;
+
+    // Allow at least twice the usual time of a body, and of one of the chunks in which large bodies
+    // arrive.
+    let chunk_time = peer.sync.throughput.time_for(SMALL_CHUNK);
+    let for_transfer = peer.sync.body_time.max(chunk_time) * 2;
+
+    for_round_trips.max(for_transfer).min(longest).max(shortest)
+}
+
+/// Updates a peer's body time, window and throughput with an answer of `bytes` to `request`.
+fn measure_answer(cx: &Context, peer: &mut Peer, request: Option<&BodyRequest>, bytes: usize) {
+    let time = request.map_or(Duration::ZERO, |request| cx.now.since(request.at));
+    peer.sync.body_time = (peer.sync.body_time * 3 + time) / 4;
+    let Some(request) = request else { return };
+
+    let rate_limit = cx.config.sync.bandwidth.map(|bandwidth| bandwidth / bytes.max(1) as u64);
+    peer.sync.body_window.on_answer(&Sample {
+        window: request.window,
+        time,
+        ping: peer.probes.round_trip,
+        rate_limit,
+    });
+
+    // A compact block says nothing about the throughput, because most of it was not transferred.
+    if !request.has_compact {
+        peer.sync.throughput.add(bytes, request.at, cx.now);
     }
 }

@@ -3,8 +3,8 @@
 //! Branches are served in the order of their work, and the blocks of each from the lowest. A body
 //! is requested from one peer at a time:
 //!
-//! 1. The peer must have a free slot, may have the block, and has not refused it lately. The node's
-//!    downlink must have room for it; see `downlink`.
+//! 1. The peer must have a free slot, may have the block, and has not failed to send it lately. The
+//!    node's downlink must have room for it; see `downlink`.
 //! 2. A block that is validated soon goes to a peer that withheld its last one only if no other
 //!    peer may have it.
 //! 3. Of these peers, the one with the most room in its window, weighted by its health, gets the
@@ -83,7 +83,7 @@ impl Holders {
 impl Synchronizer {
     /// Requests missing bodies from the peers that may have them.
     pub(super) fn request_bodies(&mut self, cx: &mut Context, peers: &mut Peers) {
-        if cx.now < self.paused_until {
+        if cx.now < self.throttled_until {
             return;
         }
         if self.convoy.guide().is_none() {
@@ -108,16 +108,19 @@ impl Synchronizer {
             }
             let mut holders = self.holders(peers, &branch, now);
 
-            // More than can be requested now, because free peers may not have the first ones. But a
-            // branch that no peer sends is not searched to its end.
+            // Look at more blocks than can be requested now, because free peers may not have the
+            // first ones. The limit keeps a branch that no peer sends from being searched to its
+            // end.
             let most = self.requests.len() + assignments.len() + free.0.values().sum::<usize>();
             for (id, height) in branch.wanted_bodies(BODY_WINDOW).take(most) {
-                if !free.0.keys().any(|connection| {
+                let has_free_holder = free.0.keys().any(|connection| {
                     holders.reaches(*connection, height) && holders.has_room_for(peers, *connection)
-                }) {
+                });
+                if !has_free_holder {
                     break;
                 }
-                // A compact block is requested before its header is known.
+                // The ledger may list a body that is already requested, because a compact block is
+                // requested before its header is known.
                 if self.requests.contains_key(&id) || assigned.contains(&id) {
                     continue;
                 }
@@ -170,11 +173,12 @@ impl Synchronizer {
         id: BlockId,
         height: u64,
     ) -> Option<ConnectionId> {
-        let refusals = self.refusals.get(&id);
+        let failed_sources = self.failed_sources.get(&id);
         let may_have = |connection: &ConnectionId| {
-            let has_refused = refusals.is_some_and(|refusals| refusals.contains_key(connection));
+            let has_failed_to_send = failed_sources
+                .is_some_and(|failed_sources| failed_sources.contains_key(connection));
             let has_branch = holders.reaches(*connection, height);
-            !has_refused
+            !has_failed_to_send
                 && (has_branch
                     || peers.get(connection).is_some_and(|peer| peer.sync.knows_block(&id)))
         };
@@ -197,8 +201,8 @@ impl Synchronizer {
             let speed =
                 holders.sources.as_ref().and_then(|_| peers.get(connection)).map(Sources::speed);
             let window = peers.get(connection).map_or(0, |peer| peer.sync.window(self.body_size));
-            // By its free share, or the first window to grow would take all requests, and no other
-            // could.
+            // Room is the free share of the window rather than a number of slots. Otherwise the
+            // first window to grow would take all requests, and no other could grow.
             let room = (**slots * BODIES_PER_PEER).div_ceil(window.max(BODIES_PER_PEER));
             (room * health, speed, Reverse(**connection))
         });
@@ -232,8 +236,8 @@ pub(super) fn held_height(
         } else if peer.sync.has_shared_within(SHARING_TIMEOUT, now)
             && peer.reported_height() > branch.tip().height
         {
-            // This newcomer has run ahead of the known headers, so nothing can prove its
-            // announcements yet.
+            // This peer is catching up too, and has run ahead of the known headers. Nothing can
+            // prove its announcements yet, so its reported height is believed.
             peer.reported_height()
         } else if Synchronizer::claims_more_work(peer, ledger) {
             shared.max(peer.sync.height)

@@ -43,8 +43,8 @@ impl Synchronizer {
         let lag = if self.is_catching_up() { lag.min(STEADY_LAG) } else { lag };
         let beyond = self.ledger.height().saturating_add(lag);
 
-        // Large blocks are far apart, and nothing arrives while one is being validated, or is on
-        // its way to the guide.
+        // A catch-up doesn't end in the pause between two large blocks: nothing arrives while one
+        // is being validated, or is still on its way to the guide.
         let is_between_blocks =
             self.is_catching_up() && (self.ledger.is_validating() || self.convoy.guide().is_some());
         let is_advancing = is_between_blocks || self.receives_blocks(cx.now, peers);
@@ -131,26 +131,28 @@ impl Synchronizer {
     /// Returns whether the peers that offer the best branch send none of its blocks, while the node
     /// keeps up with at least as many others.
     pub(super) fn is_best_branch_withheld(&self, now: Time, peers: &Peers) -> bool {
-        // Peers that have pruned old blocks say so, and that is reported.
+        // A gap isn't withholding: peers that have pruned old blocks say so, and `pruned` reports
+        // it.
         if now < self.catching_up_until() || self.gap.is_some() {
             return false;
         }
 
-        let nearby = self.ledger.height().saturating_add(STEADY_LAG);
-        let mut withholding = 0;
-        let mut level = 0;
+        let nearby_height = self.ledger.height().saturating_add(STEADY_LAG);
+        let mut withholding_peers = 0;
+        let mut level_peers = 0;
         for (connection, peer) in peers.ready() {
             let offers_more =
-                self.ledger.is_outweighed_by(peer.sync.work) && peer.sync.height > nearby;
-            if !offers_more {
-                level += usize::from(!self.is_ahead(peer));
-            } else if self.withholds(now, *connection, peer) {
-                withholding += 1;
-            } else {
-                return false;
+                self.ledger.is_outweighed_by(peer.sync.work) && peer.sync.height > nearby_height;
+            if offers_more {
+                if !self.withholds(now, *connection, peer) {
+                    return false;
+                }
+                withholding_peers += 1;
+            } else if !self.is_ahead(peer) {
+                level_peers += 1;
             }
         }
-        (1..=level).contains(&withholding)
+        withholding_peers > 0 && withholding_peers <= level_peers
     }
 
     /// Returns whether a peer is withholding requested bodies. Long silence counts too, because the

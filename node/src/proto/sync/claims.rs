@@ -65,24 +65,37 @@ impl Synchronizer {
 
     /// Returns whether the node is still waiting for proof that a peer has a better chain.
     pub(super) fn awaits_proof(&self, cx: &Context, peers: &Peers) -> bool {
-        let claims = |peer: &Peer| Self::claims_better_chain(peer, &self.ledger);
-        // On a slow link, the proof takes longer to arrive.
-        let is_sending =
-            |peer: &Peer| peer.sync.headers_request.is_some() && peer.is_sending(cx.now);
-        let until = |peer: &Peer| {
-            self.claims_until + if is_sending(peer) { CLAIM_TIMEOUT } else { Duration::ZERO }
-        };
-        // A node whose peers all make claims knows nothing about the chain yet.
-        let is_ignored = |peer: &Peer| {
-            self.distrust.applies_to(peer, cx.now) && peers.ready().any(|(_, other)| !claims(other))
-        };
-        peers.ready().any(|(_, peer)| claims(peer) && cx.now < until(peer) && !is_ignored(peer))
+        for (_, peer) in peers.ready() {
+            if !Self::claims_better_chain(peer, &self.ledger)
+                || cx.now >= self.proof_deadline(peer, cx.now)
+            {
+                continue;
+            }
+
+            // Even a distrusted peer is waited for if all peers make claims, because the node then
+            // knows nothing about the chain yet.
+            if !self.distrust.applies_to(peer, cx.now) || self.all_claim_better_chains(peers) {
+                return true;
+            }
+        }
+        false
+    }
+
+    fn all_claim_better_chains(&self, peers: &Peers) -> bool {
+        peers.ready().all(|(_, peer)| Self::claims_better_chain(peer, &self.ledger))
+    }
+
+    /// Returns the time by which a peer has to prove its claim. It gets extra time while its
+    /// headers are arriving, because its link may be slow.
+    fn proof_deadline(&self, peer: &Peer, now: Time) -> Time {
+        let is_sending_headers = peer.sync.headers_request.is_some() && peer.is_sending(now);
+        if is_sending_headers { self.claims_until + CLAIM_TIMEOUT } else { self.claims_until }
     }
 
     /// Records that a peer proved it has blocks that were unknown. If `more` follow, the node
     /// extends its wait for them.
     pub(super) fn note_proof(&mut self, cx: &Context, more: bool) {
-        self.checks_claims = true;
+        self.has_seen_proof = true;
         if more {
             self.claims_until = cx.now + CLAIM_TIMEOUT;
         }
@@ -97,29 +110,24 @@ impl Synchronizer {
         connection: ConnectionId,
         id: &BlockId,
     ) {
-        let (Some(work), Some(height)) =
-            (self.ledger.work(id), self.ledger.header(id).map(|header| header.height))
-        else {
-            return;
-        };
+        let Some(work) = self.ledger.work(id) else { return };
+        let Some(height) = self.ledger.header(id).map(|header| header.height) else { return };
         if self.ledger.is_known_rival(id) {
             return;
         }
         let Some(peer) = peers.get_mut(&connection) else { return };
 
+        // A block this high that is no rival is the final block, or descends from it.
         if peer.sync.side == Side::Rival
             && self.ledger.final_block().is_some_and(|block| height >= block.height)
         {
             peer.sync.side = Side::Same;
         }
+
         peer.note_announced_block(*id, cx.now);
         peer.sync.work = peer.sync.work.max(work);
-        if peer
-            .sync
-            .best_known
-            .and_then(|best| self.ledger.work(&best))
-            .is_none_or(|known| known <= work)
-        {
+        let proven_work = peer.sync.best_known.and_then(|best| self.ledger.work(&best));
+        if proven_work.is_none_or(|proven| proven <= work) {
             peer.sync.best_known = Some(*id);
         }
         if peer.sync.raise_height(height) {

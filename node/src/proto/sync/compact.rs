@@ -50,6 +50,7 @@ impl Synchronizer {
         let is_repeated = self.ledger.header(&id).is_some() && !is_expected(peers, connection, &id);
         let was_overdue = *answer
             && peers.get_mut(&connection).is_some_and(|peer| peer.sync.overdue_blocks.remove(&id));
+
         match self.judge_compact(peers, connection, &id, *answer) {
             CompactCase::Expected => {}
             CompactCase::Unrequested if was_overdue => return,
@@ -66,8 +67,8 @@ impl Synchronizer {
             CompactCase::New => self.accept_new_compact(cx, peers, connection, id, header),
         }
 
-        // A refused header has left no request, and a second compact block for the same one is
-        // ignored.
+        // Go on only with the first compact block for a pending request. If the header was refused,
+        // there is no request.
         let request = self
             .requests
             .get_mut(&id)
@@ -75,7 +76,8 @@ impl Synchronizer {
         let Some(request) = request else { return };
         request.has_compact = true;
 
-        // The search costs the sender as much as a list of the mempool's ids.
+        // Searching the mempool is free for a new best block. For any other, the sender is charged
+        // as much as for a list of the mempool's ids.
         let is_free = !is_repeated && self.ledger.best_header().id == id;
         if !is_free && !peers.charge_served(cx, connection, mempool.len() * size_of::<TxId>()) {
             return;
@@ -126,7 +128,8 @@ impl Synchronizer {
         id: BlockId,
         header: &Header,
     ) {
-        // Before the header is added, so that the body is not requested from another peer.
+        // The request is registered before the header is added, so that the body is not requested
+        // from another peer.
         self.expect_body(cx, peers, connection, id);
         self.on_headers(cx, peers, connection, false, slice::from_ref(header));
 
@@ -148,7 +151,8 @@ impl Synchronizer {
         transactions: &[Transaction],
     ) {
         let request = self.requests.get_mut(&id).filter(|request| request.from == connection);
-        // Otherwise the answer is late, and the block was requested from another peer.
+        // Without a partial block the answer is late, and the block was requested from another
+        // peer.
         if let Some(mut partial) = request.and_then(|request| request.partial.take()) {
             partial.fill(transactions);
             self.on_completed(cx, peers, connection, id, *partial);
@@ -165,8 +169,8 @@ impl Synchronizer {
     ) {
         match partial.into_block() {
             Some(block) => self.on_block(cx, peers, connection, &Arc::new(block), true),
-            // Two transactions have the same short id, or the peer sent wrong ones. If the whole
-            // block is invalid, it is penalized.
+            // The block doesn't match its header: two transactions have the same short id, or the
+            // peer sent wrong ones. The peer is penalized only if the whole block is invalid too.
             None => peers.send(cx, connection, Message::GetBlock { id }),
         }
     }

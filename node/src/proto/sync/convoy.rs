@@ -64,8 +64,11 @@ struct Guide {
     connection: ConnectionId,
     /// The number of bodies that other peers have yet to send. The guide's trial begins after them.
     left_over: usize,
+    /// The bytes per second that the guide has to send in each trial.
     required_rate: u128,
+    /// How long each measurement of the guide lasts.
     trial: Duration,
+    /// When the node goes back to the sources, however fast the guide is.
     until: Time,
 }
 
@@ -76,7 +79,9 @@ pub(super) struct Convoy {
     /// The download rate, in bytes per second, of the last rejected guide, until it has been
     /// compared with that of the original sources.
     rejected_rate: Option<u128>,
+    /// The current backoff after guides that were too slow.
     pause: Duration,
+    /// The earliest time at which the node picks another guide.
     next_try: Time,
 }
 
@@ -87,8 +92,10 @@ impl Convoy {
 
     /// Adds a requested body that has arrived to the measurement of the download rate.
     pub(super) fn count(&mut self, from: ConnectionId, peer: &Peer, bytes: usize, now: Time) {
-        if let Some(guide) =
-            self.guide.as_mut().filter(|guide| guide.connection != from && guide.left_over > 0)
+        // Each body that was requested before the guide was chosen restarts its trial.
+        if let Some(guide) = &mut self.guide
+            && guide.connection != from
+            && guide.left_over > 0
         {
             guide.left_over -= 1;
             self.tally = None;
@@ -108,6 +115,16 @@ impl Convoy {
         }
     }
 
+    /// Delays the next try if the guide that was last rejected has indeed been slower than the
+    /// sources require now.
+    fn back_off_if_guide_was_slower(&mut self, required_rate: u128, now: Time) {
+        let Some(rejected_rate) = self.rejected_rate.take() else { return };
+        if rejected_rate < required_rate {
+            self.pause = self.pause.saturating_mul(PAUSE_FACTOR).max(FIRST_PAUSE);
+            self.next_try = now + self.pause;
+        }
+    }
+
     fn leave_guide(&mut self) {
         self.guide = None;
         self.tally = None;
@@ -121,7 +138,8 @@ impl Synchronizer {
             return;
         }
 
-        // If this node's clock is ahead, new blocks look old too. But they follow the best one.
+        // An old timestamp isn't enough, because new blocks look old too if this node's clock is
+        // ahead. Unlike old blocks, they follow the best known one.
         let is_below_best =
             header.height.saturating_add(STEADY_LAG) < self.ledger.best_header().height;
         if is_below_best || self.ledger.header(&header.parent).is_none() {
@@ -139,39 +157,38 @@ impl Synchronizer {
         }
     }
 
+    /// Ends a measurement of the sources once it is long enough, and picks a guide if the sources
+    /// are crowded and much is left to download.
     fn choose_guide(&mut self, cx: &Context, peers: &Peers) {
-        let convoy = &mut self.convoy;
-        let Some(tally) = convoy.tally else { return };
-        let time = cx.now.since(tally.since);
-        if time < SAMPLE || tally.blocks < SAMPLE_BLOCKS {
+        let Some(tally) = self.convoy.tally else { return };
+        let measured_time = cx.now.since(tally.since);
+        if measured_time < SAMPLE || tally.blocks < SAMPLE_BLOCKS {
             return;
         }
-        convoy.tally = Some(Tally::new(cx.now));
+        self.convoy.tally = Some(Tally::new(cx.now));
 
         let required_rate = tally.bytes_per_second(cx.now) * REQUIRED_PERCENT / 100;
-        if convoy.rejected_rate.take().is_some_and(|rate| rate < required_rate) {
-            convoy.pause = convoy.pause.saturating_mul(PAUSE_FACTOR).max(FIRST_PAUSE);
-            convoy.next_try = cx.now + convoy.pause;
-        }
+        self.convoy.back_off_if_guide_was_slower(required_rate, cx.now);
 
         let height = self.ledger.height();
-        let missing = u32::try_from(self.target_height(cx, peers) - height).unwrap_or(u32::MAX);
-        let time_per_block = time / tally.blocks;
-        let is_long = time_per_block.saturating_mul(missing) >= SHORTEST_DOWNLOAD;
-        if cx.now < self.convoy.next_try
-            || required_rate == 0
-            || !is_long
-            || !peers.values().any(is_crowded)
-        {
+        let missing_blocks =
+            u32::try_from(self.target_height(cx, peers) - height).unwrap_or(u32::MAX);
+        let time_per_block = measured_time / tally.blocks;
+        let is_long = time_per_block.saturating_mul(missing_blocks) >= SHORTEST_DOWNLOAD;
+        let is_worth_trying = required_rate > 0 && is_long && peers.values().any(is_crowded);
+        if cx.now < self.convoy.next_try || !is_worth_trying {
             return;
         }
 
+        // A guide is catching up too, and is at most two measurements behind this node.
         let least_height = height.saturating_sub(2 * u64::from(tally.blocks));
-        let newcomers =
-            peers.ready().filter(|(_, peer)| peer.sync.has_shared_within(time + SHARING, cx.now));
-        let able = newcomers
-            .filter(|(_, peer)| peer.sync.height >= least_height && !peer.sync.has_failed_as_guide);
-        let next_lower = able.filter(|(_, peer)| peer.id < cx.id).max_by_key(|(_, peer)| peer.id);
+        let candidates = peers.ready().filter(|(_, peer)| {
+            peer.sync.has_shared_within(measured_time + SHARING, cx.now)
+                && peer.sync.height >= least_height
+                && !peer.sync.has_failed_as_guide
+        });
+        let next_lower =
+            candidates.filter(|(_, peer)| peer.id < cx.id).max_by_key(|(_, peer)| peer.id);
         self.convoy.guide = next_lower.map(|(connection, _)| Guide {
             connection: *connection,
             left_over: self.requests.len(),
@@ -181,12 +198,15 @@ impl Synchronizer {
         });
     }
 
+    /// Leaves a guide that has stopped sending, was too slow in its last trial, or has served its
+    /// term. Otherwise begins the next trial once one has ended.
     fn judge_guide(&mut self, cx: &Context, peers: &mut Peers) {
         let convoy = &mut self.convoy;
         let (Some(guide), Some(tally)) = (&convoy.guide, convoy.tally) else { return };
         let peer = peers.get_mut(&guide.connection).filter(|peer| peer.is_ready());
 
-        // A guide that stops early in a trial may still pass that one.
+        // A guide that stops sending early in a trial may still reach the required rate in it, so
+        // an idle download ends the trial too.
         let is_starved =
             self.requests.is_empty() && cx.now.since(self.last_progress) >= guide.trial;
         let is_useless = peer.as_ref().is_none_or(|peer| peer.sync.withholding) || is_starved;
@@ -196,7 +216,8 @@ impl Synchronizer {
 
         let rate = tally.bytes_per_second(cx.now);
         if is_useless || rate < guide.required_rate {
-            // One that had nothing more to send may only have been waiting for its own guide.
+            // The guide is blamed only if it had more blocks to send. Otherwise it may only have
+            // been waiting for its own guide.
             if let Some(peer) = peer {
                 peer.sync.has_failed_as_guide = peer.sync.height
                     > self.ledger.height() + u64::from(tally.blocks)

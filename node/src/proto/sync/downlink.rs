@@ -33,7 +33,7 @@ impl Downlink {
 
 impl Synchronizer {
     fn awaits_answers(&self) -> bool {
-        self.headers_from.is_some() || !self.requests.is_empty() || self.state_download.is_some()
+        self.headers_from.is_some() || !self.requests.is_empty() || self.snapshot_download.is_some()
     }
 
     /// Restarts the bandwidth measurement's clock before a request, if no other is pending. Time
@@ -104,9 +104,11 @@ impl Sources {
         sources
     }
 
+    /// Returns whether a peer may get another request in this round.
     pub(super) fn admits(&self, connection: ConnectionId, peer: &Peer) -> bool {
         let has_room = self.count < self.limit || self.bytes < SMALL_DOWNLOAD;
-        self.chosen.contains(&connection) || has_room && peer.sync.bodies.is_empty()
+        let may_join = has_room && peer.sync.bodies.is_empty();
+        self.chosen.contains(&connection) || may_join
     }
 
     /// Counts a body that is requested from a peer, which thereby becomes a source.

@@ -53,13 +53,15 @@ impl Synchronizer {
             return;
         }
         self.headers_from = None;
-        let offers = |peer: &Peer| {
-            peer.sync.is_due_for_headers || Self::claims_better_chain(peer, &self.ledger)
-        };
-        let any_offers = || peers.ready().any(|(_, peer)| offers(peer));
-        debug_assert!(self.has_offers || !any_offers(), "a peer offers headers unnoticed");
-        self.has_offers = self.has_offers && any_offers();
-        // A request to a distrusted peer leaves room for another one.
+
+        debug_assert!(
+            self.has_offers || !self.any_peer_offers_headers(peers),
+            "a peer offers headers unnoticed"
+        );
+        self.has_offers = self.has_offers && self.any_peer_offers_headers(peers);
+
+        // The node doesn't wait for a distrusted peer, so after asking one it asks the next peer
+        // too.
         while self.has_offers
             && self.headers_from.is_none()
             && !self.is_paused
@@ -69,38 +71,58 @@ impl Synchronizer {
         }
     }
 
+    fn any_peer_offers_headers(&self, peers: &Peers) -> bool {
+        peers.ready().any(|(_, peer)| {
+            peer.sync.is_due_for_headers || Self::claims_better_chain(peer, &self.ledger)
+        })
+    }
+
+    /// Returns the peer to ask for headers next: one that claims a better chain, or else one that
+    /// is due for another reason.
     fn best_source_of_headers(&self, peers: &Peers, now: Time) -> Option<ConnectionId> {
+        if let Some(connection) = self.best_claimant(peers) {
+            return Some(connection);
+        }
+
+        // In a long download, every new block is on an unknown chain, which makes its sender due.
+        // Such headers can wait.
+        if !self.seeks_snapshot && self.is_behind(now, MAX_HEADERS as u64) {
+            return None;
+        }
+        let due = peers.ready().find(|(_, peer)| !is_pending(peer) && peer.sync.is_due_for_headers);
+        due.map(|(connection, _)| *connection)
+    }
+
+    /// Returns the most promising of the peers that claim a better chain and can be asked for its
+    /// headers.
+    fn best_claimant(&self, peers: &Peers) -> Option<ConnectionId> {
         // Headers are cheap to make up, so only as many of a chain are stored as are needed to
         // download its blocks.
         let needs_more = |peer: &Peer| {
-            self.uses_snapshot
+            self.seeks_snapshot
                 || peer.sync.best_known.map_or(0, |best| self.ledger.headers_ahead(&best))
                     < MAX_HEADERS
         };
-        let better = peers.ready().filter(|(_, peer)| {
+        let claimants = peers.ready().filter(|(_, peer)| {
             !is_pending(peer) && Self::claims_better_chain(peer, &self.ledger) && needs_more(peer)
         });
-        // Outbound peers come first: an inbound one may claim any amount of work.
-        let best = better.max_by_key(|(connection, peer)| {
-            let outbound = peer.direction == Direction::Outbound;
+
+        let best = claimants.max_by_key(|(connection, peer)| {
+            // Outbound peers come first: an inbound one may claim any amount of work.
+            let is_outbound = peer.direction == Direction::Outbound;
             // The peer that has proved the most continues, so that others do not send the same
             // headers.
-            let proven = peer.sync.best_known.and_then(|best| self.ledger.work(&best));
+            let proven_work = peer.sync.best_known.and_then(|best| self.ledger.work(&best));
             (
                 !peer.sync.withholding,
-                outbound,
+                is_outbound,
                 peer.sync.work,
-                proven,
+                proven_work,
                 peer.health.score(),
                 Reverse(**connection),
             )
         });
-        let due =
-            || peers.ready().find(|(_, peer)| !is_pending(peer) && peer.sync.is_due_for_headers);
-        // In a long download, every new block is on an unknown chain. Its header can wait.
-        let has_enough = !self.uses_snapshot && self.is_behind(now, MAX_HEADERS as u64);
-        let chosen = if has_enough { best } else { best.or_else(due) };
-        chosen.map(|(connection, _)| *connection)
+        best.map(|(connection, _)| *connection)
     }
 
     /// Requests the headers that follow the known ones, whichever peer has sent those.
@@ -120,6 +142,8 @@ impl Synchronizer {
         self.request_headers_after(cx, peers, connection, locator);
     }
 
+    /// Requests the headers after `locator` from a peer, unless it has a pending request. A peer on
+    /// a refused chain gets a narrower request instead.
     pub(super) fn request_headers_after(
         &mut self,
         cx: &mut Context,
@@ -128,9 +152,10 @@ impl Synchronizer {
         locator: Vec<BlockId>,
     ) {
         let Some(peer) = peers.get_mut(&connection).filter(|peer| peer.is_ready()) else { return };
-        if peer.sync.headers_request.is_some() || self.is_paused {
+        if is_pending(peer) || self.is_paused {
             return;
         }
+
         self.begin_waiting(cx.now);
         let request = cx.next_request();
         peer.sync.is_due_for_headers = false;
@@ -144,6 +169,7 @@ impl Synchronizer {
             may_be_answered: false,
             timeout: ANSWER_TIMEOUT.max(cx.config.timing.shortest_request_timeout()),
         });
+
         let message =
             self.probe(peer, cx.now).unwrap_or_else(|| self.request_beyond_refused(peer, locator));
         let patience = headers_patience(cx, peers, connection);
@@ -163,8 +189,12 @@ impl Synchronizer {
         if take_check(peer, headers) {
             return Asked::Check;
         }
-        if peer.sync.headers_request.take().is_none() && !peer.ping.take_unanswered() {
-            return Asked::Nothing;
+        let pending = peer.sync.headers_request.take();
+        if pending.is_none() {
+            let answers_timed_out_request = peer.ping.take_unanswered();
+            if !answers_timed_out_request {
+                return Asked::Nothing;
+            }
         }
 
         peer.note_answer(now);
@@ -301,6 +331,6 @@ fn headers_patience(cx: &Context, peers: &Peers, connection: ConnectionId) -> Du
         peer.sync.headers_request.as_ref().is_some_and(|request| peer.has_sent_chunk(request.at));
     let least = if has_begun { HEADERS_PATIENCE } else { Duration::ZERO };
 
-    // `clamp` panics if the first bound is above the other.
+    // This isn't a `clamp`, which would panic if the shortest timeout were above the longest.
     trips.max(least).min(ANSWER_TIMEOUT).max(cx.config.timing.shortest_request_timeout())
 }

@@ -151,8 +151,8 @@ impl Synchronizer {
 
         let Some(peer) = peers.get_mut(&connection) else { return };
         if cause == HeaderCause::Answer {
-            // The answer shows anew what the node refuses. Only a probe can show that a peer has
-            // left a rival branch.
+            // An answer is judged anew, so the refused chain is forgotten. A rival branch is not,
+            // because only a probe can show that a peer has left it.
             peer.sync.refused.take_if(|chain| !matches!(chain.reason, Refusal::Rival { .. }));
         }
         if let Some(first) =
@@ -251,7 +251,7 @@ impl Synchronizer {
         batch: &HeaderBatch<'_>,
         accepted: Accepted,
     ) {
-        if self.uses_snapshot && accepted.count > 0 {
+        if self.seeks_snapshot && accepted.count > 0 {
             self.last_progress = cx.now;
         }
         if accepted.has_new {
@@ -308,7 +308,8 @@ impl Synchronizer {
             peer.sync.is_due_for_headers = true;
             self.has_offers = true;
         }
-        // The headers that another peer sends probably contain this one.
+        // This peer isn't asked at once if another request is pending, because that answer probably
+        // contains the missing headers.
         self.request_best_headers(cx, peers);
     }
 
@@ -323,7 +324,7 @@ impl Synchronizer {
         error: HeaderError,
     ) {
         match error {
-            // It may become valid soon, and clocks differ.
+            // The peer isn't penalized, because clocks differ and the header may become valid soon.
             HeaderError::FromTheFuture { allowed, .. } => {
                 if let Some(peer) = peers.get_mut(&connection) {
                     self.note_future_chain(&mut peer.sync, headers, allowed);
@@ -332,7 +333,7 @@ impl Synchronizer {
                     cx.warn(format!("a header was rejected for now{more}: {error}"));
                 }
             }
-            // The sender may not have seen the invalid body.
+            // The peer isn't penalized, because it may not have seen the parent's invalid body.
             HeaderError::UnknownParent(_) | HeaderError::InvalidParent => {}
             HeaderError::Rival => self.on_rival(cx, peers, connection, headers),
             HeaderError::Invalid(reason) => {
@@ -360,26 +361,15 @@ impl Synchronizer {
             return;
         }
         self.prune_headers(peers);
-        // Leaves some room, so that the next messages do not exceed the limit again.
+
+        // Go on until well below the limit, so that the next messages do not exceed it again. Each
+        // round forgets the offers of the less trusted half of the peers.
         while self.ledger.exceeds_limit(2) {
-            let offers_unvalidated = |peer: &Peer| {
-                peer.sync.best_known.is_some_and(|best| {
-                    self.ledger.header(&best).is_some() && !self.ledger.is_valid(&best)
-                })
-            };
-            let offering = peers.iter().filter(|(_, peer)| offers_unvalidated(peer));
-            let mut offering: Vec<_> = offering
-                .map(|(connection, peer)| {
-                    (peer.direction == Direction::Outbound, peer.times.block, *connection)
-                })
-                .collect();
-            offering.shared_sort();
+            let offering = self.peers_offering_unvalidated(peers);
             if offering.is_empty() {
                 return;
             }
-            // Offers of inbound peers go first, then those of peers that have not sent a valid
-            // block for long.
-            for (_, _, connection) in offering.iter().take(offering.len().div_ceil(2)) {
+            for connection in &offering[..offering.len().div_ceil(2)] {
                 if let Some(peer) = peers.get_mut(connection) {
                     peer.sync.best_known = None;
                     peer.sync.work = 0;
@@ -387,6 +377,22 @@ impl Synchronizer {
             }
             self.prune_headers(peers);
         }
+    }
+
+    /// Returns the peers whose best block isn't validated, the least trusted first: inbound before
+    /// outbound ones, and then by how long ago they last sent a valid block.
+    fn peers_offering_unvalidated(&self, peers: &Peers) -> Vec<ConnectionId> {
+        let is_unvalidated =
+            |id: BlockId| self.ledger.header(&id).is_some() && !self.ledger.is_valid(&id);
+        let mut ranked: Vec<_> = peers
+            .iter()
+            .filter(|(_, peer)| peer.sync.best_known.is_some_and(is_unvalidated))
+            .map(|(connection, peer)| {
+                (peer.direction == Direction::Outbound, peer.times.block, *connection)
+            })
+            .collect();
+        ranked.shared_sort();
+        ranked.into_iter().map(|(_, _, connection)| connection).collect()
     }
 }
 

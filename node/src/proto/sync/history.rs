@@ -16,12 +16,12 @@ impl Synchronizer {
         let tip = self.ledger.tip().height;
         let lowest = cx.config.sync.keep_blocks.map_or(1, |keep| (tip + 1).saturating_sub(keep));
         let lowest = lowest.min(self.ledger.first_kept_block());
-        if self.ledger.first_block() <= lowest.max(1) || cx.now < self.paused_until {
+        if self.ledger.first_block() <= lowest.max(1) || cx.now < self.throttled_until {
             return;
         }
 
-        // Later blocks come first, but only while they arrive: they may be withheld, or their reorg
-        // may need the old ones.
+        // Newer blocks come first, but only while they are arriving: they may be withheld, or their
+        // reorg may need the old ones.
         if self.ledger.best_header().height > tip && self.receives_blocks(cx.now, peers) {
             return;
         }
@@ -55,7 +55,7 @@ impl Synchronizer {
         for (id, height) in missing {
             let best = free
                 .iter_mut()
-                .filter(|(connection, _)| !self.has_refused(&id, connection))
+                .filter(|(connection, _)| !self.has_failed_to_send(&id, connection))
                 .max_by_key(|(connection, slots)| (**slots, Reverse(**connection)));
             let Some((&connection, slots)) = best else { continue };
 

@@ -76,13 +76,14 @@ pub(super) fn judge_work(
     if *cause == HeaderCause::Answer
         && let Some(mut chain) = peer.low_work.take()
     {
-        // The second pass: these are the headers that were weighed.
+        // In the second pass, the headers are stored if they end at the next checkpoint, because
+        // they are then the ones whose work was counted.
         if chain.is_proven && chain.checkpoints.front() == Some(end) {
             chain.checkpoints.pop_front();
             peer.low_work = Some(chain);
             return WorkVerdict::Enough;
         }
-        // The first pass goes on.
+        // In the first pass, headers that continue the chain add their work and a checkpoint.
         if !chain.is_proven
             && first.parent == chain.last.id
             && first.height == chain.last.height.saturating_add(1)
@@ -97,7 +98,8 @@ pub(super) fn judge_work(
         }
     }
 
-    // Without its parent the work is unknown. The missing headers are requested first.
+    // Without the parent, the chain's work is unknown. Such headers pass, because they can't be
+    // stored before the missing ones have been requested anyway.
     let Some(before) = ledger.work(&first.parent) else { return WorkVerdict::Enough };
     let work = before.saturating_add(added);
     if work >= least_work(ledger) {

@@ -76,8 +76,8 @@ use claims::Distrust;
 use convoy::Convoy;
 use downlink::Downlink;
 use pruned::Gap;
-use snapshot::StateDownload;
 pub(crate) use snapshot::answer_state_part;
+use snapshot::{DownloadMode, SnapshotDownload};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
@@ -91,9 +91,10 @@ pub(crate) struct Synchronizer {
     /// Whether a peer may offer headers that the node lacks. Whatever can make that true sets it,
     /// so that the peers are not searched after every message.
     has_offers: bool,
+    /// The pending requests for bodies. Each body is requested from one peer at a time.
     requests: BTreeMap<BlockId, BodyRequest>,
     /// For each requested block body, the peers that failed to send it, and when.
-    refusals: BTreeMap<BlockId, SmallMap<ConnectionId, Time>>,
+    failed_sources: BTreeMap<BlockId, SmallMap<ConnectionId, Time>>,
     /// The senders of bodies that are not validated yet, by the height and id of the block.
     senders: BTreeMap<(u64, BlockId), Sender>,
     /// The request id of the pending [`Output::Load`] for the ledger, if any.
@@ -105,7 +106,7 @@ pub(crate) struct Synchronizer {
     scheduled_at: Time,
     /// When `Timer::DownloadStall` next checks whether the download of the next block to validate
     /// is late.
-    next_check: Option<Time>,
+    stall_check_at: Option<Time>,
     /// The size of the largest recent block body, which limits how many are requested at a time.
     body_size: Option<usize>,
     /// The number of bodies that peers have sent in the current synchronization.
@@ -114,10 +115,10 @@ pub(crate) struct Synchronizer {
     is_paused: bool,
     /// The time until which no blocks are requested, because the download rate limit has been
     /// reached.
-    paused_until: Time,
-    /// Whether the node looks for a snapshot to continue from.
-    uses_snapshot: bool,
-    state_download: Option<StateDownload>,
+    throttled_until: Time,
+    /// Whether the node is searching for a snapshot to continue from; see `snapshot`.
+    seeks_snapshot: bool,
+    snapshot_download: Option<SnapshotDownload>,
     /// Blocks from before the snapshot that have to be stored.
     history: Vec<Arc<Block>>,
     reported: Option<(SyncPhase, Time)>,
@@ -130,8 +131,9 @@ pub(crate) struct Synchronizer {
     /// The deadline for peers to prove the chains that they claim to have.
     claims_until: Time,
     /// Whether a peer has proved something since the node began to wait for proof of claimed
-    /// chains. Only then does the wait end early, or begin again after a time without peers.
-    checks_claims: bool,
+    /// chains. Only then does the wait end early, or begin again after a time without peers. A
+    /// start and a pause count like a proof.
+    has_seen_proof: bool,
     distrust: Distrust,
     /// When an old block was last validated.
     last_progress: Time,
@@ -149,25 +151,25 @@ pub(crate) struct Synchronizer {
 
 impl Synchronizer {
     pub(crate) fn new(mut ledger: Ledger, config: &config::Sync) -> Self {
-        let uses_snapshot = config.mode == SyncMode::Snapshot && ledger.tip().height == 0;
-        ledger.set_snapshot_search(uses_snapshot);
+        let seeks_snapshot = config.mode == SyncMode::Snapshot && ledger.tip().height == 0;
+        ledger.set_snapshot_search(seeks_snapshot);
         Self {
             ledger,
             headers_from: None,
             has_offers: true,
             requests: BTreeMap::new(),
-            refusals: BTreeMap::new(),
+            failed_sources: BTreeMap::new(),
             senders: BTreeMap::new(),
             loading: None,
             last_submitted: None,
             scheduled_at: Time(0),
-            next_check: None,
+            stall_check_at: None,
             body_size: None,
             downloaded: 0,
             is_paused: false,
-            paused_until: Time(0),
-            uses_snapshot,
-            state_download: None,
+            throttled_until: Time(0),
+            seeks_snapshot,
+            snapshot_download: None,
             history: Vec::new(),
             reported: None,
             reported_history: 0,
@@ -175,7 +177,7 @@ impl Synchronizer {
             search: Search::default(),
             reported_downloads: None,
             claims_until: Time(0),
-            checks_claims: true,
+            has_seen_proof: true,
             distrust: Distrust::default(),
             last_progress: Time(0),
             has_caught_up: false,
@@ -195,10 +197,12 @@ impl Synchronizer {
         self.scheduled_at = cx.now;
         self.update_catch_up(cx, peers);
         self.update_convoy(cx, peers);
+
         if !self.is_paused {
             self.check_gap(cx, peers);
             self.request_best_headers(cx, peers);
-            if !self.continue_snapshot(cx, peers) {
+            let mode = self.continue_snapshot(cx, peers);
+            if mode == DownloadMode::Blocks {
                 self.request_wanted(cx, peers);
                 self.request_bodies(cx, peers);
                 self.request_history(cx, peers);
@@ -208,8 +212,8 @@ impl Synchronizer {
     }
 
     /// Starts the next validation and requests after a block has arrived or been validated. During
-    /// a catch-up, hundreds do at the same moment, so the requests are left to the verdict that is
-    /// still to come.
+    /// a catch-up, hundreds of blocks arrive at the same moment. If requests were already scheduled
+    /// in that moment, further ones wait for the verdict of the running validation.
     pub(crate) fn continue_after_block(&mut self, cx: &mut Context, peers: &mut Peers) {
         self.advance(cx);
 
@@ -231,14 +235,16 @@ impl Synchronizer {
     /// Returns whether synchronization is idle, with nothing that the passage of time alone could
     /// change.
     pub(crate) fn is_settled(&self) -> bool {
-        let waits = self.headers_from.is_some()
+        let awaits_peers = self.headers_from.is_some()
             || !self.requests.is_empty()
-            || !self.refusals.is_empty()
-            || self.gap.is_some();
-        let waits = waits || self.has_obstacles || !self.ledger.wanted().is_empty();
-        !waits
-            && !self.uses_snapshot
-            && !self.is_active()
+            || !self.failed_sources.is_empty()
+            || self.gap.is_some()
+            || self.has_obstacles;
+        if awaits_peers || self.seeks_snapshot || self.is_active() {
+            return false;
+        }
+
+        self.ledger.wanted().is_empty()
             && !self.ledger.has_branches()
             && self.ledger.first_block() <= 1
     }
@@ -246,7 +252,7 @@ impl Synchronizer {
     /// Pauses or resumes all requests for headers and blocks.
     pub(crate) fn set_paused(&mut self, cx: &mut Context, peers: &mut Peers, paused: bool) {
         self.is_paused = paused;
-        self.checks_claims |= paused;
+        self.has_seen_proof |= paused;
         self.schedule(cx, peers);
     }
 
@@ -280,7 +286,7 @@ impl Synchronizer {
                 Some(block) => {
                     self.ledger.insert_body(id, block);
                 }
-                // It is missing in the store and has to be requested from peers.
+                // The store lacks the body, so it has to be requested from peers.
                 None => self.ledger.forget_body(&id),
             }
         }
@@ -299,7 +305,7 @@ impl Synchronizer {
         if self.headers_from == Some(connection) {
             self.headers_from = None;
         }
-        self.release_state_requests(connection);
+        self.release_part_requests(connection);
         if let Some(peer) = peers.get_mut(&connection) {
             if peer.sync.headers_request.take().is_some() {
                 self.distrust.note_failure(peer, cx.now);
@@ -317,20 +323,22 @@ impl Synchronizer {
     }
 
     /// Records that a peer failed to send a body, so that it isn't asked for it again for a while.
-    fn note_refusal(&mut self, id: BlockId, connection: ConnectionId, now: Time) {
-        self.refusals.entry(id).or_default().insert(connection, now);
+    fn note_failed_source(&mut self, id: BlockId, connection: ConnectionId, now: Time) {
+        self.failed_sources.entry(id).or_default().insert(connection, now);
     }
 
     /// Returns whether a peer has recently failed to send the body of a block.
-    fn has_refused(&self, id: &BlockId, connection: &ConnectionId) -> bool {
-        self.refusals.get(id).is_some_and(|refusals| refusals.contains_key(connection))
+    fn has_failed_to_send(&self, id: &BlockId, connection: &ConnectionId) -> bool {
+        self.failed_sources
+            .get(id)
+            .is_some_and(|failed_sources| failed_sources.contains_key(connection))
     }
 
     /// Forgets old failures of peers to send a body, since they may have the block by now.
-    pub(crate) fn expire_refusals(&mut self, cx: &Context) {
-        self.refusals.retain(|_, refusals| {
-            refusals.retain(|_, at| cx.now.since(*at) < cx.config.sync.retry);
-            !refusals.is_empty()
+    pub(crate) fn expire_failed_sources(&mut self, cx: &Context) {
+        self.failed_sources.retain(|_, failed_sources| {
+            failed_sources.retain(|_, at| cx.now.since(*at) < cx.config.sync.retry);
+            !failed_sources.is_empty()
         });
     }
 

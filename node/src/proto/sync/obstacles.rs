@@ -39,8 +39,8 @@ impl Synchronizer {
     ) {
         let Some(end) = verified_end(&self.ledger, headers) else { return };
 
-        // Each answer repeats the headers that are still refused. If the node waits for half of
-        // them, it gets each about twice.
+        // The node asks again once half of the headers are no longer in the future. Each answer
+        // repeats those that are still refused, so it gets each header about twice.
         let middle = &headers[(headers.len() - 1) / 2];
         let due = Some(headers[0].time.max(middle.time).saturating_sub(allowed));
 

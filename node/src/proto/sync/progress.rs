@@ -49,14 +49,16 @@ impl Synchronizer {
         let has_peers = peers.ready().next().is_some();
         let had_peers =
             !matches!(self.reported, None | Some((SyncPhase::Idle | SyncPhase::Paused, _)));
+        // The wait for proof begins with the first peer, and begins again only after a proof.
         // Otherwise a peer that proves nothing could renew its claim by connecting again.
-        if has_peers && !had_peers && !self.is_paused && std::mem::take(&mut self.checks_claims) {
+        if has_peers && !had_peers && !self.is_paused && std::mem::take(&mut self.has_seen_proof) {
             self.claims_until = cx.now + CLAIM_TIMEOUT;
         }
 
         let phase = self.phase(cx, peers);
-        // Peers without blocks prove nothing: others may follow that have some.
-        if phase == SyncPhase::Synced && self.checks_claims {
+        // Being in sync ends the wait for proof only after a proof. Peers without blocks prove
+        // nothing, and others may follow that have some.
+        if phase == SyncPhase::Synced && self.has_seen_proof {
             self.claims_until = cx.now;
         }
         if phase == SyncPhase::Synced {
@@ -70,24 +72,28 @@ impl Synchronizer {
 
     fn phase(&self, cx: &Context, peers: &Peers) -> SyncPhase {
         if self.is_paused {
-            SyncPhase::Paused
-        } else if peers.ready().next().is_none() {
-            SyncPhase::Idle
-        } else if self.is_synced(cx, peers) {
-            SyncPhase::Synced
-        } else if self.state_download.is_some() {
-            SyncPhase::State
-        } else if self.ledger.is_outweighed_by(self.ledger.best_header().work)
-            && !self.awaits_headers(peers)
-        {
-            let is_missing = self
+            return SyncPhase::Paused;
+        }
+        if peers.ready().next().is_none() {
+            return SyncPhase::Idle;
+        }
+        if self.is_synced(cx, peers) {
+            return SyncPhase::Synced;
+        }
+        if self.snapshot_download.is_some() {
+            return SyncPhase::State;
+        }
+
+        let has_better_headers = self.ledger.is_outweighed_by(self.ledger.best_header().work);
+        if has_better_headers && !self.awaits_headers(peers) {
+            let lacks_bodies = self
                 .ledger
                 .best_branch()
                 .is_some_and(|branch| branch.missing_bodies(1).next().is_some());
-            if self.requests.is_empty() && !is_missing {
-                SyncPhase::Validating
-            } else {
+            if lacks_bodies || !self.requests.is_empty() {
                 SyncPhase::Blocks
+            } else {
+                SyncPhase::Validating
             }
         } else if peers.ready().any(|(_, peer)| peer.sync.headers_request.is_some()) {
             SyncPhase::Headers
@@ -105,12 +111,19 @@ impl Synchronizer {
                 was_synced && best.height <= self.ledger.tip().height.saturating_add(STEADY_LAG);
             return is_following || self.is_best_branch_withheld(cx.now, peers);
         }
-        if self.height_of_all_peers(cx, peers).is_some()
-            || !was_synced && self.follows_newcomer(cx, peers)
-        {
+
+        // No better chain is proven, so the rest depends on what the peers claim.
+        let all_peers_are_ahead = self.height_of_all_peers(cx, peers).is_some();
+        if all_peers_are_ahead {
             return false;
         }
-        was_synced && self.checks_claims || !self.awaits_proof(cx, peers)
+        if !was_synced && self.follows_newcomer(cx, peers) {
+            return false;
+        }
+
+        // Once the wait for proof has ended early, a mere claim doesn't change the phase.
+        let has_stopped_waiting = was_synced && self.has_seen_proof;
+        has_stopped_waiting || !self.awaits_proof(cx, peers)
     }
 
     /// Returns the number of blocks that are still missing before the snapshot.
@@ -119,11 +132,15 @@ impl Synchronizer {
     }
 
     fn is_report_due(&self, phase: SyncPhase, now: Time) -> bool {
-        let Some((reported, at)) = self.reported else { return true };
-        let has_more_history = self.missing_history() != self.reported_history;
-        let has_completed_history = has_more_history && self.missing_history() == 0;
-        let has_progress = is_in_progress(phase) || has_more_history;
-        phase != reported || has_completed_history || has_progress && now.since(at) >= SYNC_REPORT
+        let Some((reported_phase, reported_at)) = self.reported else { return true };
+        let has_history_changed = self.missing_history() != self.reported_history;
+        let has_completed_history = has_history_changed && self.missing_history() == 0;
+        if phase != reported_phase || has_completed_history {
+            return true;
+        }
+
+        let has_progress = is_in_progress(phase) || has_history_changed;
+        has_progress && now.since(reported_at) >= SYNC_REPORT
     }
 
     fn report_phase(&mut self, cx: &mut Context, peers: &Peers, phase: SyncPhase) {
@@ -141,14 +158,14 @@ impl Synchronizer {
             target,
             downloaded: self.downloaded,
             from: self.headers_from,
-            state: self.state_download.as_ref().map(|download| download.percent()),
+            state: self.snapshot_download.as_ref().map(|download| download.percent()),
             history: self.reported_history,
         });
         if phase == SyncPhase::Synced {
             self.downloaded = 0;
         }
 
-        // The phase can change with every block.
+        // The downloads are reported less often than the phase, which can change with every block.
         let is_due = self.reported_downloads.is_none_or(|at| cx.now.since(at) >= SYNC_REPORT);
         if is_due && matches!(phase, SyncPhase::Blocks | SyncPhase::Validating) {
             self.reported_downloads = Some(cx.now);
@@ -159,7 +176,7 @@ impl Synchronizer {
     /// Returns the height at which synchronization will end, as far as that is known.
     pub(super) fn target_height(&self, cx: &Context, peers: &Peers) -> u64 {
         // Only a part of a long chain's headers is known. A peer that sends them knows how many
-        // there are, but may lie.
+        // there are, but may lie, so its claim is capped at what is possible by now.
         let senders = peers.ready().filter(|(_, peer)| peer.sync.flow == HeaderFlow::Advancing);
         let claimed = senders.map(|(_, peer)| peer.sync.height).max();
         let believed = claimed.map_or(0, |claimed| claimed.min(self.possible_height(cx)));

@@ -48,23 +48,25 @@ impl Synchronizer {
             if self.ledger.has_body(&id) || self.ledger.is_valid(&id) {
                 cx.recover(Failure::SYNC, "the synchronization continues".to_owned());
             } else {
-                // The peers that offered the branch are gone, or there is a better one.
+                // The block is no longer needed: the peers that offered its branch are gone, or
+                // there is a better one.
                 cx.failures.remove(Failure::SYNC);
             }
             return;
         }
+
         let sender = self.requests.get(&id).and_then(|request| peers.get(&request.from));
-        // The limit of the bandwidth delays the requests to the other peers.
-        if cx.now < due.max(self.paused_until + DROPPED_TIMEOUT)
-            || sender.is_some_and(|peer| peer.is_sending(cx.now))
-        {
+        // The deadline moves while the download rate limit delays the requests to other peers.
+        let deadline = due.max(self.throttled_until + DROPPED_TIMEOUT);
+        if cx.now < deadline || sender.is_some_and(|peer| peer.is_sending(cx.now)) {
             return;
         }
+
         self.gap = Some(Gap { due: cx.now + SNAPSHOT_RETRY, ..gap });
         let remedy = match cx.config.sync.mode {
             SyncMode::Full => "Add a peer that keeps all blocks, or restart with --sync snapshot",
             SyncMode::Snapshot => {
-                self.begin_snapshot();
+                self.begin_snapshot_search();
                 "Looking for a newer snapshot; if none is found, add a peer that keeps all blocks"
             }
         };

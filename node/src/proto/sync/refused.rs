@@ -47,19 +47,25 @@ impl Synchronizer {
             *has_more_work |= self.is_proven_heavier(&chain.end);
         }
 
-        // Another peer's headers may prove it later.
+        // The end of the chain stays a claim, which another peer's headers may prove later.
         peer.sync.claimed_tip = chain.end.last().map(|last| last.id);
 
-        let is_due = !self.is_still_refused(chain);
-        peer.sync.is_due_for_headers |= is_due;
-        self.has_offers |= is_due;
+        let is_acceptable = !self.is_still_refused(chain);
+        if is_acceptable {
+            peer.sync.is_due_for_headers = true;
+            self.has_offers = true;
+        }
+
+        // An answer ends the peer's claim, and an acceptable chain is forgotten so that the next
+        // answer is judged anew. Otherwise the peer could go on answering like this forever.
         if cause == HeaderCause::Answer {
-            // Otherwise, the peer could go on answering like this forever.
-            peer.sync.refused.take_if(|_| is_due);
+            if is_acceptable {
+                peer.sync.refused = None;
+            }
             self.end_claim(cx, peers, connection);
         }
 
-        if is_due || cause == HeaderCause::Answer {
+        if is_acceptable || cause == HeaderCause::Answer {
             self.schedule(cx, peers);
         }
         true

@@ -15,8 +15,9 @@ use crate::proto::{ConnectionId, Time};
 use crate::wire::{Capabilities, Message};
 use std::slice;
 
+/// Marks a peer as being on a rival branch, and forgets all that it has claimed or proved.
 fn note_rival(sync: &mut PeerSync, now: Time) {
-    // If it has been probed, the answer may still come.
+    // A peer that is being probed keeps that state, because the answer may still come.
     if sync.side == Side::Same {
         sync.side = Side::Rival;
         sync.refused = None;
@@ -68,7 +69,7 @@ impl Synchronizer {
             self.note_rival_chain(cx, &mut peer.sync, slice::from_ref(&header));
             peer.sync.is_due_for_headers = true;
         }
-        // The tip may also have less work than before.
+        // The tip may have less work than before, so any peer's chain may be better now.
         self.has_offers = true;
         self.advance(cx);
         self.schedule(cx, peers);
@@ -82,7 +83,8 @@ impl Synchronizer {
         }
         let final_block = self.ledger.final_block()?;
 
-        // Only its headers can show that the branch has overtaken the main chain.
+        // Until the rival branch is known to be heavier, the peer gets a normal request at
+        // intervals. Only its headers can show that the branch has overtaken the main chain.
         let is_heavier =
             matches!(peer.sync.refusal(), Some(Refusal::Rival { has_more_work: true, .. }));
         if !is_heavier && now >= peer.sync.next_weighing {
@@ -110,16 +112,21 @@ impl Synchronizer {
     ) {
         if let Some(peer) = peers.get_mut(&connection) {
             let first = headers.first();
-            let has_stayed = first.is_some_and(|first| {
+            let is_on_same_rival = first.is_some_and(|first| {
                 Some(first.parent) == rival_parent(&peer.sync)
                     && self.ledger.is_rival(&first.id(), first)
             });
-            let has_returned = !has_stayed && first.is_none_or(|first| first.height > 1);
+            // A peer that has none of the locator's blocks answers with the start of its chain.
+            let is_on_other_rival = first.is_some_and(|first| first.height <= 1);
 
-            peer.sync.side = if has_returned { Side::Same } else { Side::Rival };
-            peer.sync.is_due_for_headers |= has_returned;
-            if !has_stayed {
+            if !is_on_same_rival {
                 peer.sync.refused = None;
+            }
+            if is_on_same_rival || is_on_other_rival {
+                peer.sync.side = Side::Rival;
+            } else {
+                peer.sync.side = Side::Same;
+                peer.sync.is_due_for_headers = true;
             }
         }
         self.schedule(cx, peers);

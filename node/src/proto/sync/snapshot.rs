@@ -1,5 +1,12 @@
 //! Snapshot sync: joins a long chain by downloading all headers, the state after a recent block,
 //! and then only the blocks after it. `history` backfills the older blocks.
+//!
+//! The *state* is the set of all accounts after a block, and a *snapshot* is the state that peers
+//! keep at certain heights for new nodes. It is downloaded in *parts*, each of which is checked
+//! against the state root in the block's header.
+//!
+//! The *search* for a snapshot can outlast several downloads. It ends when the node has jumped to a
+//! snapshot, when the chain proves too short to have one, or when no peer sends the newest one.
 
 use super::Synchronizer;
 use crate::chain::{BlockId, Hash256, Jump, PartialState, Prefix, StatePart, Tip};
@@ -16,73 +23,141 @@ use crate::small_set::SmallSet;
 use crate::wire::{Capabilities, Message, StateEntry};
 use std::cmp::Reverse;
 
+/// What the node downloads besides headers.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum DownloadMode {
+    /// The node is downloading a snapshot, or the headers that it needs to choose one. No blocks
+    /// are requested meanwhile.
+    Snapshot,
+    Blocks,
+}
+
+/// A request for a part of the state without an answer yet.
+struct PartRequest {
+    from: ConnectionId,
+    at: Time,
+}
+
+impl PartRequest {
+    /// Returns whether the peer has been silent for too long, or has kept this part waiting for too
+    /// long behind other answers.
+    fn is_late(&self, peers: &Peers, now: Time) -> bool {
+        let silent_since = peers.get(&self.from).map_or(self.at, |peer| peer.last_answer(self.at));
+        now >= silent_since + STATE_PART_TIMEOUT || now >= self.at + LONGEST_ANSWER_TIMEOUT
+    }
+}
+
 /// A download of a state snapshot that is in progress.
-pub(super) struct StateDownload {
+pub(super) struct SnapshotDownload {
     /// The block whose state snapshot is being downloaded.
     block: Tip,
     state: PartialState,
-    /// The requested parts of the state, each with the peer that was asked and the time of the
-    /// request.
-    requests: SmallMap<Prefix, (ConnectionId, Time)>,
+    /// The pending requests for parts of the state.
+    requests: SmallMap<Prefix, PartRequest>,
     /// Peers that are not asked again: they do not have the snapshot, were late, or sent an invalid
     /// part.
     excluded: SmallSet<ConnectionId>,
-    /// When the download began, or a part last arrived.
-    last_part: Time,
+    /// When the download began, or a valid part last arrived.
+    last_part_at: Time,
 }
 
-impl StateDownload {
+impl SnapshotDownload {
     /// Returns the percentage of the state that has been downloaded.
     pub(super) fn percent(&self) -> u8 {
         (self.state.millionths() / 10_000) as u8
     }
 
     fn requested_from(&self, connection: ConnectionId) -> usize {
-        self.requests.values().filter(|(from, _)| *from == connection).count()
+        self.requests.values().filter(|request| request.from == connection).count()
+    }
+
+    fn release_requests(&mut self, connection: ConnectionId) {
+        self.requests.retain(|_, request| request.from != connection);
+    }
+
+    /// Returns whether no part has arrived for too long, and the peers are to blame for that.
+    fn is_stalled(&self, peers: &Peers, now: Time) -> bool {
+        // If a part is on its way, this node's link is only slow. If nothing at all has arrived,
+        // the link is dead.
+        let is_part_arriving = self
+            .requests
+            .values()
+            .any(|request| peers.get(&request.from).is_some_and(|peer| peer.is_sending(now)));
+        now >= self.last_part_at + ANSWER_TIMEOUT
+            && !is_part_arriving
+            && peers.has_received(self.last_part_at)
+    }
+
+    /// Gives up the requests that are late, and returns the peers that they were sent to.
+    fn remove_late_requests(&mut self, peers: &Peers, now: Time) -> SmallSet<ConnectionId> {
+        let mut late_peers = SmallSet::new();
+        self.requests.retain(|_, request| {
+            let is_late = request.is_late(peers, now);
+            if is_late {
+                late_peers.insert(request.from);
+            }
+            !is_late
+        });
+        late_peers
     }
 }
 
 impl Synchronizer {
-    /// Continues a sync from a snapshot. Returns `false` if there is none in progress, so that
-    /// blocks are downloaded instead.
-    pub(super) fn continue_snapshot(&mut self, cx: &mut Context, peers: &mut Peers) -> bool {
-        if !self.uses_snapshot {
-            return false;
+    /// Continues the search for a snapshot, if there is one, and returns what the node downloads
+    /// for now.
+    pub(super) fn continue_snapshot(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+    ) -> DownloadMode {
+        if !self.seeks_snapshot {
+            return DownloadMode::Blocks;
         }
         if self.awaits_headers(peers) {
-            // The peers may have no state that old.
-            self.state_download = None;
-            return true;
+            // The snapshot is chosen once all headers are known. One that was chosen earlier may be
+            // older than any that the peers keep.
+            self.snapshot_download = None;
+            return DownloadMode::Snapshot;
         }
-        if self
-            .state_download
-            .as_ref()
-            .is_some_and(|download| self.ledger.header(&download.block.id).is_none())
+
+        // The ledger drops the snapshot's header once no connected peer is on its chain.
+        if let Some(download) = &self.snapshot_download
+            && self.ledger.header(&download.block.id).is_none()
         {
-            // No connected peer is on its chain any more.
-            self.state_download = None;
+            self.snapshot_download = None;
         }
-        if self.state_download.is_none() {
-            let Some(block) = self.ledger.snapshot_to_download() else {
-                // The blocks of a short chain do not wait for a peer that claims a long one, but
-                // the search does.
-                if self.ledger.tip().height > 0 && !self.awaits_proof(cx, peers) {
-                    self.end_snapshot();
-                }
-                return false;
-            };
-            let Some(root) = self.ledger.header(&block.id).map(|header| header.state_root) else {
-                return false;
-            };
-            let state = PartialState::new(root);
-            let requests = SmallMap::new();
-            let excluded = SmallSet::new();
-            self.state_download =
-                Some(StateDownload { block, state, requests, excluded, last_part: cx.now });
-            cx.set_timer(STATE_PART_TIMEOUT, Timer::StateParts);
+        if self.snapshot_download.is_none() {
+            self.choose_snapshot(cx, peers);
         }
-        self.request_state(cx, peers);
-        true
+        if self.snapshot_download.is_none() {
+            return DownloadMode::Blocks;
+        }
+
+        self.request_parts(cx, peers);
+        DownloadMode::Snapshot
+    }
+
+    /// Starts downloading the newest snapshot of the best branch, if it has one that the node may
+    /// use.
+    fn choose_snapshot(&mut self, cx: &mut Context, peers: &Peers) {
+        let Some(block) = self.ledger.snapshot_to_download() else {
+            // The blocks of a short chain are downloaded meanwhile. The search stays open until the
+            // first is validated, and while a peer may still prove a longer chain.
+            if self.ledger.tip().height > 0 && !self.awaits_proof(cx, peers) {
+                self.end_snapshot_search();
+            }
+            return;
+        };
+        let Some(header) = self.ledger.header(&block.id) else { return };
+
+        self.snapshot_download = Some(SnapshotDownload {
+            block,
+            state: PartialState::new(header.state_root),
+            requests: SmallMap::new(),
+            excluded: SmallSet::new(),
+            last_part_at: cx.now,
+        });
+        cx.set_timer(STATE_PART_TIMEOUT, Timer::StateParts);
     }
 
     /// Returns whether the node is looking for a snapshot while a peer is still sending the headers
@@ -95,44 +170,49 @@ impl Synchronizer {
             peer.sync.flow == HeaderFlow::Advancing
                 && peer.sync.best_known.is_some_and(is_on_best_branch)
         };
-        self.uses_snapshot && peers.ready().any(|(_, peer)| continues(peer))
+        self.seeks_snapshot && peers.ready().any(|(_, peer)| continues(peer))
     }
 
-    pub(super) fn begin_snapshot(&mut self) {
-        self.uses_snapshot = true;
+    pub(super) fn begin_snapshot_search(&mut self) {
+        self.seeks_snapshot = true;
         self.ledger.set_snapshot_search(true);
     }
 
-    fn end_snapshot(&mut self) {
-        self.uses_snapshot = false;
-        self.state_download = None;
+    fn end_snapshot_search(&mut self) {
+        self.seeks_snapshot = false;
+        self.snapshot_download = None;
         self.ledger.set_snapshot_search(false);
     }
 
     /// Requests missing parts of the state from the peers with the fewest pending requests.
-    fn request_state(&mut self, cx: &mut Context, peers: &mut Peers) {
-        let mut free = self.free_state_slots(peers);
-        let Some(download) = &mut self.state_download else { return };
-        if free.is_empty() {
+    fn request_parts(&mut self, cx: &mut Context, peers: &mut Peers) {
+        let mut sources = self.snapshot_sources(peers);
+        let Some(download) = &mut self.snapshot_download else { return };
+        if sources.is_empty() {
+            // A node without any peers keeps what it has downloaded, and waits for new ones.
             if peers.ready().next().is_some() {
-                self.give_up_state(cx, peers);
+                self.give_up_snapshot(cx, peers);
             }
             return;
         }
 
-        let missing: Vec<Prefix> = download
+        let unrequested: Vec<Prefix> = download
             .state
             .missing()
             .filter(|prefix| !download.requests.contains_key(prefix))
             .copied()
             .collect();
-        for prefix in missing {
-            let best =
-                free.iter_mut().max_by_key(|(connection, slots)| (**slots, Reverse(**connection)));
-            let Some((connection, slots)) = best.filter(|(_, slots)| **slots > 0) else { break };
-            *slots -= 1;
-            let connection = *connection;
-            download.requests.insert(prefix, (connection, cx.now));
+        for prefix in unrequested {
+            let least_busy = sources
+                .iter_mut()
+                .max_by_key(|(connection, slots)| (**slots, Reverse(**connection)));
+            let Some((&connection, free_slots)) = least_busy else { break };
+            if *free_slots == 0 {
+                break;
+            }
+            *free_slots -= 1;
+
+            download.requests.insert(prefix, PartRequest { from: connection, at: cx.now });
             cx.event(Event::RequestSent {
                 connection,
                 request: Requested::State(download.block.height),
@@ -143,8 +223,8 @@ impl Synchronizer {
 
     /// Returns the peers to ask for parts of the state, each with the number of further parts that
     /// can be requested from it.
-    fn free_state_slots(&self, peers: &Peers) -> SmallMap<ConnectionId, usize> {
-        let Some(download) = &self.state_download else { return SmallMap::new() };
+    fn snapshot_sources(&self, peers: &Peers) -> SmallMap<ConnectionId, usize> {
+        let Some(download) = &self.snapshot_download else { return SmallMap::new() };
         let is_able = |(connection, peer): &(&ConnectionId, &Peer)| {
             peer.capabilities.has(Capabilities::SNAPSHOTS)
                 && !download.excluded.contains(connection)
@@ -168,15 +248,15 @@ impl Synchronizer {
 
     /// Abandons a snapshot that no peer sends, in favor of a newer one or else of downloading all
     /// blocks.
-    fn give_up_state(&mut self, cx: &mut Context, peers: &mut Peers) {
-        let Some(StateDownload { block, .. }) = self.state_download.take() else { return };
-        // By now there may be a newer one.
+    fn give_up_snapshot(&mut self, cx: &mut Context, peers: &mut Peers) {
+        let Some(SnapshotDownload { block, .. }) = self.snapshot_download.take() else { return };
+        // If the chain has a newer snapshot by now, the search goes on with that one.
         if self.ledger.snapshot_to_download().is_none_or(|newest| newest.id == block.id) {
-            // Otherwise the blocks are not available either, which is reported.
+            // After a sync failure, the peers lack the blocks too, and the user has been told so.
             if !cx.failures.contains_key(Failure::SYNC) {
                 cx.warn("no peer offers a snapshot: this node downloads all blocks".to_owned());
             }
-            self.end_snapshot();
+            self.end_snapshot_search();
         }
         self.schedule(cx, peers);
     }
@@ -191,100 +271,105 @@ impl Synchronizer {
         message: &Message,
     ) -> Option<Jump> {
         let Message::StatePart { block, prefix, children, accounts } = message else { return None };
-        let download =
-            self.state_download.as_mut().filter(|download| download.block.id == *block)?;
-        if download.requests.get(prefix).is_some_and(|(from, _)| *from == connection) {
-            download.requests.remove(prefix);
-        } else if !download.state.is_missing(prefix) {
-            // If this counted as progress, a peer could keep the node waiting for a state that it
-            // never sends.
+        let download = self.snapshot_download.as_mut()?;
+        if download.block.id != *block {
             return None;
         }
 
-        let part = match children.is_empty() {
-            true => StatePart::Accounts(
-                accounts.iter().map(|entry| (entry.id, entry.account)).collect(),
-            ),
-            false => StatePart::Children(children.clone()),
-        };
-        if !download.state.add(prefix, &part) {
+        let was_requested =
+            download.requests.get(prefix).is_some_and(|request| request.from == connection);
+        if was_requested {
+            download.requests.remove(prefix);
+        } else if !download.state.is_missing(prefix) {
+            // An unrequested part is accepted only if it is missing. If others counted as progress,
+            // a peer could keep the node waiting for a state that it never sends.
+            return None;
+        }
+
+        let is_valid = download.state.add(prefix, &part_from_wire(children, accounts));
+        if !is_valid {
             download.excluded.insert(connection);
             peers.penalize(cx, connection, Misbehavior::InvalidState);
             self.schedule(cx, peers);
             return None;
         }
+
         if let Some(peer) = peers.get_mut(&connection) {
             peer.note_answer(cx.now);
         }
-        download.last_part = cx.now;
+        download.last_part_at = cx.now;
         self.last_progress = cx.now;
-        let is_complete = download.state.missing().next().is_none();
-        if is_complete && let Some(download) = self.state_download.take() {
-            let jump = self.ledger.jump_to(&download.block.id, download.state.finish()?)?;
-            self.end_snapshot();
-            return Some(jump);
+
+        if download.state.missing().next().is_none() {
+            return self.jump_to_snapshot();
         }
         self.schedule(cx, peers);
         None
     }
 
+    /// Moves the tip to the completely downloaded snapshot. If the ledger refuses that, the search
+    /// goes on.
+    fn jump_to_snapshot(&mut self) -> Option<Jump> {
+        let download = self.snapshot_download.take()?;
+        let state = download.state.finish()?;
+        let jump = self.ledger.jump_to(&download.block.id, state)?;
+        self.end_snapshot_search();
+        Some(jump)
+    }
+
     /// Stops asking a peer that doesn't have the snapshot at block `id`. Returns `false` if that
     /// was already known, or if the snapshot wasn't requested.
     pub(super) fn on_missing_snapshot(&mut self, connection: ConnectionId, id: &BlockId) -> bool {
-        let Some(download) =
-            self.state_download.as_mut().filter(|download| download.block.id == *id)
-        else {
+        let Some(download) = &mut self.snapshot_download else { return false };
+        if download.block.id != *id {
             return false;
-        };
+        }
+
         let had_requests = download.requested_from(connection) > 0;
-        download.requests.retain(|_, (from, _)| *from != connection);
-        download.excluded.insert(connection) || had_requests
+        download.release_requests(connection);
+        let is_newly_excluded = download.excluded.insert(connection);
+        is_newly_excluded || had_requests
     }
 
-    pub(super) fn release_state_requests(&mut self, connection: ConnectionId) {
-        if let Some(download) = &mut self.state_download {
-            download.requests.retain(|_, (from, _)| *from != connection);
+    pub(super) fn release_part_requests(&mut self, connection: ConnectionId) {
+        if let Some(download) = &mut self.snapshot_download {
+            download.release_requests(connection);
         }
     }
 
-    /// Requests late parts of the state snapshot from other peers, or gives it up if none arrive.
-    pub(crate) fn on_state_timer(&mut self, cx: &mut Context, peers: &mut Peers) {
-        let Some(download) = &mut self.state_download else { return };
+    /// Requests late parts of the snapshot from other peers, or gives the snapshot up if none
+    /// arrive.
+    pub(crate) fn on_snapshot_timer(&mut self, cx: &mut Context, peers: &mut Peers) {
+        let Some(download) = &mut self.snapshot_download else { return };
         cx.set_timer(STATE_PART_TIMEOUT / 4, Timer::StateParts);
-        // If nothing else arrives either, the connection of this node is dead. If parts are
-        // arriving, it is slow.
-        let is_arriving = download
-            .requests
-            .values()
-            .any(|(from, _)| peers.get(from).is_some_and(|peer| peer.is_sending(cx.now)));
-        if cx.now >= download.last_part + ANSWER_TIMEOUT
-            && !is_arriving
-            && peers.has_received(download.last_part)
-        {
-            return self.give_up_state(cx, peers);
+        if download.is_stalled(peers, cx.now) {
+            return self.give_up_snapshot(cx, peers);
         }
-        let mut late = SmallSet::new();
-        download.requests.retain(|_, (from, at)| {
-            let silent_since = peers.get(from).map_or(*at, |peer| peer.last_answer(*at));
-            let is_late = cx.now >= silent_since + STATE_PART_TIMEOUT
-                || cx.now >= *at + LONGEST_ANSWER_TIMEOUT;
-            if is_late {
-                late.insert(*from);
-            }
-            !is_late
-        });
-        for connection in &late {
+
+        let late_peers = download.remove_late_requests(peers, cx.now);
+        for connection in &late_peers {
             if let Some(peer) = peers.get_mut(connection) {
                 peer.note_timeout(STATE_PART_TIMEOUT, cx.now);
             }
         }
-        // If everyone is late, this node's own connection is slow.
-        if peers.ready().any(|(connection, _)| {
-            !late.contains(connection) && !download.excluded.contains(connection)
-        }) {
-            download.excluded.extend(late);
+
+        // If all remaining peers are late, this node's own link is slow, so none is excluded.
+        let has_other_peer = peers.ready().any(|(connection, _)| {
+            !late_peers.contains(connection) && !download.excluded.contains(connection)
+        });
+        if has_other_peer {
+            download.excluded.extend(late_peers);
         }
         self.schedule(cx, peers);
+    }
+}
+
+/// Converts the fields of a `StatePart` message, which lists either subtrees or accounts.
+fn part_from_wire(children: &[Hash256], accounts: &[StateEntry]) -> StatePart {
+    if children.is_empty() {
+        StatePart::Accounts(accounts.iter().map(|entry| (entry.id, entry.account)).collect())
+    } else {
+        StatePart::Children(children.to_vec())
     }
 }
 

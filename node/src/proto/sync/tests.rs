@@ -244,7 +244,7 @@ fn peer_that_lacks_its_tip_is_penalized_once_however_often_it_is_asked() {
             refusals += 1;
         }
         fixture.cx.now = fixture.cx.now + Duration::from_secs(1);
-        sync.expire_refusals(&fixture.cx);
+        sync.expire_failed_sources(&fixture.cx);
         sync.schedule(&mut fixture.cx, &mut fixture.peers);
     }
 

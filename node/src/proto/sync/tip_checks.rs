@@ -35,19 +35,20 @@ impl Synchronizer {
         height: Option<u64>,
     ) {
         let Some(peer) = peers.get_mut(&connection).filter(|peer| peer.is_ready()) else { return };
+        let own_height = self.ledger.height();
         let check = &mut peer.sync.check;
-        let has_changed = std::mem::replace(&mut check.height, height) != height;
-        if has_changed && height <= Some(self.ledger.height()) {
+
+        let has_changed = check.height != height;
+        check.height = height;
+        let is_following = has_changed && height.is_none_or(|height| height <= own_height);
+        if is_following {
             check.quiet_since = cx.now;
             return;
         }
 
-        let (shortest, longest) = TIP_CHECK;
-        let stall = Duration::from_millis(self.ledger.spec().block_time_ms)
-            .saturating_mul(STALLED_BLOCK_TIMES);
-        let is_long_quiet = cx.now.since(check.quiet_since) >= stall.max(longest);
-        // Nearly all other pongs end here, without a search.
-        if height == Some(self.ledger.height()) && check.pause.is_zero() && !is_long_quiet {
+        // Nearly all other pongs end at this shortcut, which needs no search for the peer's block.
+        let is_long_quiet = cx.now.since(check.quiet_since) >= self.longest_quiet_time();
+        if height == Some(own_height) && check.pause.is_zero() && !is_long_quiet {
             return;
         }
         if cx.now < check.next
@@ -57,22 +58,45 @@ impl Synchronizer {
             return;
         }
 
+        // Only a height that no known block explains calls for a check at once.
         let known_tip = height.and_then(|height| self.block_of_peer(peer, height));
-        let check = &mut peer.sync.check;
-        if known_tip.is_some() || height.is_none() {
-            check.pause = Duration::ZERO;
+        let is_unexplained = height.is_some() && known_tip.is_none();
+        if !is_unexplained {
+            peer.sync.check.pause = Duration::ZERO;
             if !is_long_quiet {
                 return;
             }
         }
 
-        check.pause = (check.pause * 2).clamp(shortest, longest);
+        let assumed_tip =
+            known_tip.or_else(|| self.ledger.at_height(height?)).unwrap_or(self.ledger.tip().id);
+        self.send_tip_check(cx, peers, connection, assumed_tip);
+    }
+
+    /// Returns how long a peer may report the same height before its tip is checked, whatever that
+    /// height is.
+    fn longest_quiet_time(&self) -> Duration {
+        let (_, longest_pause) = TIP_CHECK;
+        let block_time = Duration::from_millis(self.ledger.spec().block_time_ms);
+        block_time.saturating_mul(STALLED_BLOCK_TIMES).max(longest_pause)
+    }
+
+    /// Asks a peer for the header after `tip`, and doubles the pause before its next check.
+    fn send_tip_check(
+        &self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        connection: ConnectionId,
+        tip: BlockId,
+    ) {
+        let Some(peer) = peers.get_mut(&connection) else { return };
+        let (shortest_pause, longest_pause) = TIP_CHECK;
+        let check = &mut peer.sync.check;
+        check.pause = (check.pause * 2).clamp(shortest_pause, longest_pause);
         check.next = cx.now + check.pause;
         check.quiet_since = cx.now;
         check.unanswered = check.unanswered.saturating_add(1);
 
-        let tip =
-            known_tip.or_else(|| self.ledger.at_height(height?)).unwrap_or(self.ledger.tip().id);
         let message = if peer.capabilities.has(Capabilities::RANGES) {
             Message::GetHeadersUntil { locator: vec![tip], last: BlockId::default(), limit: 1 }
         } else {
@@ -99,7 +123,7 @@ impl Synchronizer {
         let is_refused =
             sync.side != Side::Same && matches!(sync.refusal(), Some(Refusal::Rival { .. }));
         let is_downloading =
-            self.is_behind(now, 0) || self.is_catching_up() && !self.requests.is_empty();
+            self.is_behind(now, 0) || (self.is_catching_up() && !self.requests.is_empty());
         is_asked || is_refused || is_downloading || self.is_paused
     }
 

@@ -58,7 +58,7 @@ impl Search {
         let mut needed = BTreeSet::new();
         for (target, _) in self.open() {
             for (id, _) in self.branch(target) {
-                // Branches share their older parts.
+                // Branches share their older parts, so the rest of this one is already in the set.
                 if !needed.insert(id) {
                     break;
                 }
@@ -89,7 +89,8 @@ impl Synchronizer {
     pub(crate) fn set_wanted(&mut self, cx: &mut Context, peers: &mut Peers, wanted: Vec<BlockId>) {
         if wanted != self.ledger.wanted() {
             self.ledger.set_wanted(wanted);
-            // Peers that lack a block are asked again, even if nothing else happens.
+            // The timer makes the node ask again for blocks that peers lack, even if nothing else
+            // happens.
             cx.set_timer(MAINTENANCE, Timer::Maintenance);
             self.advance(cx);
             self.schedule(cx, peers);
@@ -110,16 +111,17 @@ impl Synchronizer {
         self.continue_search(cx);
     }
 
+    /// Advances the search for each wanted block as far as the headers that have arrived allow.
     fn continue_search(&mut self, cx: &Context) {
         let earlier = std::mem::take(&mut self.search.progress);
         for target in self.ledger.wanted().to_vec() {
-            let next = earlier
-                .get(&target)
-                .copied()
-                .unwrap_or(Ok(target))
-                .and_then(|next| self.follow_parents(cx, target, next));
+            let progress = match earlier.get(&target) {
+                None => self.follow_parents(cx, target, target),
+                Some(&Ok(next)) => self.follow_parents(cx, target, next),
+                Some(&Err(reason)) => Err(reason),
+            };
             if self.ledger.header(&target).is_none() {
-                self.search.progress.insert(target, next);
+                self.search.progress.insert(target, progress);
             }
         }
 
@@ -173,15 +175,17 @@ impl Synchronizer {
             return;
         }
         self.continue_search(cx);
-        // A node that catches up probably gets them anyway, and faster.
-        let searches = !self.is_behind(cx.now, 1) && self.search.len() < SOUGHT_HEADERS;
-        let unknown = self
-            .search
-            .progress
-            .values()
-            .flatten()
-            .filter(|id| searches && self.ledger.header(id).is_none());
-        for id in unknown.copied().chain(self.ledger.lost_bodies()).collect::<SmallSet<_>>() {
+
+        // A node that is catching up doesn't search, because it probably gets the blocks anyway,
+        // and faster.
+        let mut needed = SmallSet::new();
+        if !self.is_behind(cx.now, 1) && self.search.len() < SOUGHT_HEADERS {
+            let next_blocks = self.search.open().map(|(_, next)| next);
+            needed.extend(next_blocks.filter(|id| self.ledger.header(id).is_none()));
+        }
+        needed.extend(self.ledger.lost_bodies());
+
+        for id in needed {
             if !self.requests.contains_key(&id)
                 && let Some(connection) = self.source_of(peers, &id)
             {
@@ -195,7 +199,7 @@ impl Synchronizer {
     /// last sent a new block.
     fn source_of(&self, peers: &Peers, id: &BlockId) -> Option<ConnectionId> {
         let able = peers.ready().filter(|(connection, peer)| {
-            !self.has_refused(id, connection) && peer.sync.free_requests(self.body_size) > 0
+            !self.has_failed_to_send(id, connection) && peer.sync.free_requests(self.body_size) > 0
         });
         let best = able.max_by_key(|(connection, peer)| {
             (
