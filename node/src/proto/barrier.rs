@@ -46,17 +46,22 @@ impl Barrier {
         if self.pending().is_none() && self.held.is_empty() {
             return;
         }
+
+        // All new messages join the queue, so that none overtakes a held one. Those beyond the
+        // limit are dropped.
         for output in out.extract_if(first.., |output| comes_from_protocol(output)) {
             if self.messages < HELD_MESSAGES {
                 self.messages += usize::from(!is_trace(&output));
                 self.held.push_back((self.changed, output));
             }
         }
+
         let ready = self.held.partition_point(|(change, _)| *change <= self.durable);
         for (_, output) in self.held.drain(..ready) {
             self.messages -= usize::from(!is_trace(&output));
             out.push(output);
         }
+
         if store_fails {
             self.held = VecDeque::new();
             self.messages = 0;

@@ -448,7 +448,7 @@ impl Timing {
         pong: Duration::from_secs(6),
         request: (Duration::from_millis(200), Duration::from_secs(20)),
         redial: (Duration::from_millis(200), Duration::from_secs(5)),
-        // The user may restart the other node immediately.
+        // This pause is short, because the user may restart the other node immediately.
         refused: Duration::from_secs(15),
         peer_exchange: Duration::from_secs(5),
         answer: Duration::from_secs(30),
@@ -459,12 +459,13 @@ impl Timing {
         anchors: false,
         save_addresses: Duration::from_secs(10),
         idle: Duration::from_secs(60),
-        // Short, so that they end during a demonstration.
+        // Bans are short, so that they end during a demonstration.
         bans: [Duration::from_secs(10), Duration::from_secs(60), Duration::from_secs(600)],
         announce: Duration::from_millis(5),
         report: (Duration::from_secs(1), Duration::from_secs(10)),
         traversal: (Duration::from_secs(2), Duration::from_secs(60)),
-        // People watch the round-trip times, and expect a slow link to show at once.
+        // No pings are skipped, because people watch the round-trip times, and expect a slow link
+        // to show at once.
         skipped_pings: 0,
     };
 
@@ -474,18 +475,20 @@ impl Timing {
         handshake: Duration::from_secs(3),
         frame: Duration::from_secs(10),
         stalled: Duration::from_secs(10),
-        // Some gateways forget a connection that was idle for four minutes. A prime, so that it
-        // does not coincide with jobs that run every minute.
+        // Pings are less than four minutes apart, after which some gateways forget an idle
+        // connection. The interval is a prime, so that it does not coincide with jobs that run
+        // every minute.
         ping: Duration::from_secs(211),
         // A connection with two seconds of latency that loses a packet four times in a row takes
-        // this long. A missing pong proves nothing before.
+        // this long. Until then, a missing pong proves nothing.
         pong: Duration::from_secs(90),
         request: (Duration::from_secs(2), Duration::from_secs(20)),
         redial: (Duration::from_secs(1), Duration::from_secs(300)),
         // A node's chain, version and transport rarely change.
         refused: Duration::from_secs(600),
         peer_exchange: Duration::from_secs(300),
-        // Scraping the whole address book then takes days, by which time much of it has changed.
+        // With one answer a day, scraping the whole address book takes days, by which time much of
+        // it has changed.
         answer: Duration::from_secs(86_400),
         gossip: (Duration::from_secs(600), Duration::from_secs(3_600)),
         lookup: Duration::from_secs(600),
@@ -502,7 +505,7 @@ impl Timing {
         announce: Duration::from_secs(2),
         report: (Duration::from_secs(1), Duration::from_secs(10)),
         traversal: (Duration::from_secs(15), Duration::from_secs(1_800)),
-        // The round-trip time is still measured every quarter of an hour.
+        // With three skipped pings, the round-trip time is still measured every quarter of an hour.
         skipped_pings: 3,
     };
 

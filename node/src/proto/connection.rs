@@ -74,7 +74,7 @@ impl ReceiveLimits {
             // Only the node that was dialed acknowledges a handshake.
             Message::HandshakeAck { .. } if direction == Direction::Outbound => self.establish(),
             Message::Block { .. } | Message::CompactBlock { answer: true, .. } => {
-                // Does nothing if no block was requested.
+                // The count stays at zero if no block was requested.
                 let _ = self.requested_blocks.fetch_update(
                     Ordering::AcqRel,
                     Ordering::Acquire,

@@ -152,7 +152,7 @@ impl Context {
     /// Clears a component's failure, if it had one, and emits `text` as a warning.
     pub(super) fn recover(&mut self, part: &str, text: String) {
         if self.failures.remove(part).is_some() {
-            // A warning, because the failure was one too.
+            // The recovery is a warning, because the failure was one too.
             self.warn(text);
         }
     }
@@ -163,7 +163,8 @@ impl Context {
         match (self.failures.get(&part), error) {
             (known, Some(error)) if known != Some(&error) => self.fail(part, error),
             (Some(known), None) => {
-                // Any further sentences are advice, which no longer applies.
+                // Only the error's first sentence is repeated. Any further ones are advice, which
+                // no longer applies.
                 let complaint = known.split_once(". ").map_or(known.as_str(), |(first, _)| first);
                 let text = format!("resolved: {complaint}");
                 self.recover(&part, text);

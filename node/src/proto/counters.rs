@@ -81,7 +81,14 @@ impl MessageKind {
 pub(super) struct MessageCounts {
     kinds: SmallMap<MessageKind, KindCount>,
     /// The message counts of custom protocols, sorted by protocol name and then message name.
-    custom: Vec<(String, String, KindCount)>,
+    custom: Vec<CustomCount>,
+}
+
+/// The counts of one kind of message of a custom protocol.
+struct CustomCount {
+    protocol: String,
+    kind: String,
+    counts: KindCount,
 }
 
 impl MessageCounts {
@@ -108,18 +115,20 @@ impl MessageCounts {
         if let Message::Custom { protocol, kind, .. }
         | Message::Publish { topic: protocol, kind, .. } = message
         {
-            let order =
-                |(other, name, _): &(String, String, _)| (other, name).cmp(&(protocol, kind));
+            let order = |other: &CustomCount| (&other.protocol, &other.kind).cmp(&(protocol, kind));
             match self.custom.binary_search_by(order) {
-                Ok(index) => return &mut self.custom[index].2,
+                Ok(index) => return &mut self.custom[index].counts,
                 Err(index) if self.custom.len() < CUSTOM_KINDS => {
                     let name = if protocol.is_empty() { message.kind().name() } else { protocol };
                     let counts = KindCount {
                         kind: Cow::Owned(format!("{name} {kind}")),
                         ..KindCount::default()
                     };
-                    self.custom.insert(index, (protocol.clone(), kind.clone(), counts));
-                    return &mut self.custom[index].2;
+                    self.custom.insert(
+                        index,
+                        CustomCount { protocol: protocol.clone(), kind: kind.clone(), counts },
+                    );
+                    return &mut self.custom[index].counts;
                 }
                 Err(_) => {}
             }
@@ -137,7 +146,7 @@ impl MessageCounts {
     pub(super) fn counts(&self) -> Vec<KindCount> {
         self.kinds
             .values()
-            .chain(self.custom.iter().map(|(_, _, counts)| counts))
+            .chain(self.custom.iter().map(|custom| &custom.counts))
             .cloned()
             .collect()
     }

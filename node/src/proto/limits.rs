@@ -412,7 +412,8 @@ pub const REVERSAL_WARNING: Duration = Duration::from_secs(3_600);
 /// Blocks up to this size are sent in full without a request. Larger ones are sent as compact
 /// blocks, or announced by their headers.
 pub const EAGER_BLOCK_BYTES: usize = 64 * 1024;
-// Peers accept larger ones too, because other programs may have another limit.
+// Peers accept larger unrequested blocks than this node sends, because other programs may have
+// another limit.
 const _: () = assert!(EAGER_BLOCK_BYTES < crate::wire::limits::MAX_UNREQUESTED_BLOCK);
 /// The block size in bytes above which blocks are sent in compact form. For smaller ones, a missing
 /// transaction would cost more than the form saves.

@@ -2,6 +2,15 @@
 //!
 //! The driver does the hashing, with the seals in `chain`. A block that it finds is validated like
 //! any other, and `relay` then announces it to peers.
+//!
+//! Ordinary mining runs at the configured speed, and waits for the network. Three kinds of block
+//! are *urgent*, and are mined at full speed even if mining is off:
+//!
+//! 1. The block that a custom protocol requests, on a parent of its choice.
+//! 2. The blocks that a user requests.
+//! 3. A block that lowers the difficulty again, after the user's requests have raised it.
+//!
+//! A *renewal* rebuilds the template on the same parent, with newer transactions.
 
 use super::block_requests::BlockRequests;
 use super::context::Context;
@@ -30,16 +39,32 @@ pub(super) struct Conditions {
 /// Tracks a rise in difficulty that blocks mined on request may have caused.
 struct RaisedDifficulty {
     /// The difficulty before the first block was requested.
-    from: u64,
+    usual: u64,
     /// Whether more blocks were requested than [`Miner::requests_at_once`] allows without raising
     /// the difficulty.
-    by_requests: bool,
+    has_excess_requests: bool,
     /// The height of the tip when a block was last requested.
-    requested_at: u64,
+    last_request_height: u64,
     /// Whether excess block requests have made the difficulty more than double.
     is_high: bool,
     /// The height by which the difficulty has certainly readjusted to the speed of the miners.
-    adjusted_at: u64,
+    adjusted_height: u64,
+}
+
+impl RaisedDifficulty {
+    /// Returns whether the requests no longer affect the difficulty, given the tip's `height` and
+    /// the present `difficulty`.
+    fn is_over(&self, height: u64, difficulty: u64) -> bool {
+        if height >= self.adjusted_height {
+            return true;
+        }
+
+        // The difficulty isn't judged while the timestamps of requested blocks alternately lower
+        // and raise it.
+        let is_settled = height >= self.last_request_height + MEDIAN_SPAN as u64;
+        let limit = if self.is_high { self.usual.saturating_mul(3) / 2 } else { self.usual };
+        is_settled && (!self.has_excess_requests || difficulty <= limit)
+    }
 }
 
 /// The parent on which a protocol asks for a block to be built.
@@ -62,18 +87,19 @@ impl Parent {
 #[derive(Default)]
 pub(super) struct Miner {
     /// The parent of the block that a protocol has requested, which is mined before any other.
-    pub(super) request: Option<Parent>,
+    pub(super) protocol_request: Option<Parent>,
     is_running: bool,
     /// The earliest time at which the mining template may be rebuilt with new transactions.
-    renewable: Time,
+    earliest_renewal: Time,
     /// When [`Timer::Template`] is due to rebuild the mining template, if it lacks transactions.
     renewal: Option<Time>,
     /// When the block will be found, if the driver knows that; see
     /// [`Input::BlockDue`](super::Input::BlockDue).
-    due: Option<Time>,
+    block_due: Option<Time>,
+    /// When the node first tried to mine, which begins the wait for a first peer.
     started: Option<Time>,
-    /// The blocks that are to be mined as fast as possible.
-    pub(super) requested: BlockRequests,
+    /// The blocks that the user has requested.
+    pub(super) user_requests: BlockRequests,
     raised: Option<RaisedDifficulty>,
     /// The blocks mined by this node for which no [`Event::BlockMined`] has been emitted yet.
     unreported: SmallSet<BlockId>,
@@ -109,23 +135,23 @@ impl Miner {
                     .to_owned(),
             );
         }
-        self.requested.add();
+        self.user_requests.add();
         let height = ledger.tip().height;
-        let from = ledger.difficulty();
-        let waiting = self.requested.waiting();
+
+        let waiting = self.user_requests.waiting();
         let is_too_much = self.requests_at_once(ledger, cx.clock(), waiting) < waiting;
 
         let new = RaisedDifficulty {
-            from,
-            by_requests: false,
+            usual: ledger.difficulty(),
+            has_excess_requests: false,
             is_high: false,
-            requested_at: height,
-            adjusted_at: height,
+            last_request_height: height,
+            adjusted_height: height,
         };
         let raised = self.raised.get_or_insert(new);
-        raised.by_requests |= is_too_much;
-        raised.requested_at = height;
-        raised.adjusted_at = raised.adjusted_at.max(height) + REQUEST_ADJUSTMENT;
+        raised.has_excess_requests |= is_too_much;
+        raised.last_request_height = height;
+        raised.adjusted_height = raised.adjusted_height.max(height) + REQUEST_ADJUSTMENT;
         self.update(cx, ledger, mempool, conditions);
     }
 
@@ -140,7 +166,7 @@ impl Miner {
 
     /// Returns the difficulty as it was before any blocks mined on request raised it.
     fn usual_difficulty(&self, ledger: &Ledger) -> u64 {
-        self.raised.as_ref().map_or_else(|| ledger.difficulty(), |raised| raised.from)
+        self.raised.as_ref().map_or_else(|| ledger.difficulty(), |raised| raised.usual)
     }
 
     /// Returns how long until this node mines a block at full speed to bring the difficulty back
@@ -155,35 +181,32 @@ impl Miner {
         let raised = self.raised.as_mut()?;
         let height = ledger.tip().height;
         let difficulty = ledger.difficulty();
-        if self.requested.waiting() > 0 {
-            raised.requested_at = height;
+        if self.user_requests.waiting() > 0 {
+            raised.last_request_height = height;
         }
 
-        // The difficulty varies by a sixth without requests.
-        raised.is_high |= raised.by_requests && difficulty > raised.from.saturating_mul(2);
-        let limit = if raised.is_high { raised.from.saturating_mul(3) / 2 } else { raised.from };
-
-        // The timestamps of requested blocks alternately lower and raise the difficulty.
-        let is_settled = height >= raised.requested_at + MEDIAN_SPAN as u64;
-        let is_over = height >= raised.adjusted_at
-            || is_settled && (!raised.by_requests || difficulty <= limit);
-        let is_high = raised.is_high && !is_over;
-        if is_over {
+        // Only a doubling counts as high, because the difficulty varies by a sixth without
+        // requests.
+        if raised.has_excess_requests && difficulty > raised.usual.saturating_mul(2) {
+            raised.is_high = true;
+        }
+        if raised.is_over(height, difficulty) {
             self.raised = None;
+        }
+        if !self.raised.as_ref().is_some_and(|raised| raised.is_high) {
+            cx.report(Failure::DIFFICULTY.into(), None);
+            return None;
         }
 
         let interval =
             Duration::from_millis(ledger.spec().block_time_ms.saturating_mul(LOWERING_BLOCK_TIMES));
-        let problem = is_high.then(|| {
-            let seconds = interval.as_secs();
-            format!(
-                "blocks on request have raised the difficulty: until it is back, there may be \
-                 only one block every {seconds} s. Wait before you request more, or start more \
-                 miners"
-            )
-        });
-        cx.report(Failure::DIFFICULTY.into(), problem);
-        is_high.then(|| interval.saturating_sub(cx.now.since(conditions.tip_since)))
+        let seconds = interval.as_secs();
+        let problem = format!(
+            "blocks on request have raised the difficulty: until it is back, there may be only one \
+             block every {seconds} s. Wait before you request more, or start more miners"
+        );
+        cx.report(Failure::DIFFICULTY.into(), Some(problem));
+        Some(interval.saturating_sub(cx.now.since(conditions.tip_since)))
     }
 
     /// Restarts mining on the new tip after the main chain has changed.
@@ -194,7 +217,7 @@ impl Miner {
         mempool: &mut Mempool,
         conditions: &Conditions,
     ) {
-        self.requested.on_new_tip(ledger);
+        self.user_requests.on_new_tip(ledger);
         self.update(cx, ledger, mempool, conditions);
     }
 
@@ -206,8 +229,9 @@ impl Miner {
         mempool: &mut Mempool,
         conditions: &Conditions,
     ) {
-        // Most simulated miners lose the race, and never need transactions.
-        self.make_template(cx, ledger, mempool, conditions, self.due.is_none());
+        // If the driver announces when blocks are due, as the simulation does, transactions are
+        // selected only shortly before. Most simulated miners lose the race, and never need any.
+        self.make_template(cx, ledger, mempool, conditions, self.block_due.is_none());
     }
 
     /// Makes a template with the best transactions, when [`Timer::Template`] is due.
@@ -231,12 +255,16 @@ impl Miner {
     ) {
         self.cancel_renewal(cx);
         let wait = self.time_to_lower_difficulty(cx, ledger, conditions);
-        if let Some(wait) = wait.filter(|wait| !wait.is_zero()) {
+        if let Some(wait) = wait
+            && !wait.is_zero()
+        {
             cx.set_timer(wait, Timer::Mine);
         }
 
         let lowers_difficulty = wait == Some(Duration::ZERO);
-        let is_urgent = self.request.is_some() || self.requested.waiting() > 0 || lowers_difficulty;
+        let is_urgent = self.protocol_request.is_some()
+            || self.user_requests.waiting() > 0
+            || lowers_difficulty;
         let mining = if is_urgent { Some(URGENT_MINING) } else { cx.config.mining };
         let Some(mining) = mining else { return self.stop(cx) };
         if cx.stopping {
@@ -255,10 +283,10 @@ impl Miner {
         }
 
         self.is_running = true;
-        self.renewable = cx.now;
+        self.earliest_renewal = cx.now;
         if with_transactions {
             job.transactions = mempool.best(ledger.spec().most_transactions());
-            self.renewable = cx.now + TEMPLATE_RENEWAL;
+            self.earliest_renewal = cx.now + TEMPLATE_RENEWAL;
         } else if !mempool.is_empty() {
             self.schedule_renewal(cx);
         }
@@ -273,7 +301,7 @@ impl Miner {
     /// sets the timers that end the wait.
     fn wait_for_network(&self, cx: &mut Context, conditions: &Conditions) -> bool {
         if let Some(until) = conditions.catching_up_until {
-            // Mining continues if no more bodies arrive.
+            // The timer resumes mining if no more bodies arrive.
             cx.timers.set(until, Timer::Mine);
         }
 
@@ -296,11 +324,11 @@ impl Miner {
         lowers_difficulty: bool,
     ) -> MiningJob {
         let miner = cx.id.account();
-        let mut job = if let Some(parent) = self.request
+        let mut job = if let Some(parent) = self.protocol_request
             && let Some(job) = ledger.requested_mining_job_on(&parent.id(ledger), miner, cx.clock())
         {
             job
-        } else if self.requested.waiting() > 0 {
+        } else if self.user_requests.waiting() > 0 {
             ledger.requested_mining_job(miner, self.usual_difficulty(ledger), cx.clock())
         } else if lowers_difficulty {
             ledger.lowering_mining_job(miner, cx.clock(), LOWERING_BLOCK_TIMES)
@@ -310,7 +338,7 @@ impl Miner {
 
         job.clock_skew = job.clock_skew.saturating_add(cx.clock_skew);
         job.tries_per_second = mining.tries_per_second;
-        // A block on request is searched faster, but with the same plot.
+        // An urgent block is searched faster, but with the configured plot.
         if let Some(configured) = cx.config.mining {
             job.plot_entries = configured.plot_entries(cx.config.plot_divisor);
         }
@@ -326,7 +354,7 @@ impl Miner {
     /// Postpones the miner's deadlines by `pause`, a time during which the node wasn't running.
     pub(super) fn extend_deadlines(&mut self, pause: Duration) {
         self.renewal = self.renewal.map(|time| time + pause);
-        self.due = self.due.map(|time| time + pause);
+        self.block_due = self.block_due.map(|time| time + pause);
     }
 
     /// Schedules a new mining template after transactions have arrived, limiting how often it is
@@ -340,7 +368,7 @@ impl Miner {
     /// Records that the driver will find the current template's block at `due`, so that
     /// transactions are selected only shortly before.
     pub(super) fn on_block_due(&mut self, cx: &mut Context, due: Time) {
-        self.due = Some(due);
+        self.block_due = Some(due);
         if self.renewal.is_some() {
             self.schedule_renewal(cx);
         }
@@ -348,11 +376,16 @@ impl Miner {
 
     fn schedule_renewal(&mut self, cx: &mut Context) {
         self.cancel_renewal(cx);
-        // When the block is found, its template is then as old as a regularly renewed one is on
-        // average.
-        let last_moment = cx.now
-            + self.due.map_or(Duration::ZERO, |due| due.since(cx.now + TEMPLATE_RENEWAL / 2));
-        cx.timers.set(*self.renewal.insert(last_moment.max(self.renewable)), Timer::Template);
+
+        // If the block's time is known, the renewal comes half an interval before it. The template
+        // is then as old as a regularly renewed one is on average.
+        let delay = match self.block_due {
+            Some(due) => due.since(cx.now + TEMPLATE_RENEWAL / 2),
+            None => Duration::ZERO,
+        };
+        let renewal = (cx.now + delay).max(self.earliest_renewal);
+        self.renewal = Some(renewal);
+        cx.timers.set(renewal, Timer::Template);
     }
 
     fn cancel_renewal(&mut self, cx: &mut Context) {
@@ -377,7 +410,7 @@ impl Miner {
 
     /// Returns whether a protocol has requested a block on `parent`.
     pub(super) fn is_requested(&self, ledger: &Ledger, parent: &BlockId) -> bool {
-        self.request.is_some_and(|requested| requested.id(ledger) == *parent)
+        self.protocol_request.is_some_and(|requested| requested.id(ledger) == *parent)
     }
 
     /// Remembers a block that this node mined or a user submitted, to report it once it joins the
@@ -386,7 +419,8 @@ impl Miner {
         let tip = ledger.tip().height;
         self.unreported
             .retain(|id| ledger.header(id).is_some_and(|header| header.height + MINED_KEPT >= tip));
-        // Two requests in one millisecond can give the same block.
+        // A block that the ledger already has isn't reported again. Two requests in one millisecond
+        // can give the same block.
         if ledger.body(&id).is_none() {
             self.unreported.insert(id);
         }
@@ -560,7 +594,7 @@ mod tests {
             _ => 0,
         };
         assert_eq!(speed(&cx), URGENT_MINING.tries_per_second);
-        miner.requested.on_found(ledger.tip().id);
+        miner.user_requests.on_found(ledger.tip().id);
         miner.update(&mut cx, &ledger, &mut mempool, &READY);
         assert!(matches!(cx.out.last(), Some(Output::Mine(None))), "it stops again");
     }

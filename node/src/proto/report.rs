@@ -215,9 +215,12 @@ impl Report {
         if is_syncing {
             return cx.set_timer(STALLED, Timer::ChainStall);
         }
+
         let spec = ledger.spec();
         let job = ledger.mining_job(cx.id.account());
         let takes_hashes = spec.seal == SealKind::Work && spec.more_streams.is_empty();
+        // The time is rounded up to whole minutes, so that the event doesn't change with every
+        // check.
         let ahead = ahead_of_clock(cx, job.earliest_time)
             .map(|ahead| Duration::from_secs(ahead.as_secs().div_ceil(60) * 60));
         let stall = Event::ChainStalled {
@@ -225,6 +228,7 @@ impl Report {
             hashes: takes_hashes.then(|| job.difficulty(0)),
             ahead,
         };
+
         if self.stall.as_ref() != Some(&stall) {
             self.stall = Some(stall.clone());
             cx.event(stall);
@@ -282,7 +286,8 @@ pub(super) fn list_addresses(
     for entry in &mut entries {
         if connected.contains(&entry.address) {
             entry.state = DialState::Connected;
-            // The book keeps the failures for its next dial, but the peer is there, whoever dialed.
+            // The list shows no failures for a connected peer, whoever dialed. The book keeps them
+            // for its next dial.
             entry.failures = 0;
         } else if entry.state == DialState::Connected {
             // The handshake is under way.
@@ -354,21 +359,23 @@ pub(super) fn ahead_of_clock(cx: &Context, earliest_time: u64) -> Option<Duratio
 /// That begins only at a start, or when the clock is set back. From then on, it has to be checked
 /// once a second.
 pub(super) fn check_clock(cx: &mut Context, ledger: &Ledger) -> bool {
-    // Blocks on request can be dated after the tip.
+    // The earliest time of the next block counts too, because blocks that are mined on request can
+    // be dated after the tip.
     let latest = ledger.tip().time.max(ledger.earliest_time());
     if ahead_of_clock(cx, latest).is_none() {
         cx.report(Failure::CLOCK.into(), None);
         return false;
     }
 
-    // Unlike the difference, the date stays the same, so there is only one warning.
+    // The message names dates rather than a difference, so that it stays the same and causes only
+    // one warning.
     let date = |time: u64| {
         humantime::format_rfc3339_seconds(
             UNIX_EPOCH + Duration::from_millis(time.min(LAST_DATE_MS)),
         )
     };
     let reached = date(latest);
-    // Rounded up, because the date has no milliseconds.
+    // The time is rounded up to a second, because the date has no milliseconds.
     let resumes = date(latest.saturating_sub(MAX_FUTURE_MS).saturating_add(999));
     let error = format!(
         "the clock is behind the chain, which has reached {reached}. Correct the clock. If it's \

@@ -1,8 +1,12 @@
 //! Stores validated blocks, changes to payments, and the data of protocols. If the store fails,
 //! they stay in memory and are stored again later.
 //!
-//! During a catch-up, blocks are collected for a moment. They join the next batch, whatever causes
-//! it, so the store never has a tip without its blocks.
+//! Everything goes to the store in *batches*. A block is *unconfirmed* from when it is handed over
+//! until the store reports it as written. After a failure, all unconfirmed blocks are written
+//! again.
+//!
+//! During a catch-up, blocks are first *collected* for a moment. They join the next batch, whatever
+//! causes it, so the store never has a tip without its blocks.
 
 use super::barrier::Barrier;
 use super::context::Context;
@@ -32,8 +36,8 @@ pub(super) struct Storage {
     barrier: Barrier,
     /// Final blocks that are not reported yet, each with the change that makes it durable.
     final_blocks: Vec<(u64, Tip)>,
-    /// Whether the headers before the snapshot that the node started from go into the next batch
-    /// for the store. The driver keeps them until they are stored.
+    /// Whether the headers before the snapshot that the node started from have yet to go into a
+    /// batch for the store. From then on, the driver keeps them until they are stored.
     has_new_headers: bool,
     /// Whether the store has yet to confirm the headers before the snapshot.
     lacks_headers: bool,
@@ -87,7 +91,7 @@ impl Storage {
     pub(super) fn store(&mut self, cx: &mut Context, ledger: &Ledger, blocks: &[Arc<Block>]) {
         let blocks = self.hand_over(cx, ledger, blocks);
         if let Some(error) = &self.error {
-            // Without another warning.
+            // The failure's count of blocks is updated directly, which avoids another warning.
             cx.failures.insert(Failure::STORE.into(), self.problem(error));
         }
         if !self.waits_for_retry {
@@ -99,8 +103,8 @@ impl Storage {
     pub(super) fn store_snapshot(&mut self, cx: &mut Context, ledger: &Ledger) {
         self.has_new_headers = true;
         self.lacks_headers = true;
-        // Even while the store fails. In one batch with the older blocks that follow, it would
-        // remove them.
+        // The snapshot is written at once, even while the store fails. If it shared a batch with
+        // the older blocks that follow, it would remove them.
         let collected = self.hand_over(cx, ledger, &[]);
         self.write(cx, ledger, collected);
     }
@@ -136,6 +140,7 @@ impl Storage {
         if self.error.is_some() { self.unconfirmed.len() as u64 } else { 0 }
     }
 
+    /// Describes a failure of the store and its consequences for the user.
     fn problem(&self, error: &str) -> String {
         let count = self.unconfirmed.len();
         let seconds = STORE_RETRY.as_secs();
@@ -153,6 +158,8 @@ impl Storage {
             }
             ledger.stored(id);
         }
+
+        // The snapshot's headers are stored now, unless they haven't gone into a batch yet.
         self.lacks_headers = self.has_new_headers;
         self.error = None;
         cx.recover(Failure::STORE, format!("the store works again; blocks stored: {}", ids.len()));
@@ -187,13 +194,13 @@ impl Storage {
         }
     }
 
+    /// Sends a batch with `blocks` and all pending changes to the store.
     fn write(&mut self, cx: &mut Context, ledger: &Ledger, blocks: Vec<Arc<Block>>) {
+        let headers = if self.has_new_headers { ledger.headers_before_first() } else { Vec::new() };
+        self.has_new_headers = false;
+
         cx.out.push(Output::Store(Batch {
-            headers: if std::mem::take(&mut self.has_new_headers) {
-                ledger.headers_before_first()
-            } else {
-                Vec::new()
-            },
+            headers,
             blocks,
             tip: ledger.tip().id,
             state: ledger.state().clone(),
@@ -230,7 +237,7 @@ mod tests {
         let mut storage = Storage::default();
         storage.store_snapshot(&mut cx, &ledger);
         storage.store(&mut cx, &ledger, &[]);
-        // As at a stop.
+        // A node that stops writes everything that is unconfirmed again.
         storage.store_unconfirmed(&mut cx, &ledger);
 
         let headers = |output: &Output| {

@@ -35,8 +35,8 @@ impl Fixture {
     /// Adds connection `n` with peer `n`, which is in its own network. Its handshake has not
     /// completed.
     pub(crate) fn connect(&mut self, n: u8, direction: Direction) -> ConnectionId {
-        let (connection, address) =
-            (ConnectionId(n.into()), SocketAddr::from(([81, n, 1, 1], 9_000)));
+        let connection = ConnectionId(n.into());
+        let address = SocketAddr::from(([81, n, 1, 1], 9_000));
         let id = peer_keys(n).node_id();
         self.peers
             .insert(connection, Peer::new(id, address, direction, Purpose::Peer, self.cx.now));

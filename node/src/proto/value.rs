@@ -43,10 +43,11 @@ impl ProtocolValue {
     pub fn check(&self, name: &str) -> Result<(), ValueError> {
         let is_allowed =
             |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'_';
+        if !(1..=MAX_VALUE_NAME).contains(&name.len()) || !name.bytes().all(is_allowed) {
+            return Err(ValueError::Name);
+        }
+
         match self {
-            _ if !(1..=MAX_VALUE_NAME).contains(&name.len()) || !name.bytes().all(is_allowed) => {
-                Err(ValueError::Name)
-            }
             Self::Number(number) if !number.is_finite() => Err(ValueError::Content),
             Self::Text(text) if text.len() > MAX_VALUE_TEXT => Err(ValueError::Content),
             _ => Ok(()),
@@ -91,7 +92,8 @@ impl fmt::Display for ProtocolValue {
             }
             Self::Number(number) if number.fract() == 0.0 => write!(f, "{}", number + 0.0),
             Self::Number(number) => {
-                write!(f, "{number:.*}", (2.0 - number.abs().log10().floor()) as usize)
+                let decimals = (2.0 - number.abs().log10().floor()) as usize;
+                write!(f, "{number:.decimals$}")
             }
         }
     }

@@ -1,8 +1,8 @@
 //! Sends the ids of items: at once, late, or a second time.
 //!
 //! Late announcements leave in batches, and skip the peers that have announced the same items by
-//! then. They have two [stages](Stage). The prompt one gets an item past a gap in the pushes. The
-//! final one nearly always tells peers what they know, so its batches are rare.
+//! then. They have two [stages](AnnouncementStage). The prompt one gets an item past a gap in the
+//! pushes. The final one nearly always tells peers what they know, so its batches are rare.
 //!
 //! An item is announced again if an outbox has dropped it, or if its payer still waits for a block.
 //! That counts as a repair.
@@ -83,12 +83,12 @@ impl Gossip {
         let most_ids = (cx.config.uplink_bytes(interval / parts) / size_of::<Hash256>()).max(1);
 
         let mut batches = Batches::default();
-        let mut count = 0;
-        while count < most_ids
+        let mut batched_ids = 0;
+        while batched_ids < most_ids
             && let Some(id) = self.take_due(stage, interval, cx.now)
         {
             if is_kept(&id) {
-                count += self.add_to_batches(cx, peers, stage, has_room, id, &mut batches);
+                batched_ids += self.add_to_batches(cx, peers, stage, has_room, id, &mut batches);
             }
         }
         for (ids, to) in batches.into_groups() {
@@ -96,10 +96,10 @@ impl Gossip {
         }
 
         // Items that didn't fit move to the final stage, or they would delay all newer ones.
-        while stage == AnnouncementStage::Prompt
-            && let Some(id) = self.take_due(stage, interval, cx.now)
-        {
-            self.add_late(cx, peers, AnnouncementStage::Final, id);
+        if stage == AnnouncementStage::Prompt {
+            while let Some(id) = self.take_due(stage, interval, cx.now) {
+                self.add_late(cx, peers, AnnouncementStage::Final, id);
+            }
         }
         if !self.late[stage as usize].is_empty() {
             self.set_late_timer(cx, peers, stage);
@@ -131,9 +131,9 @@ impl Gossip {
         batches: &mut Batches,
     ) -> usize {
         let Some(mut holders) = self.inventory.holders(&id) else { return 0 };
-        // An item that only its sender is known to have may depend on this node. On a full uplink,
-        // that's true of most items.
-        let is_for_all = stage == AnnouncementStage::Final || has_room && holders.count() <= 1;
+        // An item that only its sender is known to have may depend on this node, so all peers hear
+        // of it promptly. That doesn't apply on a full uplink, where it's true of most items.
+        let is_for_all = stage == AnnouncementStage::Final || (has_room && holders.count() <= 1);
 
         let mut count = 0;
         let mut has_others = false;

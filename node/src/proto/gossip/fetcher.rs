@@ -148,16 +148,17 @@ impl Fetcher {
     /// Returns the queue of ids that a peer has announced, after evicting the oldest if it is full.
     fn make_room(&mut self, peers: &mut Peers, from: ConnectionId) -> &mut VecDeque<Hash256> {
         let offered = &mut self.sources.get_or_default(from).offered;
-        if offered.len() >= self.feed.backlog()
-            && let Some(oldest) = offered.pop_front()
-            && self.is_missing(&oldest)
+        let evicted = if offered.len() >= self.feed.backlog() { offered.pop_front() } else { None };
+        if let Some(id) = evicted
+            && self.is_missing(&id)
         {
-            self.remove_candidate(from, &oldest);
+            self.remove_candidate(from, &id);
             self.note_missed(peers, from);
         }
         &mut self.sources.get_or_default(from).offered
     }
 
+    /// Stops counting on a peer for an item, and gives the item up if no other peer has it.
     fn remove_candidate(&mut self, connection: ConnectionId, id: &Hash256) {
         let Some(missing) = self.missing.get_mut(id) else { return };
         missing
@@ -368,9 +369,11 @@ impl Fetcher {
         let window = self.window(peer, cx.now);
         let timeout = timeout(peer, self.usual_wait);
         let source = self.sources.get_or_default(from);
+        // A peer that was slow lately gives the other holders a head start on each item.
         let head_start = if cx.now < source.last_place_until { timeout } else { Duration::ZERO };
 
-        // More requests would only lengthen the queue of a peer that is behind.
+        // A peer whose oldest request is late gets no more, since they would only lengthen its
+        // queue.
         if source.requested.first().is_some_and(|oldest| cx.now.since(oldest.sent) > timeout) {
             return Vec::new();
         }
@@ -379,6 +382,7 @@ impl Fetcher {
         while source.requested.len() < window
             && let Some(&id) = source.offered.front()
         {
+            // An id that has arrived, or has been requested meanwhile, just leaves the queue.
             if let Some(missing) = self.missing.get_mut(&id)
                 && missing.requested_from.is_none()
                 && missing.candidates.contains(&from)
@@ -402,23 +406,29 @@ impl Fetcher {
 
     /// Returns how many item requests may be in flight to `peer` at a time.
     fn window(&self, peer: &Peer, now: Time) -> usize {
-        // The present round trip would grow with the window's own queue.
+        // The window is sized by the idle round trip, because the present one would grow with the
+        // window's own queue.
         let trip = peer.probes.idle_trip.unwrap_or_default().clamp(TICK, LONGEST_TRIP);
         let cost = publish_cost(self.expected_bytes);
-        let (whole_rate, allowed) = match self.feed {
-            Feed::Transactions => (TRANSACTIONS_IN_FLIGHT as u64, u64::MAX),
-            Feed::Published => (
-                SMALLEST_WINDOW + PUBLISH_RATE * trip.as_millis() as u64 / 1_000 / cost,
-                peer.publish_allowance(now) / cost,
-            ),
+        let full_window = match self.feed {
+            Feed::Transactions => TRANSACTIONS_IN_FLIGHT as u64,
+            Feed::Published => {
+                SMALLEST_WINDOW + PUBLISH_RATE * trip.as_millis() as u64 / 1_000 / cost
+            }
         };
 
-        // On saturated links, whole windows would queue until they're overdue, and every item would
-        // be fetched twice.
+        // The window shrinks as answers take longer. Otherwise, on saturated links, whole windows
+        // would queue until they're overdue, and every item would be fetched twice.
         let prompt_wait = trip + LONGEST_QUEUE;
-        let reduced = whole_rate * prompt_wait.as_millis() as u64
-            / self.usual_wait.max(prompt_wait).as_millis() as u64;
-        reduced.max(SMALLEST_WINDOW).min(allowed) as usize
+        let actual_wait = self.usual_wait.max(prompt_wait);
+        let reduced = full_window * prompt_wait.as_millis() as u64 / actual_wait.as_millis() as u64;
+        let window = reduced.max(SMALLEST_WINDOW);
+
+        // The node doesn't request more published messages than it would accept from the peer.
+        match self.feed {
+            Feed::Transactions => window as usize,
+            Feed::Published => window.min(peer.publish_allowance(now) / cost) as usize,
+        }
     }
 
     /// Fills the windows of all peers, the healthiest first.
@@ -443,6 +453,7 @@ impl Fetcher {
         self.request_from_all(cx, peers);
     }
 
+    /// Marks a peer's late requests as overdue, and offers their items to the other holders.
     fn check_timeouts(&mut self, peers: &mut Peers, from: ConnectionId, now: Time) {
         let Some((source, peer)) = self.sources.get_mut(&from).zip(peers.get_mut(&from)) else {
             return;
@@ -456,13 +467,16 @@ impl Fetcher {
         for request in &mut source.requested {
             if !request.is_overdue && now.since(request.sent) >= longest_wait {
                 request.is_overdue = true;
-                if peer.note_timeout(longest_wait, now) {
+                let is_at_fault = peer.note_timeout(longest_wait, now);
+                if is_at_fault {
                     source.last_place_until = now + FAILED_FETCH_MEMORY;
                 }
                 overdue.push(request.id);
             }
         }
 
+        // A request that has been overdue for long counts as lost, and frees its place in the
+        // window.
         let lost = source.requested.partition_point(|request| {
             request.is_overdue && now.since(request.sent) >= ANSWER_TIMEOUT
         });
@@ -473,7 +487,8 @@ impl Fetcher {
 
         // Each item goes to the front of the other queues, so the oldest has to go last.
         for id in overdue.into_iter().rev() {
-            if self.ask_others(peers, from, id, now) {
+            let has_other_holders = self.ask_others(peers, from, id, now);
+            if has_other_holders {
                 peers.charge_repair(from, self.expected_bytes, now);
             }
         }

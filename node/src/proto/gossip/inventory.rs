@@ -183,7 +183,7 @@ mod tests {
             let holders = inventory.holders(&id(number)).unwrap();
             assert!(holders.count() == 1 && holders.contains(ConnectionId(2)), "item {number}");
         }
-        // It does not inherit the holders of its earlier entry.
+        // A forgotten item that returns does not inherit the holders of its earlier entry.
         inventory.forget(&id(199));
         assert!(inventory.entry(&id(199), Time(0)).add(ConnectionId(2)));
     }

@@ -89,7 +89,8 @@ impl Feed {
         match self.link(peer).asked {
             Asked::ToPush => true,
             Asked::ToAnnounce => false,
-            // At first, only the peer's `mesh` gets published messages.
+            // At first a peer pushes transactions to everyone, but published messages only to its
+            // `mesh`.
             Asked::Nothing => self == Self::Transactions,
         }
     }
@@ -146,6 +147,8 @@ impl Pushers {
     ) {
         let Some(peer) = peers.get_mut(&from) else { return };
         let link = self.feed.link_mut(peer);
+        // A peer that was already declined is judged again only once in a round, after several
+        // duplicates.
         if link.asked == Asked::ToAnnounce {
             link.unwanted += 1;
             if link.unwanted != REMINDER_DUPLICATES {
@@ -208,6 +211,8 @@ impl Pushers {
         let typical_trip = peers.typical_round_trip();
         let mut best = [None; FULL_LINKS];
         for (connection, peer) in peers.iter().filter(|(_, peer)| self.feed.is_pushed_by(peer)) {
+            // Insert the peer into the sorted list. Each peer that it displaces moves down one
+            // place.
             let mut candidate = Some((self.rank(cx, peer, typical_trip), *connection));
             for place in &mut best {
                 if candidate > *place {
@@ -235,10 +240,13 @@ impl Pushers {
         (share as i64 - handicap as i64, lot)
     }
 
+    /// Returns a peer's share of the first deliveries in the current round so far.
     fn share_of_round(&self, link: &PushLink) -> u64 {
         link.firsts * WHOLE_SHARE / self.items.max(ROUND_ITEMS)
     }
 
+    /// Updates every peer's share with the round that has ended. That of a peer which wasn't
+    /// pushing drifts toward [`ASSUMED_SHARE`] instead.
     fn end_round(&mut self, peers: &mut Peers) {
         self.has_one_source =
             peers.values().filter(|peer| self.feed.link(peer).firsts > 0).count() <= 1;

@@ -82,19 +82,31 @@ struct Optional {
 }
 
 impl SendQueue {
+    /// Queues a needed copy. A first copy goes before all answers, and an answer goes last.
     fn add_needed(&mut self, item: Item, reason: Reason, now: Time) {
         if self.needed.is_empty() {
             self.turn_since = now;
         }
 
-        let answers = self
-            .needed
-            .iter()
-            .rev()
-            .take_while(|needed| matches!(needed.reason, Reason::Request(_)));
-        let overtaken = if matches!(reason, Reason::FirstCopy(_)) { answers.count() } else { 0 };
-        self.needed
-            .insert(self.needed.len() - overtaken, Needed { item, number: self.items, reason });
+        let mut position = self.needed.len();
+        if matches!(reason, Reason::FirstCopy(_)) {
+            let from_back = self.needed.iter().rev();
+            position -=
+                from_back.take_while(|needed| matches!(needed.reason, Reason::Request(_))).count();
+        }
+        self.needed.insert(position, Needed { item, number: self.items, reason });
+    }
+
+    /// Returns whether so many items have followed the next needed copy that it must leave now.
+    fn is_next_crowded_out(&self, feed: Feed) -> bool {
+        self.needed.front().is_some_and(|next| self.items - next.number >= feed.most_newer_items())
+    }
+
+    /// Returns the total size of the answers that are queued for a peer.
+    fn answer_bytes(&self, to: ConnectionId) -> usize {
+        let is_for_peer =
+            |needed: &&Needed| matches!(needed.reason, Reason::Request(other) if other == to);
+        self.needed.iter().filter(is_for_peer).map(|answer| answer.item.bytes).sum()
     }
 
     /// Returns when the next needed copy must be sent even if the uplink has no room, or
@@ -106,7 +118,7 @@ impl SendQueue {
 
     pub(super) fn sizes(&self, feed: Feed) -> [(&'static str, usize, usize); 2] {
         [
-            ("needed copies in the send queue", self.needed.len(), 2 * feed.longest_wait()),
+            ("needed copies in the send queue", self.needed.len(), 2 * feed.most_newer_items()),
             ("optional items in the send queue", self.optional.len(), feed.backlog()),
         ]
     }
@@ -127,7 +139,8 @@ impl Gossip {
         mut to: Receivers,
         deliveries: &mut Deliveries,
     ) {
-        // A peer that always got the first copy would have to pass on everything.
+        // The order starts at a random peer, because one that always got the first copy would have
+        // to pass on everything.
         if to.len() > 1 {
             let first = cx.rng.random_range(0..to.len());
             to.rotate_left(first);
@@ -140,12 +153,7 @@ impl Gossip {
             self.add_optional(cx, peers, item, to, Time(0));
         }
 
-        while self
-            .queue
-            .needed
-            .front()
-            .is_some_and(|oldest| self.queue.items - oldest.number >= self.feed.longest_wait())
-        {
+        while self.queue.is_next_crowded_out(self.feed) {
             self.choose_needed(cx, peers, deliveries);
         }
         cx.timers.set(cx.now, Timer::SendQueued);
@@ -163,17 +171,11 @@ impl Gossip {
         to: ConnectionId,
     ) -> bool {
         if cx.config.bandwidth.total.is_none()
-            || self.queue.needed.len() >= self.feed.longest_wait()
+            || self.queue.needed.len() >= self.feed.most_newer_items()
         {
             return false;
         }
-        let answers = self
-            .queue
-            .needed
-            .iter()
-            .filter(|needed| matches!(needed.reason, Reason::Request(other) if other == to));
-        if cx.config.upload_time(answers.map(|answer| answer.item.bytes).sum()) >= ANSWERS_PER_PEER
-        {
+        if cx.config.upload_time(self.queue.answer_bytes(to)) >= ANSWERS_PER_PEER {
             return false;
         }
 
@@ -194,7 +196,8 @@ impl Gossip {
             return self.announce_late(cx, peers, item.id);
         }
 
-        // Peers that learned of an own item before it has spread would all fetch it here.
+        // An own item stays queued for longer before it is announced. Peers that learned of it
+        // before it has spread would all fetch it here.
         let delay = if item.is_own { LATE_ANNOUNCEMENT } else { self.prompt_interval(cx, peers) };
         let lifetime = delay + cx.config.upload_time(item.bytes) * LIFETIME_UPLOADS;
         let expires = cx.now + lifetime.min(LONGEST_FETCH);
@@ -208,6 +211,8 @@ impl Gossip {
         peers: &Peers,
         deliveries: &mut Deliveries,
     ) -> Option<usize> {
+        // The next copy's wait begins when this one leaves, or when this one became overdue if that
+        // was earlier.
         self.queue.turn_since = self.queue.overdue_at(cx).min(cx.now);
         let Needed { item, reason, .. } = self.queue.needed.pop_front()?;
         let mut to = match reason {
@@ -218,11 +223,13 @@ impl Gossip {
             }
         };
 
-        // Even a large item leaves in full. No peer can have it, and an id would leave room that
-        // its answer is going to need.
+        // The first copy leaves in full even if it is large. No peer can have the item, and an id
+        // would leave room that its answer is going to need.
         let first = self.inventory.take_receiver(peers, &item.id, &mut to);
-        let bytes =
-            first.map_or(0, |(connection, _)| deliveries.add(item, connection, Route::InFull));
+        let bytes = match first {
+            Some((connection, _)) => deliveries.add(item, connection, Route::InFull),
+            None => 0,
+        };
         self.add_optional(cx, peers, item, to, next_copy(cx, item, Route::InFull, Time(0)));
         Some(bytes)
     }
@@ -261,16 +268,19 @@ impl Gossip {
         deliveries: &mut Deliveries,
     ) {
         for optional in &mut self.queue.optional {
-            if *room > 0
-                && optional.sent == copies
-                && optional.next_copy <= cx.now
-                && let Some((connection, route)) =
-                    self.inventory.take_receiver(peers, &optional.item.id, &mut optional.to)
-            {
-                *room = room.saturating_sub(deliveries.add(optional.item, connection, route));
-                optional.sent += 1;
-                optional.next_copy = next_copy(cx, optional.item, route, optional.next_copy);
+            if *room == 0 {
+                return;
             }
+            if optional.sent != copies || cx.now < optional.next_copy {
+                continue;
+            }
+            let receiver = self.inventory.take_receiver(peers, &optional.item.id, &mut optional.to);
+            let Some((connection, route)) = receiver else { continue };
+
+            let bytes = deliveries.add(optional.item, connection, route);
+            *room = room.saturating_sub(bytes);
+            optional.sent += 1;
+            optional.next_copy = next_copy(cx, optional.item, route, optional.next_copy);
         }
     }
 
@@ -286,7 +296,8 @@ impl Gossip {
             !has_ended
         });
 
-        // An optional copy that is due waits for room, which the driver reports.
+        // Only future times need the timer. An optional copy that is already due waits for room,
+        // which the driver reports.
         let times = optional.iter().flat_map(|optional| [optional.next_copy, optional.expires]);
         if let Some(next) = times
             .chain([self.queue.overdue_at(cx)])
@@ -309,9 +320,15 @@ impl super::Inventory {
     ) -> Option<(ConnectionId, Route)> {
         let mut holders = self.holders(id);
         while let Some((connection, route)) = to.pop() {
-            if peers.get(&connection).is_some_and(Peer::is_ready)
-                && holders.as_mut().is_none_or(|holders| holders.add(connection))
-            {
+            if !peers.get(&connection).is_some_and(Peer::is_ready) {
+                continue;
+            }
+            let lacked_item = match &mut holders {
+                Some(holders) => holders.add(connection),
+                // The inventory has forgotten the item, and with it who has it.
+                None => true,
+            };
+            if lacked_item {
                 return Some((connection, route));
             }
         }
@@ -322,7 +339,7 @@ impl super::Inventory {
 impl Feed {
     /// Returns the number of newer items after which a needed copy goes to its outbox even without
     /// room, so that it leaves before the node forgets the item.
-    fn longest_wait(self) -> usize {
+    fn most_newer_items(self) -> usize {
         match self {
             Self::Transactions => SEEN_IDS / 2,
             Self::Published => PUBLICATIONS / 2,

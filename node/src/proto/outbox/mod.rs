@@ -23,13 +23,22 @@ use std::time::Duration;
 #[error("the outbox of the peer is full")]
 pub struct OutboxFull;
 
-/// Number of priorities.
+/// The number of priorities. A *class* is a priority as an index, with the most urgent one first.
 const CLASSES: usize = Priority::ALL.len();
 /// The index of the most urgent priority whose messages may be dropped.
 const FIRST_DROPPABLE: usize = Priority::Normal as usize;
 /// The most bytes that one message counts toward the outbox's size limit: three quarters of it. A
 /// larger message therefore still fits, but only one at a time, and leaves room for urgent ones.
 const HEAVIEST: usize = OUTBOX_BYTES / 4 * 3;
+
+/// A message in an outbox.
+#[derive(Debug)]
+struct Queued<M> {
+    message: M,
+    bytes: usize,
+    /// When the message was queued.
+    since: Time,
+}
 
 /// An outbox's choice of which priority queue to send from next.
 #[derive(Clone, Copy, Debug)]
@@ -109,8 +118,8 @@ pub struct Backlog {
 /// Pushing and popping take constant time.
 #[derive(Debug)]
 pub struct Outbox<M> {
-    /// One queue for each priority, holding messages with their size and the time they were queued.
-    queues: [VecDeque<(M, usize, Time)>; CLASSES],
+    /// One queue for each priority, with the oldest message first.
+    queues: [VecDeque<Queued<M>>; CLASSES],
     /// Bytes of the first message of each queue that were sent already.
     sent: [usize; CLASSES],
     bytes: usize,
@@ -168,30 +177,42 @@ impl<M: Clone> Outbox<M> {
         now: Time,
         on_dropped: &mut dyn FnMut(M),
     ) -> Result<(), OutboxFull> {
-        for class in FIRST_DROPPABLE..CLASSES {
-            let is_old = |(_, _, since): &(M, usize, Time)| now.since(*since) >= OUTBOX_AGE;
-            while self.queues[class].get(self.started(class)).is_some_and(is_old) {
-                self.drop_oldest(class, on_dropped);
-            }
-        }
+        self.drop_expired(now, on_dropped);
 
+        // A queued message makes room only if it may be dropped, and is no more urgent than the new
+        // one.
         let class = priority as usize;
         while !self.has_room(bytes) {
-            match (0..CLASSES).rev().find(|class| self.queues[*class].len() > self.started(*class))
+            if let Some(lowest) = self.least_urgent_waiting()
+                && lowest >= class.max(FIRST_DROPPABLE)
             {
-                Some(lowest) if lowest >= class.max(FIRST_DROPPABLE) => {
-                    self.drop_oldest(lowest, on_dropped)
-                }
-                _ if class >= FIRST_DROPPABLE => {
-                    self.count_dropped(message, on_dropped);
-                    return Ok(());
-                }
-                _ => return Err(OutboxFull),
+                self.drop_oldest(lowest, on_dropped);
+            } else if class >= FIRST_DROPPABLE {
+                self.count_dropped(message, on_dropped);
+                return Ok(());
+            } else {
+                return Err(OutboxFull);
             }
         }
 
         self.push_unbounded(message, bytes, priority, now);
         Ok(())
+    }
+
+    /// Drops the droppable messages that have waited for [`OUTBOX_AGE`].
+    fn drop_expired(&mut self, now: Time, on_dropped: &mut dyn FnMut(M)) {
+        for class in FIRST_DROPPABLE..CLASSES {
+            while let Some(oldest) = self.queues[class].get(self.started(class))
+                && now.since(oldest.since) >= OUTBOX_AGE
+            {
+                self.drop_oldest(class, on_dropped);
+            }
+        }
+    }
+
+    /// Returns the least urgent class that has a message of which nothing was sent yet.
+    fn least_urgent_waiting(&self) -> Option<usize> {
+        (0..CLASSES).rev().find(|class| self.queues[*class].len() > self.started(*class))
     }
 
     /// Returns whether a message of `bytes` fits without dropping another.
@@ -207,7 +228,7 @@ impl<M: Clone> Outbox<M> {
         priority: Priority,
         now: Time,
     ) {
-        self.queues[priority as usize].push_back((message, bytes, now));
+        self.queues[priority as usize].push_back(Queued { message, bytes, since: now });
         self.bytes += bytes;
         self.weight += weight(bytes);
         if priority == Priority::Low {
@@ -246,7 +267,7 @@ impl<M: Clone> Outbox<M> {
         now: Time,
         uplink: Option<&mut Pacer>,
     ) -> Option<Chunk<M>> {
-        let size = self.queues[turn.priority as usize].front()?.1;
+        let size = self.queues[turn.priority as usize].front()?.bytes;
         let chunk = self.pop_from(turn.priority, limit)?;
         let Some(uplink) = uplink else { return Some(chunk) };
 
@@ -267,7 +288,7 @@ impl<M: Clone> Outbox<M> {
 
     fn pop_from(&mut self, priority: Priority, limit: usize) -> Option<Chunk<M>> {
         let class = priority as usize;
-        let (message, bytes, _) = self.queues[class].front()?;
+        let Queued { message, bytes, .. } = self.queues[class].front()?;
         let start = self.sent[class];
         let end = start.saturating_add(limit.max(1)).min(*bytes);
         let chunk =
@@ -284,7 +305,9 @@ impl<M: Clone> Outbox<M> {
             Priority::Normal => self.low_share.earn(chunk.range.len(), 0),
             Priority::Low => {
                 self.low_share.charge(chunk.range.len());
-                self.is_prepaid &= !chunk.is_last;
+                if chunk.is_last {
+                    self.is_prepaid = false;
+                }
             }
         }
         Some(chunk)
@@ -311,13 +334,14 @@ impl<M: Clone> Outbox<M> {
             return can_send_low.then_some(Turn { priority: Priority::Low, paced_as });
         }
 
-        let yields = highest == Priority::Normal && can_send_low && self.low_share.is_due();
-        Some(Turn { priority: if yields { Priority::Low } else { highest }, paced_as: highest })
+        let yields_to_low = highest == Priority::Normal && can_send_low && self.low_share.is_due();
+        let priority = if yields_to_low { Priority::Low } else { highest };
+        Some(Turn { priority, paced_as: highest })
     }
 
     /// Returns the oldest queued message of a priority, and when it was queued.
     pub fn oldest(&self, priority: Priority) -> Option<(&M, Time)> {
-        self.queues[priority as usize].front().map(|(message, _, since)| (message, *since))
+        self.queues[priority as usize].front().map(|queued| (&queued.message, queued.since))
     }
 
     /// Returns how much is queued, how long the oldest message has waited, and how many were
@@ -372,7 +396,7 @@ impl<M: Clone> Outbox<M> {
     }
 
     fn remove(&mut self, class: usize, index: usize) -> Option<M> {
-        let (message, bytes, _) = self.queues[class].remove(index)?;
+        let Queued { message, bytes, .. } = self.queues[class].remove(index)?;
         self.bytes -= bytes;
         self.weight -= weight(bytes);
         if class == Priority::Low as usize {

@@ -104,12 +104,13 @@ impl Pacer {
     /// Charges `bytes` that were just sent against the rate limit.
     pub fn spend(&mut self, bytes: usize, now: Time) {
         if let Some(limit) = self.limit {
-            // The link has been idle, so nothing is left to make up for.
+            // If the link has been idle, low priority has no overdraft left to make up for.
             if self.next_free < now {
                 self.low_share.forgive_debt();
             }
 
-            // A sixteenth is left for the burst and for one chunk.
+            // Bytes are paced at 15/16 of the limit, which leaves a sixteenth for the burst and for
+            // one chunk.
             let micros =
                 (bytes as u64).saturating_mul(16 * 1_000_000) / limit.saturating_mul(15).max(1);
             self.next_free = self.next_free.max(now) + Duration::from_micros(micros);

@@ -245,7 +245,7 @@ proptest! {
             let bytes = second.map(|(_, bytes, _)| *bytes as u64).sum::<u64>();
             prop_assert!(bytes <= limit, "{bytes} of {limit}");
         }
-        // It uses most of the bandwidth.
+        // The pacer lets through most of the bandwidth.
         let total = sent.iter().map(|(_, bytes, _)| *bytes as u64).sum::<u64>();
         prop_assert!(total >= waits.min(limit * 9), "{total} of {waits} in ten seconds at {limit}");
         // An urgent message waits for at most one chunk.

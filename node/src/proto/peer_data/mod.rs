@@ -315,6 +315,8 @@ impl PeerSync {
         is_higher
     }
 
+    /// Returns whether the peer has announced an old block within `time`, which shows that it is
+    /// catching up.
     pub(crate) fn has_shared_within(&self, time: Duration, now: Time) -> bool {
         self.shared_at.is_some_and(|at| now.since(at) < time)
     }

@@ -33,7 +33,8 @@ impl Uploads {
             self.unmarked + self.markers.iter().map(|marker| marker.bytes).sum::<usize>();
         let blocks = UNCONFIRMED_BYTES.saturating_sub(unconfirmed) / self.block_size.max(1);
 
-        // A single block can exceed the limit.
+        // Without a pending marker no pong would ever make room, so one block may be sent even if
+        // it exceeds the limit.
         if self.markers.is_empty() { blocks.max(1) } else { blocks }
     }
 

@@ -72,16 +72,20 @@ impl Window {
         self.size = self.size.min(size).max(1);
     }
 
+    /// Resizes the window after an answer.
     pub(crate) fn on_answer(&mut self, sample: &Sample) {
         let trip = sample.time.min(sample.ping.unwrap_or(Duration::MAX));
         // A small window causes hardly any queuing, so it reveals whether the link's latency has
         // grown.
         self.trip = if sample.window <= self.initial() { trip } else { trip.min(self.trip) };
+
+        // A window that has shrunk after failures recovers by one body for each answer.
         if self.size < self.initial() {
             self.size += 1;
             return;
         }
 
+        // Scale the window to the size at which this answer would have taken the target time.
         let target = self.target().as_micros();
         let mut fitting = sample.window as u128 * target / sample.time.as_micros().max(1);
         if let Some(rate) = sample.rate_limit {

@@ -20,6 +20,7 @@ use std::time::Duration;
 struct Ban {
     since: Time,
     until: Time,
+    /// Whether the ban has yet to be ended by its timer or the user. Its time may be over already.
     active: bool,
     /// Automatic bans so far, which determine the duration of the next one.
     steps: usize,

@@ -53,28 +53,32 @@ pub(super) fn select_eviction_candidate(
     salt: u64,
     now: Time,
 ) -> Option<ConnectionId> {
+    // Each property protects up to `share` peers. First come the latest senders of blocks and of
+    // transactions, and the best reputations.
     let share = (candidates.len() / PROTECTED_SHARE).max(1);
     let mut left = candidates.to_vec();
     protect(&mut left, share, |one| one.block.map(Reverse));
     protect(&mut left, share, |one| one.transaction.map(Reverse));
     protect(&mut left, share, |one| (one.reputation > 0).then_some(Reverse(one.reputation)));
 
-    // The remaining properties protect only healthy peers.
-    let unhealthy = |one: &Candidate| one.health < UNHEALTHY;
-    protect(&mut left, share, |one| if unhealthy(one) { None } else { one.rtt });
+    // The remaining properties protect only healthy peers. First come the nearest ones.
+    let is_healthy = |one: &Candidate| one.health >= UNHEALTHY;
+    protect(&mut left, share, |one| if is_healthy(one) { one.rtt } else { None });
 
+    // Then comes the oldest peer of each network, with the networks in their secret order.
     let mut oldest: SmallMap<Option<IpAddr>, (Time, ConnectionId)> = SmallMap::new();
-    for one in left.iter().filter(|one| !unhealthy(one)) {
+    for one in left.iter().filter(|one| is_healthy(one)) {
         let first = oldest.get_or_insert_with(one.group, || (one.since, one.connection));
         *first = (*first).min((one.since, one.connection));
     }
-    // The oldest one of each network.
     protect(&mut left, share, |one| {
-        (oldest.get(&one.group) == Some(&(one.since, one.connection)))
-            .then(|| rank(one.group, salt))
+        let is_oldest = oldest.get(&one.group) == Some(&(one.since, one.connection));
+        is_oldest.then(|| rank(one.group, salt))
     });
+
+    // Last comes the older half of the rest.
     let half = left.len() / 2;
-    protect(&mut left, half, |one| (!unhealthy(one)).then_some(one.since));
+    protect(&mut left, half, |one| is_healthy(one).then_some(one.since));
 
     left.retain(|one| now.since(one.since) >= EVICTION_GRACE);
     youngest_of_largest_network(&left)
@@ -140,7 +144,7 @@ mod tests {
 
     #[test]
     fn each_property_protects_its_best_peers() {
-        // The youngest of 32, which would be evicted each time.
+        // Each property is given to the youngest of 32 peers, which would otherwise be evicted.
         type Change = fn(&mut Candidate);
         let properties: [(&str, Change); 5] = [
             ("block", |one| one.block = Some(NOW)),
@@ -262,7 +266,8 @@ mod tests {
             if let Some(goes) = goes {
                 let one = all[goes.0 as usize];
                 prop_assert!(NOW.since(one.since) >= EVICTION_GRACE);
-                // Clearly among the best by one property: protected by it, or by one before.
+                // The evicted peer isn't among the best by any property. Such a peer is protected
+                // by that property, or by an earlier one.
                 let ranks = [
                     rank(&all, &one, |one| one.block.map(Reverse)),
                     rank(&all, &one, |one| one.transaction.map(Reverse)),
@@ -272,8 +277,8 @@ mod tests {
                 let is_unprotected = ranks.iter().flatten().all(|rank| *rank >= share);
                 prop_assert!(is_unprotected, "{:?} of {} each: {:?}", ranks, share, one);
             } else {
-                // All are protected or too young. Without unhealthy ones there can be only this
-                // many.
+                // Nobody is evicted, so all peers are protected or too young. Without unhealthy
+                // peers, at most `safe` of them can be protected.
                 let old_enough =
                     all.iter().filter(|one| NOW.since(one.since) >= EVICTION_GRACE).count();
                 let safe = 5 * share + all.len().saturating_sub(share) / 2 + 1;

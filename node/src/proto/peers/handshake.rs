@@ -19,25 +19,36 @@ impl Peers {
     /// Returns whether a new connection may start its handshake, and disconnects it if not.
     pub(crate) fn admit(&mut self, cx: &mut Context, connection: ConnectionId) -> bool {
         let Some(peer) = self.get(&connection) else { return false };
-        let reason = if cx.stopping {
-            DisconnectReason::ShuttingDown
+        if let Some(reason) = self.reason_to_refuse(cx, peer) {
+            self.disconnect(cx, connection, reason);
+            return false;
+        }
+
+        // An inbound connection is checked for a duplicate later, when its Hello shows its purpose.
+        if peer.takes_outbound_slot() {
+            let stays = self.close_duplicate(cx, connection);
+            if !stays {
+                return false;
+            }
+        }
+        self.check_address_limit(cx, connection)
+    }
+
+    /// Returns why this node wants no connection with `peer` at all, if it doesn't.
+    fn reason_to_refuse(&self, cx: &Context, peer: &Peer) -> Option<DisconnectReason> {
+        if cx.stopping {
+            Some(DisconnectReason::ShuttingDown)
         } else if cx.is_offline {
-            DisconnectReason::UserRequest
+            Some(DisconnectReason::UserRequest)
         } else if let Some(reason) = self.bans.reason(&peer.id, cx.now) {
-            DisconnectReason::Banned(reason)
+            Some(DisconnectReason::Banned(reason))
         } else if let Some(reason) = self.bans.address_reason(&peer.address.ip(), cx.now) {
-            DisconnectReason::AddressBanned(reason)
+            Some(DisconnectReason::AddressBanned(reason))
         } else if peer.takes_outbound_slot() && !self.is_link_allowed(cx, peer) {
-            DisconnectReason::NotNeighbor
+            Some(DisconnectReason::NotNeighbor)
         } else {
-            // An inbound connection is checked for a duplicate when its Hello has arrived, which
-            // contains its purpose.
-            let dials_peer = peer.direction == Direction::Outbound && peer.is_permanent();
-            return (!dials_peer || self.close_duplicate(cx, connection))
-                && self.check_address_limit(cx, connection);
-        };
-        self.disconnect(cx, connection, reason);
-        false
+            None
+        }
     }
 
     /// Returns whether an inbound connection with a valid Hello becomes a peer, and disconnects it
@@ -101,48 +112,14 @@ impl Peers {
         chosen: Option<u16>,
     ) -> Option<u16> {
         let peer = self.get(&connection)?;
-        let lowest = hello.version_lowest;
-        let highest = hello.version_highest;
-        let common = highest.min(VERSION_HIGHEST);
-        let is_visitor = peer.direction == Direction::Inbound && realm::is_visitor(cx, hello);
-
-        let refusal = if hello.node != peer.id {
-            let text = "the node id is not the authenticated one";
-            Some((ErrorCode::WrongIdentity, text.to_owned(), DisconnectReason::WrongIdentity))
-        } else if hello.chain != cx.chain || (hello.genesis != cx.genesis && !is_visitor) {
-            let ours = ChainTag { chain: cx.chain, genesis: cx.genesis };
-            let theirs = ChainTag { chain: hello.chain, genesis: hello.genesis };
-            let text = realm::refusal(cx, hello).to_owned();
-            Some((ErrorCode::WrongChain, text, DisconnectReason::WrongChain { theirs, ours }))
-        } else if common < lowest.max(VERSION_LOWEST) {
-            let text = format!(
-                "we speak versions {VERSION_LOWEST} to {VERSION_HIGHEST}, you {lowest} to \
-                 {highest}"
-            );
-            Some((
-                ErrorCode::NoCommonVersion,
-                text,
-                DisconnectReason::NoCommonVersion { lowest, highest },
-            ))
-        } else if let Some(chosen) = chosen.filter(|chosen| *chosen != common) {
-            let text =
-                format!("version {chosen} was selected, the highest common version is {common}");
-            Some((
-                ErrorCode::NoCommonVersion,
-                text,
-                DisconnectReason::WrongVersion { chosen, highest: common },
-            ))
-        } else {
-            None
-        };
-        if let Some((code, text, reason)) = refusal {
+        if let Some(HelloFault { code, text, reason }) = find_fault(cx, peer, hello, chosen) {
             self.send(cx, connection, Message::Error { code, text });
             self.close(cx, connection, CloseReason::Graceful(reason));
             return None;
         }
 
         self.warn_of_clock_difference(cx, hello);
-        Some(common)
+        Some(common_version(hello))
     }
 
     /// Warns, though not too often, if the clock in a peer's Hello is far from this node's.
@@ -225,4 +202,65 @@ impl Peers {
             self.penalize(cx, connection, Misbehavior::UnknownMessages);
         }
     }
+}
+
+/// What is wrong with a Hello: the error that its sender gets, and the reason for closing the
+/// connection.
+struct HelloFault {
+    code: ErrorCode,
+    text: String,
+    reason: DisconnectReason,
+}
+
+/// Returns the first thing that is wrong with a peer's Hello, or with the version that it has
+/// `chosen` as the listener.
+fn find_fault(cx: &Context, peer: &Peer, hello: &Hello, chosen: Option<u16>) -> Option<HelloFault> {
+    if hello.node != peer.id {
+        return Some(HelloFault {
+            code: ErrorCode::WrongIdentity,
+            text: "the node id is not the authenticated one".to_owned(),
+            reason: DisconnectReason::WrongIdentity,
+        });
+    }
+
+    let is_visitor = peer.direction == Direction::Inbound && realm::is_visitor(cx, hello);
+    if hello.chain != cx.chain || (hello.genesis != cx.genesis && !is_visitor) {
+        let ours = ChainTag { chain: cx.chain, genesis: cx.genesis };
+        let theirs = ChainTag { chain: hello.chain, genesis: hello.genesis };
+        return Some(HelloFault {
+            code: ErrorCode::WrongChain,
+            text: realm::refusal(cx, hello).to_owned(),
+            reason: DisconnectReason::WrongChain { theirs, ours },
+        });
+    }
+
+    let lowest = hello.version_lowest;
+    let highest = hello.version_highest;
+    let common = common_version(hello);
+    if common < lowest.max(VERSION_LOWEST) {
+        let text = format!(
+            "we speak versions {VERSION_LOWEST} to {VERSION_HIGHEST}, you {lowest} to {highest}"
+        );
+        return Some(HelloFault {
+            code: ErrorCode::NoCommonVersion,
+            text,
+            reason: DisconnectReason::NoCommonVersion { lowest, highest },
+        });
+    }
+    if let Some(chosen) = chosen
+        && chosen != common
+    {
+        return Some(HelloFault {
+            code: ErrorCode::NoCommonVersion,
+            text: format!("version {chosen} was selected, the highest common version is {common}"),
+            reason: DisconnectReason::WrongVersion { chosen, highest: common },
+        });
+    }
+    None
+}
+
+/// Returns the highest version that neither side's range exceeds. It is common to both only if it
+/// isn't below either range.
+fn common_version(hello: &Hello) -> u16 {
+    hello.version_highest.min(VERSION_HIGHEST)
 }

@@ -68,7 +68,7 @@ impl Health {
 
 fn averaged(old: u32, good: bool) -> u32 {
     let newest = if good { ONE } else { 0 };
-    // Rounded toward the newest value, or the average would never reach it.
+    // The result is rounded toward the newest value, or the average would never reach it.
     let sum = old * (NEWEST - 1) + newest;
     if good { sum.div_ceil(NEWEST) } else { sum / NEWEST }
 }

@@ -229,7 +229,8 @@ impl Peer {
     pub(crate) fn was_evicted(&self) -> bool {
         match self.ended_by {
             Some(EndedBy::Peer(GoodbyeReason::Full)) => true,
-            // A connection that was idle while slots were scarce would soon be so again.
+            // Being closed as idle counts too: a connection that was idle while slots were scarce
+            // would soon be so again.
             Some(EndedBy::Peer(GoodbyeReason::Idle)) => {
                 self.times.ready.is_some() && self.purpose != Purpose::Feeler
             }
@@ -405,33 +406,48 @@ impl Peer {
     /// Charges a received message to the peer's rate limit for unrequested messages, and returns
     /// whether it is within that.
     pub(crate) fn check_rate(&mut self, cx: &Context, message: &Message) -> Allowance {
-        let unrequested = match message.kind().unrequested() {
-            Unrequested::Always if message.kind() == MessageKind::Ping => {
-                !std::mem::take(&mut self.sync.may_send_marker)
-            }
-            Unrequested::Always => true,
-            Unrequested::UnlessAnswer if message.kind() == MessageKind::Peers => {
-                !(message.is_answer() && self.discovery.addresses_requested)
-            }
-            Unrequested::UnlessAnswer => match message {
-                // The node takes up a compact block even if it wasn't requested, so the sender's
-                // flag is not enough.
-                Message::CompactBlock { answer: true, header, .. } => {
-                    !self.sync.bodies.contains(&header.id())
-                }
-                _ => !message.is_answer(),
-            },
-            Unrequested::Never => false,
-        };
-        let rate = self.scale_rate_limit(&cx.config.limits.unrequested_messages());
-        if !unrequested || self.budgets.unrequested.take(1, &rate, cx.now) {
+        // One ping after a requested body is free, because it may ask to confirm that body.
+        if message.kind() == MessageKind::Ping && self.sync.may_send_marker {
+            self.sync.may_send_marker = false;
             return Allowance::Within;
         }
+        if !self.is_unrequested(message) {
+            return Allowance::Within;
+        }
+
+        let rate = self.scale_rate_limit(&cx.config.limits.unrequested_messages());
+        if self.budgets.unrequested.take(1, &rate, cx.now) {
+            return Allowance::Within;
+        }
+
         self.budgets.ignored += 1;
         if self.budgets.ignored.is_multiple_of(rate.count) {
             Allowance::Spam
         } else {
             Allowance::Exceeded
+        }
+    }
+
+    /// Returns whether a message counts against the limit on unrequested ones.
+    fn is_unrequested(&self, message: &Message) -> bool {
+        match message.kind().unrequested() {
+            Unrequested::Always => true,
+            Unrequested::UnlessAnswer => !self.counts_as_answer(message),
+            Unrequested::Never => false,
+        }
+    }
+
+    /// Returns whether a message counts as an answer. The node takes up addresses and compact
+    /// blocks even if they weren't requested, so for those the sender's flag is not enough.
+    fn counts_as_answer(&self, message: &Message) -> bool {
+        match message {
+            Message::CompactBlock { answer: true, header, .. } => {
+                self.sync.bodies.contains(&header.id())
+            }
+            _ if message.kind() == MessageKind::Peers => {
+                message.is_answer() && self.discovery.addresses_requested
+            }
+            _ => message.is_answer(),
         }
     }
 

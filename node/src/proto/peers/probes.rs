@@ -72,7 +72,8 @@ impl Probes {
         }
 
         let idle_trip = self.idle_trip.as_mut()?;
-        // The last probe may have been late because the link's latency has grown, not its queue.
+        // After a late probe, the estimate for the idle link rises a little, because the link's
+        // latency may have grown rather than its queue.
         let follows_late_one = self.probe.is_some();
         if follows_late_one {
             *idle_trip += LONGEST_QUEUE / 4;

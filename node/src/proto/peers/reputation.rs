@@ -83,8 +83,10 @@ struct Score {
     /// When the reputation's current half-life began. A change doesn't begin a new one, because the
     /// decay is slowest at that point.
     began: Time,
-    /// The reputation earned with transactions in the current period, and when that period began.
-    earned: (i32, Time),
+    /// The reputation earned with transactions in the current [`EARNING_PERIOD`].
+    earned: i32,
+    /// When the current [`EARNING_PERIOD`] began.
+    earning_since: Time,
 }
 
 impl Score {
@@ -105,6 +107,8 @@ impl Score {
         let after = (before + i64::from(delta) * FINE)
             .clamp(i64::from(LOWEST) * FINE, i64::from(HIGHEST) * FINE);
 
+        // The decay goes on from the start of the current half-life. So `initial` becomes the value
+        // that would have decayed to `after` by now, which is the inverse of `decay`.
         let half_life = HALF_LIFE.as_micros() as i128;
         let passed =
             if before == 0 { 0 } else { now.since(self.began).as_micros() as i128 % half_life };
@@ -129,6 +133,7 @@ pub fn decayed(value: i32, passed: Duration) -> i32 {
 
 fn decay(value: i64, passed: Duration) -> i64 {
     let half_lives = passed.as_micros() / HALF_LIFE.as_micros();
+    // After 15 half-lives, even the highest reputation is below a hundredth.
     if half_lives >= 15 {
         return 0;
     }
@@ -145,36 +150,44 @@ impl Reputations {
     /// Adds `delta` to a peer's reputation, and returns the new value.
     fn change(&mut self, peer: &NodeId, delta: i32, now: Time) -> i32 {
         if self.entries.len() >= MAX_ENTRIES && !self.entries.contains_key(peer) {
-            // An entry with earnings in the current period goes last, or the peer could earn them
-            // again.
-            let importance = |(id, entry): &(&NodeId, &Score)| {
-                let earns = entry.earned.0 > 0 && now.since(entry.earned.1) <= EARNING_PERIOD;
-                (earns, entry.value(now).abs(), **id)
-            };
-            let least = self.entries.iter().min_by_key(importance).map(|(id, _)| *id);
-            if let Some(least) = least {
-                self.entries.remove(&least);
-            }
+            self.drop_least_important(now);
         }
+
         let entry = self.entries.get_or_insert_with(*peer, || Score {
             initial: 0,
             began: now,
-            earned: (0, now),
+            earned: 0,
+            earning_since: now,
         });
         entry.add(delta, now);
         entry.value(now)
     }
 
+    /// Drops the reputation nearest to 0. One with earnings in the current period goes last, or its
+    /// peer could earn them again.
+    fn drop_least_important(&mut self, now: Time) {
+        let least = self.entries.iter().min_by_key(|(id, entry)| {
+            let has_earnings = entry.earned > 0 && now.since(entry.earning_since) <= EARNING_PERIOD;
+            (has_earnings, entry.value(now).abs(), **id)
+        });
+        if let Some((&id, _)) = least {
+            self.entries.remove(&id);
+        }
+    }
+
     /// Returns as much of the `wanted` reputation as the peer may still earn with transactions in
     /// this period, and counts it as earned.
     fn earn(&mut self, peer: &NodeId, wanted: i32, now: Time) -> i32 {
+        // A change of zero creates the peer's entry if it has none.
         self.change(peer, 0, now);
         let Some(entry) = self.entries.get_mut(peer) else { return 0 };
-        if now.since(entry.earned.1) > EARNING_PERIOD {
-            entry.earned = (0, now);
+        if now.since(entry.earning_since) > EARNING_PERIOD {
+            entry.earned = 0;
+            entry.earning_since = now;
         }
-        let granted = wanted.min(TRANSACTION_EARNINGS - entry.earned.0);
-        entry.earned.0 += granted;
+
+        let granted = wanted.min(TRANSACTION_EARNINGS - entry.earned);
+        entry.earned += granted;
         granted
     }
 
@@ -236,6 +249,7 @@ impl Peers {
             value,
             reason: ReputationReason::Misbehavior(misbehavior),
         });
+
         if value <= cx.config.reputation.ban {
             self.ban(cx, id, Some(ip), BanReason::Misbehavior(misbehavior), None);
         } else if self.get(&connection).is_none_or(Peer::is_closing) {

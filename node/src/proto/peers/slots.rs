@@ -76,14 +76,17 @@ impl Peers {
         connection: ConnectionId,
     ) -> bool {
         let Some(peer) = self.get(&connection) else { return false };
-        let from = host(peer.address.ip());
-        let same_address =
-            || self.inbound().filter(|(_, peer)| host(peer.address.ip()) == from).count();
-        if peer.direction == Direction::Outbound
-            || cx.config.max_per_ip.is_none_or(|limit| same_address() <= limit)
-        {
+        let Some(limit) = cx.config.max_per_ip else { return true };
+        if peer.direction == Direction::Outbound {
             return true;
         }
+
+        let from = host(peer.address.ip());
+        let same_address = self.inbound().filter(|(_, peer)| host(peer.address.ip()) == from);
+        if same_address.count() <= limit {
+            return true;
+        }
+
         cx.metrics.count(Metric::Refused);
         self.disconnect(cx, connection, DisconnectReason::AddressLimit);
         false
@@ -98,9 +101,11 @@ impl Peers {
         refer: impl FnOnce(&mut Self, &mut Context),
     ) -> bool {
         let Some(peer) = self.get(&connection) else { return false };
-        if self.slot_holders().count() < cx.config.connection_limits().1 {
+        let (_, inbound_limit) = cx.config.connection_limits();
+        if self.slot_holders().count() < inbound_limit {
             return true;
         }
+
         // A peer with a negative reputation cannot evict another one.
         let may_evict = cx.config.max_inbound > 0 && self.reputations.value(&peer.id, cx.now) >= 0;
         if may_evict && let Some(other) = self.eviction_candidate(cx.now) {
@@ -125,9 +130,10 @@ impl Peers {
             return;
         }
         let taken = self.slot_holders().count();
-        let limit = cx.config.connection_limits().1;
+        let (_, limit) = cx.config.connection_limits();
         self.slots.is_scarce = taken > 0 && taken * 100 >= limit * SCARCE_PERCENT;
         let full = taken >= limit && self.eviction_candidate(cx.now).is_none();
+
         let last = &mut self.slots.admission;
         if last.full == full
             && last.per_ip == cx.config.max_per_ip
@@ -151,16 +157,20 @@ impl Peers {
     /// Returns whether at least half of the connections have been useful recently. Outbound ones
     /// decide, because others can't influence them; a node without any goes by the inbound ones.
     fn are_connections_used(&self, cx: &Context) -> bool {
-        let half_of = |direction: Direction| {
-            let permanent = || {
-                self.ready().filter(|(_, peer)| peer.direction == direction && peer.is_permanent())
-            };
-            let used = permanent()
-                .filter(|(_, peer)| peer.is_in_use(cx.now, cx.config.timing.idle))
-                .count();
-            (permanent().count() > 0).then(|| used * 2 >= permanent().count())
-        };
-        half_of(Direction::Outbound).or_else(|| half_of(Direction::Inbound)).unwrap_or(false)
+        for direction in [Direction::Outbound, Direction::Inbound] {
+            let mut total = 0;
+            let mut in_use = 0;
+            for (_, peer) in self.ready() {
+                if peer.direction == direction && peer.is_permanent() {
+                    total += 1;
+                    in_use += usize::from(peer.is_in_use(cx.now, cx.config.timing.idle));
+                }
+            }
+            if total > 0 {
+                return in_use * 2 >= total;
+            }
+        }
+        false
     }
 
     /// While inbound slots are scarce, disconnects the peer that has been idle for longest. In a

@@ -46,18 +46,19 @@ impl Peers {
         let Some(peer) = self.get_mut(&connection) else { return };
         peer.relay.push.announce_only = true;
 
-        // An older peer wouldn't report that it has caught up.
+        // Transactions are held back only from a peer whose pongs report its height. An older peer
+        // wouldn't report that it has caught up.
         let is_far_behind =
             peer.reported_height().saturating_add(cx.config.sync.initial_download) < height;
         if !is_far_behind || !peer.capabilities.has(Capabilities::TIP_PONGS) {
             return;
         }
-        let is_downloading =
-            peer.is_catching_up() || peer.reported_height() < peer.ping.busy_until_height;
+        let was_downloading = peer.is_downloading();
         peer.relay.held_until_height = height.saturating_sub(STEADY_LAG);
 
-        // Its last report can be minutes old, and it may only have found a better pusher.
-        if !is_downloading {
+        // The peer's last height can be minutes old, and it may only have found a better pusher. A
+        // ping gets its present height.
+        if !was_downloading {
             self.ping_if_idle(cx, connection);
         }
     }
@@ -100,7 +101,8 @@ impl Peers {
 
         // A pong can overtake an announcement, so an announcement lowers the height only for a peer
         // whose pongs don't report it.
-        if height > known.height || is_announcement && known.is_lower_bound {
+        let may_lower = is_announcement && known.is_lower_bound;
+        if height > known.height || may_lower {
             self.set_tip(cx, connection, ReportedTip { height, ..known });
         }
     }

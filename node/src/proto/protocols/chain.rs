@@ -1,6 +1,6 @@
 //! The chain, as protocols see it: its events, its state, payments, and their say in it.
 
-use super::{Protocol, ProtocolContext, Protocols};
+use super::{Protocol, ProtocolContext, Protocols, Recipients};
 use crate::chain::{AccountId, Block, BlockId, Ledger};
 use crate::proto::context::Context;
 use crate::proto::peers::Peers;
@@ -122,7 +122,7 @@ impl Protocols {
             Event::DecisionRefused { refusal } => protocol.on_refused(cx, *refusal),
             _ => {}
         };
-        self.call(cx, peers, ledger, |_, _| true, method);
+        self.call(cx, peers, ledger, Recipients::All, method);
     }
 }
 

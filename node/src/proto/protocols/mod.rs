@@ -131,6 +131,25 @@ impl ProtocolContext<'_> {
     }
 }
 
+/// The protocols that a callback is invoked on.
+#[derive(Clone, Copy)]
+enum Recipients<'a> {
+    All,
+    /// The protocol at this position in the node's list.
+    At(usize),
+    Named(&'a str),
+}
+
+impl Recipients<'_> {
+    fn includes(self, index: usize, protocol: &dyn Protocol) -> bool {
+        match self {
+            Self::All => true,
+            Self::At(position) => index == position,
+            Self::Named(name) => protocol.name() == name,
+        }
+    }
+}
+
 /// The protocols of a node, and the relay of published messages.
 #[derive(Default)]
 pub(super) struct Protocols {
@@ -153,17 +172,19 @@ pub(super) struct Protocols {
 
 impl Protocols {
     pub(super) fn add(&mut self, protocol: Box<dyn Protocol>, is_traced: bool) {
-        self.traced.extend(is_traced.then_some(self.list.len()));
+        if is_traced {
+            self.traced.push(self.list.len());
+        }
         self.list.push(protocol);
     }
 
-    /// Invokes the callback `method` on each protocol for which `matches` returns true.
+    /// Invokes the callback `method` on each of the protocols that `recipients` selects.
     fn call(
         &mut self,
         cx: &mut Context,
         peers: &mut Peers,
         ledger: &Ledger,
-        matches: impl Fn(usize, &dyn Protocol) -> bool,
+        recipients: Recipients<'_>,
         method: impl Fn(&mut dyn Protocol, &mut ProtocolContext<'_>),
     ) {
         let Self {
@@ -179,7 +200,7 @@ impl Protocols {
             last_traced,
         } = self;
         for (index, protocol) in list.iter_mut().enumerate() {
-            if matches(index, protocol.as_ref()) {
+            if recipients.includes(index, protocol.as_ref()) {
                 let name = protocol.name();
                 let mut cx = ProtocolContext {
                     protocol: name,
@@ -206,7 +227,7 @@ impl Protocols {
     }
 
     pub(super) fn start(&mut self, cx: &mut Context, peers: &mut Peers, ledger: &Ledger) {
-        self.call(cx, peers, ledger, |_, _| true, |protocol, cx| protocol.on_start(cx));
+        self.call(cx, peers, ledger, Recipients::All, |protocol, cx| protocol.on_start(cx));
     }
 
     /// Tells the relay and the protocols that a peer which supports custom protocols has completed
@@ -221,13 +242,9 @@ impl Protocols {
     ) {
         self.relay.add_neighbor(cx, peers, connection);
         self.relay.offer_rumors(cx, peers, connection, reader);
-        self.call(
-            cx,
-            peers,
-            ledger,
-            |_, _| true,
-            |protocol, cx| protocol.on_peer_connected(cx, reader.id),
-        );
+        self.call(cx, peers, ledger, Recipients::All, |protocol, cx| {
+            protocol.on_peer_connected(cx, reader.id)
+        });
     }
 
     /// Tells the relay and the protocols that a connection has closed. Calling it more than once is
@@ -240,13 +257,9 @@ impl Protocols {
         connection: ConnectionId,
     ) {
         if let Some(id) = self.relay.remove_neighbor(cx, peers, connection) {
-            self.call(
-                cx,
-                peers,
-                ledger,
-                |_, _| true,
-                |protocol, cx| protocol.on_peer_disconnected(cx, id),
-            );
+            self.call(cx, peers, ledger, Recipients::All, |protocol, cx| {
+                protocol.on_peer_disconnected(cx, id)
+            });
         }
     }
 
@@ -258,17 +271,12 @@ impl Protocols {
         index: usize,
         timer: u64,
     ) {
-        self.call(
-            cx,
-            peers,
-            ledger,
-            |other, _| other == index,
-            |protocol, cx| {
-                cx.trace_timer(protocol, timer);
-                protocol.on_timer(cx, timer);
-            },
-        );
-        // A repeated rumor that is reported here would otherwise be blamed on the next message.
+        self.call(cx, peers, ledger, Recipients::At(index), |protocol, cx| {
+            cx.trace_timer(protocol, timer);
+            protocol.on_timer(cx, timer);
+        });
+        // Duplicate rumors that the timer's handler has reported are counted now, or they would be
+        // blamed on the next message.
         cx.metrics.assign_drops_to(MessageKind::Custom);
     }
 
@@ -278,10 +286,11 @@ impl Protocols {
         peers: &mut Peers,
         ledger: &Ledger,
     ) {
+        let own_id = cx.id;
         for (index, kind, data) in std::mem::take(&mut self.own_messages) {
-            let (id, is_receiver) = (cx.id, |other, _: &dyn Protocol| other == index);
-            self.call(cx, peers, ledger, is_receiver, |protocol, cx| {
-                protocol.on_message(cx.trace_received(id, None, &kind, &data), id, &kind, &data);
+            self.call(cx, peers, ledger, Recipients::At(index), |protocol, cx| {
+                cx.trace_received(own_id, None, &kind, &data);
+                protocol.on_message(cx, own_id, &kind, &data);
             });
         }
     }
@@ -312,13 +321,9 @@ impl Protocols {
         let is_delivered = result.confirmed_after.is_some();
         match waiter {
             Waiter::Protocol(index) => {
-                self.call(
-                    cx,
-                    peers,
-                    ledger,
-                    |other, _| other == index,
-                    |protocol, cx| protocol.on_delivery(cx, number, is_delivered),
-                );
+                self.call(cx, peers, ledger, Recipients::At(index), |protocol, cx| {
+                    protocol.on_delivery(cx, number, is_delivered)
+                });
             }
             Waiter::Request(request) => cx.event(Event::Delivery { request, peer: to, result }),
         }
@@ -444,18 +449,16 @@ impl Protocols {
         let Some(from) = self.relay.check_rate(cx, peers, connection) else { return };
         match message {
             Message::Custom { receipt, protocol, kind, data } if self.accepts(protocol) => {
-                if *receipt == 0 || self.receipts.is_new(from, *receipt) {
-                    let is_receiver = |_, other: &dyn Protocol| other.name() == protocol;
-                    self.call(cx, peers, ledger, is_receiver, |protocol, cx| {
-                        protocol.on_message(
-                            cx.trace_received(from, None, kind, data),
-                            from,
-                            kind,
-                            data,
-                        );
+                // A repeated message is confirmed again, but reaches its protocol only once.
+                let wants_receipt = *receipt != 0;
+                let is_new = !wants_receipt || self.receipts.note_received(from, *receipt);
+                if is_new {
+                    self.call(cx, peers, ledger, Recipients::Named(protocol), |protocol, cx| {
+                        cx.trace_received(from, None, kind, data);
+                        protocol.on_message(cx, from, kind, data);
                     });
                 }
-                if *receipt != 0 {
+                if wants_receipt {
                     peers.send(cx, connection, Message::Receipt { number: *receipt });
                 }
             }
@@ -466,18 +469,14 @@ impl Protocols {
                 peers.note_receipt(connection, settled.result.confirmed_after.unwrap_or_default());
                 self.report_delivery(cx, peers, ledger, &settled);
             }
-            Message::Publish { origin, nonce, topic, kind, data }
-                if self.relay.on_published(cx, peers, connection, message) =>
-            {
-                let is_receiver = |_, other: &dyn Protocol| other.name() == topic;
-                self.call(cx, peers, ledger, is_receiver, |protocol, cx| {
-                    protocol.on_published(
-                        cx.trace_received(*origin, Some(*nonce), kind, data),
-                        *origin,
-                        kind,
-                        data,
-                    );
-                });
+            Message::Publish { origin, nonce, topic, kind, data } => {
+                let is_accepted = self.relay.on_published(cx, peers, connection, message);
+                if is_accepted {
+                    self.call(cx, peers, ledger, Recipients::Named(topic), |protocol, cx| {
+                        cx.trace_received(*origin, Some(*nonce), kind, data);
+                        protocol.on_published(cx, *origin, kind, data);
+                    });
+                }
             }
             Message::AnnouncePublished { ids } => {
                 self.relay.on_announced(cx, peers, connection, ids)

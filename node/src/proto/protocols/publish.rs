@@ -121,7 +121,8 @@ impl PublishRelay {
 
         if in_full.len() >= cx.config.relay.mesh {
             let mut left_out = connection;
-            // Once messages flow, the neighbors rely on what they get.
+            // Before any message has been relayed, a random peer is left out. Afterwards it is
+            // always the new one, because the others rely on what they get.
             if self.recent.len() == 0 && !in_full.is_empty() {
                 let place = cx.rng.random_range(0..=self.neighbors.len());
                 left_out = in_full.get(place).copied().unwrap_or(connection);
@@ -182,7 +183,8 @@ impl PublishRelay {
         if budget.take(1, &peer.scale_rate_limit(&MESSAGES), cx.now) {
             return Some(peer.id);
         }
-        // One penalty for each burst.
+        // The budget is refilled, so that the peer gets one penalty for each burst beyond the
+        // limit.
         *budget = TokenBucket::default();
         cx.metrics.count_drop(DropReason::RateLimited);
         peers.penalize(cx, connection, Misbehavior::Spam);
@@ -221,6 +223,8 @@ impl PublishRelay {
         if let Some(mut holders) = self.gossip.inventory.holders(&id) {
             holders.add(from);
             cx.report_dropped(id, from, DropReason::Duplicate);
+            // Only small messages rank the pushers. A large one is pushed only by an older peer,
+            // which is asked to stop.
             if is_small(message) {
                 self.gossip.pushers.on_duplicate(cx, peers, from);
             } else if is_older(peer) {
@@ -251,22 +255,10 @@ impl PublishRelay {
         from: Option<ConnectionId>,
     ) {
         self.gossip.note_arrival(&id, from, cx.now);
-        if let Message::Publish { origin, topic, kind, data, .. } = &message {
-            cx.event(Event::Published {
-                id,
-                topic: topic.clone(),
-                kind: kind.clone(),
-                bytes: data.len(),
-                from,
-            });
-            if let Some(text) = chat::text_of(topic, kind, data) {
-                cx.event(Event::Rumor { id, origin: *origin, text });
-                if from.is_none() {
-                    self.own_chat.add(id, message.clone(), cx.now);
-                }
-            }
-        }
+        self.report_new(cx, id, &message, from);
 
+        // A small message is pushed in full, unless its duplicates would burden a congested link
+        // or, for another node's message, a busy uplink.
         let item = Item { id, bytes: encoded_len(&message), is_own: from.is_none() };
         let is_busy = self.add_load(cx, item.bytes);
         let is_too_costly =
@@ -287,6 +279,31 @@ impl PublishRelay {
         self.gossip.spread(cx, peers, item, route, &mut deliveries);
         self.recent.insert(id, message);
         self.deliver(cx, peers, deliveries);
+    }
+
+    /// Emits the events for a new published message, and keeps it for later peers if it is the
+    /// user's own chat message.
+    fn report_new(
+        &mut self,
+        cx: &mut Context,
+        id: Hash256,
+        message: &Message,
+        from: Option<ConnectionId>,
+    ) {
+        let Message::Publish { origin, topic, kind, data, .. } = message else { return };
+        cx.event(Event::Published {
+            id,
+            topic: topic.clone(),
+            kind: kind.clone(),
+            bytes: data.len(),
+            from,
+        });
+
+        let Some(text) = chat::text_of(topic, kind, data) else { return };
+        cx.event(Event::Rumor { id, origin: *origin, text });
+        if from.is_none() {
+            self.own_chat.add(id, message.clone(), cx.now);
+        }
     }
 
     /// Adds a new published message to the uplink's load. Returns whether the load was already too
@@ -399,9 +416,12 @@ impl PublishRelay {
             peers.send(cx, from, Message::NotFound { ids: gone });
         }
         for item in found {
-            if peers.charge_served(cx, from, item.bytes)
-                && !self.gossip.enqueue_answer(cx, item, from)
-            {
+            let is_within_limit = peers.charge_served(cx, from, item.bytes);
+            if !is_within_limit {
+                continue;
+            }
+            let is_queued = self.gossip.enqueue_answer(cx, item, from);
+            if !is_queued {
                 self.send(cx, peers, &item.id, vec![from]);
             }
         }

@@ -90,7 +90,9 @@ struct Pending {
     since: Time,
     /// How long to wait for the receipt after each attempt to send the message.
     patience: Duration,
+    /// The attempts so far, including those while the peer wasn't connected.
     tries: u32,
+    /// The attempts in which the message was really sent.
     sent: u32,
 }
 
@@ -121,7 +123,8 @@ impl Receipts {
         waiter: Waiter,
         delivery: Delivery,
     ) -> u64 {
-        // Random, so that a restarted node does not repeat a number. 0 stands for no receipt.
+        // The number is random, so that a restarted node does not repeat one. 0 stands for no
+        // receipt.
         let number = cx.rng.next_u64().max(1);
         let Delivery { to, protocol, kind, data, timeout } = delivery;
         let message = Message::Custom { receipt: number, protocol, kind, data: Bytes::from(data) };
@@ -172,7 +175,7 @@ impl Receipts {
 
     /// Remembers a received message by its sender and receipt number, and returns whether it is
     /// new.
-    pub(super) fn is_new(&mut self, from: NodeId, number: u64) -> bool {
+    pub(super) fn note_received(&mut self, from: NodeId, number: u64) -> bool {
         let is_new = self.confirmed.get(&(from, number)).is_none();
         self.confirmed.insert((from, number), ());
         is_new

@@ -86,17 +86,12 @@ impl ProtocolContext<'_> {
 
     /// Removes a value, with the guarantees of [`Self::store`].
     pub fn remove_stored(&mut self, key: &str) {
-        if let Some(entries) = self
-            .stable
-            .entries
-            .get_mut(self.protocol)
-            .filter(|entries| entries.values.contains_key(key))
-        {
-            entries.bytes -= entries.size_of(key);
-            entries.values.remove(key);
-            self.stable.changes.insert((self.protocol.to_owned(), key.to_owned()), None);
-            self.trace_stored();
-        }
+        let Some(entries) = self.stable.entries.get_mut(self.protocol) else { return };
+        let Some(value) = entries.values.remove(key) else { return };
+        entries.bytes -= key.len() + value.len();
+
+        self.stable.changes.insert((self.protocol.to_owned(), key.to_owned()), None);
+        self.trace_stored();
     }
 
     /// Returns the value that was last [stored](Self::store) under `key`.

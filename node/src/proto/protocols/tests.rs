@@ -224,7 +224,7 @@ fn receipts_confirm_that_a_message_arrived_once() {
         crate::link::LinkConditions { latency: 4 * SECOND, ..Default::default() },
     );
     assert_eq!(letters(&mut simulation, 10 * SECOND), (1, vec!["delivered: true".to_owned()]));
-    // Nobody is there.
+    // With the receiver gone, the next delivery fails.
     simulation.kill(1);
     let results = ["delivered: true", "delivered: false"].map(str::to_owned).to_vec();
     assert_eq!(letters(&mut simulation, 25 * SECOND), (1, results));

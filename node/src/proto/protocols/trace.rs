@@ -212,19 +212,11 @@ impl ProtocolContext<'_> {
         publication: Option<u64>,
         kind: &str,
         data: &[u8],
-    ) -> &mut Self {
-        if let Some(tracer) = &mut self.tracer {
-            tracer.cause = Some(MessageCause::Message { from, kind: kind.to_owned() });
-            self.cx.event(
-                MessageStep::Received {
-                    from,
-                    publication,
-                    content: MessageContent::new(self.protocol, kind, data),
-                }
-                .into(),
-            );
-        }
-        self
+    ) {
+        let Some(tracer) = &mut self.tracer else { return };
+        tracer.cause = Some(MessageCause::Message { from, kind: kind.to_owned() });
+        let content = MessageContent::new(self.protocol, kind, data);
+        self.cx.event(MessageStep::Received { from, publication, content }.into());
     }
 }
 

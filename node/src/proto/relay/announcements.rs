@@ -60,7 +60,7 @@ impl Relay {
     pub(crate) fn send_batch(&mut self, cx: &mut Context, peers: &mut Peers, mempool: &Mempool) {
         let now = cx.now;
         let mut deliveries = Deliveries::default();
-        // Some may have been mined meanwhile.
+        // Transactions that have been mined since they were collected are left out.
         for (id, origin) in std::mem::take(&mut self.batch.transactions)
             .into_iter()
             .filter(|(id, _)| mempool.contains(id))
@@ -150,7 +150,8 @@ impl Relay {
         for id in ids {
             self.gossip.note_arrival(&Hash256(id.0), None, cx.now);
         }
-        // They were in a block, so most peers have them.
+        // The transactions were in a block, so most peers have them, and they spread like those of
+        // a peer.
         self.announce(cx, peers, mempool, ids, Origin::Peer);
     }
 
@@ -212,7 +213,7 @@ fn push(
     for part in ids.chunks(TRANSACTIONS_BYTES / Transaction::SIZE) {
         let mut transactions = Vec::with_capacity(part.len());
         transactions.extend(part.iter().filter_map(|id| mempool.get(&TxId(id.0)).copied()));
-        // Queued ones may have been mined meanwhile.
+        // The part is empty if all of its transactions were mined while they were queued.
         if !transactions.is_empty() {
             peers.broadcast(cx, to.to_vec(), Message::Transactions { transactions });
         }

@@ -81,12 +81,13 @@ impl Receivers {
     /// block.
     fn choose(cx: &Context, peers: &Peers, block: &Block, ranked: &[ConnectionId]) -> Self {
         let mut receivers = Self::default();
-        let mut first = 0;
+        let mut first_peers = 0;
         for &connection in ranked {
             let Some(peer) = peers.get(&connection) else { continue };
             let gets_proof = gets_proof(cx, &block.header, peer);
-            let is_first = first < cx.config.relay.fan_out && !peer.is_catching_up() && !gets_proof;
-            first += usize::from(is_first);
+            let is_first =
+                first_peers < cx.config.relay.fan_out && !peer.is_catching_up() && !gets_proof;
+            first_peers += usize::from(is_first);
 
             let form = Form::choose(cx, block, peer, is_first);
             match form {
@@ -108,7 +109,8 @@ impl Receivers {
         }
         peers.broadcast(cx, self.whole, Message::NewBlock { block: block.clone() });
 
-        // Last, or a peer that gets a proof beside the block would request the block again.
+        // The headers leave last, or a peer that gets a proof beside the block would request the
+        // block again.
         announce_header(cx, peers, block.header, self.header);
     }
 }
@@ -126,7 +128,7 @@ pub(super) fn announce_header(
     let confirming = receivers.extract_if(.., confirms).collect();
     peers.broadcast(cx, confirming, Message::ProofSubmission { header });
 
-    // It is more urgent than headers that were requested.
+    // An announced header has a higher priority than headers that were requested.
     peers.broadcast_with_priority(
         cx,
         receivers,
@@ -218,7 +220,9 @@ impl Relay {
         height: u64,
     ) {
         let Some(peer) = peers.get(&connection) else { return };
-        if self.accepted.insert(&std::array::from_fn(|byte| id.0[byte] ^ peer.id.0[byte])) {
+        let block_and_peer = std::array::from_fn(|byte| id.0[byte] ^ peer.id.0[byte]);
+        let is_new = self.accepted.insert(&block_and_peer);
+        if is_new {
             cx.event(Event::BlockAccepted { id, height, connection });
         }
     }

@@ -112,7 +112,8 @@ impl PartialBlock {
         // How many transactions have each short id, and the last of them.
         let mut found: SmallMap<u32, (usize, Option<&Transaction>)> =
             ids.iter().map(|id| (*id, (0, None))).collect();
-        // Twice as many, in case the block before this one is not validated yet.
+        // Twice as many transactions as the block has are searched, in case the block before it is
+        // not validated yet.
         for transaction in mempool.first_of_each_account(2 * ids.len()) {
             if let Some(found) = found.get_mut(&short_id(transaction, key)) {
                 *found = (found.0 + 1, Some(transaction));

@@ -64,9 +64,9 @@ pub(crate) struct Relay {
     /// two ids.
     accepted: RecentIds,
     batch: Batch,
-    /// The cached answer to `GetMempool`: its expiry time, and the ids of the mempool's best
-    /// transactions.
-    best: (Time, Vec<TxId>),
+    /// The cached answer to `GetMempool`: the ids of the mempool's best transactions.
+    cached_ids: Vec<TxId>,
+    cache_expires: Time,
     /// Whether transactions were offered while the node was catching up.
     pub(crate) missed_transactions: bool,
 }
@@ -84,7 +84,8 @@ impl Relay {
             is_sharing_due: false,
             accepted: RecentIds::default(),
             batch: Batch::default(),
-            best: (Time(0), Vec::new()),
+            cached_ids: Vec::new(),
+            cache_expires: Time(0),
             missed_transactions: false,
         }
     }
@@ -92,10 +93,11 @@ impl Relay {
     /// Returns up to `limit` of the mempool's best transaction ids, to answer `GetMempool`. The
     /// list is cached for a second, however many peers ask.
     pub(crate) fn best_ids(&mut self, now: Time, mempool: &mut Mempool, limit: usize) -> Vec<TxId> {
-        if self.best.0 <= now {
-            self.best = (now + MEMPOOL_ANSWER, mempool.best_ids(MAX_IDS));
+        if self.cache_expires <= now {
+            self.cached_ids = mempool.best_ids(MAX_IDS);
+            self.cache_expires = now + MEMPOOL_ANSWER;
         }
-        self.best.1.iter().take(limit).copied().collect()
+        self.cached_ids.iter().take(limit).copied().collect()
     }
 
     /// Returns the name, current size and limit of each of the relay's bounded collections.

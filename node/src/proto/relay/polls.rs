@@ -41,10 +41,12 @@ pub(super) struct Polls {
 }
 
 impl Polls {
+    /// Returns whether a routine poll is due, and the peer hasn't listed its mempool lately.
     fn has_turn(&self, peer: &Peer, now: Time) -> bool {
         now >= self.next_turn && now.since(last_listing(peer)) >= POLL_REPEAT
     }
 
+    /// Returns whether the peer is due for an extra poll, and hasn't had one since the last block.
     fn is_owed(&self, peer: &Peer, now: Time) -> bool {
         peer.relay.owed_polls > 0
             && self.fresh_from.is_some_and(|from| peer.relay.polled < from && from <= now)
@@ -55,9 +57,8 @@ impl Relay {
     /// Polls the mempool of the peer that is due, if there is one.
     pub(crate) fn poll_due(&mut self, cx: &mut Context, peers: &mut Peers) {
         let polls = &self.polls;
-        if cx.now < polls.next_turn && polls.fresh_from.is_none()
-            || !peers.has_repair_budget(cx.now)
-        {
+        let may_be_due = cx.now >= polls.next_turn || polls.fresh_from.is_some();
+        if !may_be_due || !peers.has_repair_budget(cx.now) {
             return;
         }
 

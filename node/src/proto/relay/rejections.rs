@@ -54,7 +54,8 @@ impl Relay {
         peers: &mut Peers,
         mempool: &mut Mempool,
     ) {
-        // Without new transactions, nothing else would remove old entries.
+        // The inventory rotates here too, because without new transactions nothing else would
+        // remove old entries.
         self.gossip.inventory.rotate(cx.now);
         for id in mempool.take_evicted() {
             self.gossip.inventory.forget(&Hash256(id.0));

@@ -22,8 +22,8 @@ impl Relay {
             return;
         }
 
-        // Peers probably limit unrequested messages as this node does. These take at most a tenth
-        // of that.
+        // These announcements take at most a tenth of the limit on unrequested messages, assuming
+        // that peers have the same limit as this node.
         let allowed = Duration::from_millis(10_000 / cx.config.limits.message_rate.max(1));
         cx.set_timer(PROMPT_SHARING.max(allowed), Timer::Share);
     }

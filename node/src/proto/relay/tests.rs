@@ -132,7 +132,8 @@ fn peers_get_transactions_in_full_until_they_decline() {
     let second = pay(1, 0, 5, 1);
     receive(&mut fixture, &mut relay, &mut mempool, 1, second);
     assert_eq!([2, 3].map(|n| kinds(&mut fixture, n)), [vec![], vec![]]);
-    // One of them announces it first. The other one missed it, and gets later ones in full.
+    // Peer 2 announces the transaction first. Peer 3 has missed it, and after requesting it gets
+    // later ones in full.
     fixture.cx.now = fixture.cx.now + LATE_ANNOUNCEMENT;
     relay.on_announce(&mut fixture.cx, &mut fixture.peers, &mempool, connection(2), &[second.id()]);
     relay.announce_late(&mut fixture.cx, &mut fixture.peers, &mempool, AnnouncementStage::Prompt);

@@ -11,7 +11,7 @@ use crate::proto::payments::{Origin, Payments};
 use crate::proto::peer_data::Asked;
 use crate::proto::peers::{Peers, Sender};
 use crate::proto::{
-    ConnectionId, Contribution, DropReason, Event, Misbehavior, Output, SubmitError,
+    ConnectionId, Contribution, DropReason, Event, Misbehavior, Output, SubmitError, Time,
 };
 use crate::wire::limits::MAX_IDS;
 use crate::wire::{Capabilities, Message};
@@ -22,7 +22,18 @@ pub(super) struct Check {
     /// The peer that sent the transactions, or `None` if they were submitted to this node.
     sender: Option<Sender>,
     ids: Vec<TxId>,
+    /// Whether all transactions of the message were requested from the sender.
     was_requested: bool,
+}
+
+/// What this node learns from an announced id.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum News {
+    /// The transaction is unknown.
+    Transaction,
+    /// The transaction is known, but the peer wasn't known to have it.
+    Holder,
+    Nothing,
 }
 
 impl Relay {
@@ -36,43 +47,65 @@ impl Relay {
         ids: &[TxId],
     ) {
         let Some(peer) = peers.get_mut(&connection) else { return };
-        let is_listing = cx.now < peer.relay.listing_until;
-        let mut unknown = Vec::new();
+        let is_poll_answer = cx.now < peer.relay.listing_until;
+
+        let mut wanted = Vec::new();
         for id in ids {
             let hash = Hash256(id.0);
-            let (is_known, is_news) = match self.gossip.inventory.holders(&hash) {
-                Some(mut holders) => (true, holders.add(connection)),
-                None if mempool.contains(id) => {
-                    (true, self.gossip.inventory.entry(&hash, cx.now).add(connection))
+            let news = self.note_announced(mempool, connection, id, cx.now);
+            let is_unknown = news == News::Transaction;
+
+            // The answer to a poll repeats known ids by design, and doesn't make the connection
+            // useful.
+            if !is_poll_answer {
+                if !is_unknown || self.gossip.fetcher.is_missing(&hash) {
+                    cx.metrics.count_drop(DropReason::Duplicate);
                 }
-                None => (false, true),
-            };
-            if !is_listing && (is_known || self.gossip.fetcher.is_missing(&hash)) {
-                cx.metrics.count_drop(DropReason::Duplicate);
-            }
-            if !is_listing && is_news {
-                peer.note_use(cx.now);
+                if news != News::Nothing {
+                    peer.note_use(cx.now);
+                }
             }
 
+            if !is_unknown {
+                continue;
+            }
             // Nodes that polled for expired transactions would hand them back to each other
             // forever.
-            let is_wanted = !(is_known || is_listing && mempool.has_expired(id));
-            if is_wanted {
-                unknown.push(hash);
+            if !is_poll_answer || !mempool.has_expired(id) {
+                wanted.push(hash);
             }
         }
 
-        if ids.len() >= MAX_IDS && !unknown.is_empty() {
+        // A full list with something new suggests that the peer has more.
+        if ids.len() >= MAX_IDS && !wanted.is_empty() {
             peer.relay.owed_polls = BACKLOG_POLLS;
         }
-        if is_listing {
-            self.on_listing(cx.now, peers, mempool, connection, ids, unknown.len());
+        if is_poll_answer {
+            self.on_listing(cx.now, peers, mempool, connection, ids, wanted.len());
         }
 
-        for id in unknown {
+        for id in wanted {
             self.gossip.fetcher.offer(peers, connection, id, cx.now);
         }
         self.gossip.fetcher.request(cx, peers, connection);
+    }
+
+    /// Records that a peer has an announced transaction, if this node knows it, and returns what
+    /// was new.
+    fn note_announced(
+        &mut self,
+        mempool: &Mempool,
+        from: ConnectionId,
+        id: &TxId,
+        now: Time,
+    ) -> News {
+        let hash = Hash256(id.0);
+        let is_new_holder = match self.gossip.inventory.holders(&hash) {
+            Some(mut holders) => holders.add(from),
+            None if mempool.contains(id) => self.gossip.inventory.entry(&hash, now).add(from),
+            None => return News::Transaction,
+        };
+        if is_new_holder { News::Holder } else { News::Nothing }
     }
 
     /// Puts off the transactions that a peer offers while the node is catching up, and asks the
@@ -146,6 +179,8 @@ impl Relay {
         }
     }
 
+    /// Handles transactions from a peer, requested or pushed, and has the signatures of the new
+    /// ones checked.
     pub(crate) fn on_transactions(
         &mut self,
         cx: &mut Context,
@@ -158,21 +193,22 @@ impl Relay {
             Check { sender: peers.sender(connection), ids: Vec::new(), was_requested: true };
         for transaction in transactions {
             let id = transaction.id();
-            check.was_requested &= self.gossip.fetcher.on_item(
-                peers,
-                connection,
-                &Hash256(id.0),
-                Transaction::SIZE,
-                cx.now,
-            );
-            if self.gossip.note_arrival(&Hash256(id.0), Some(connection), cx.now) {
+            let hash = Hash256(id.0);
+            let was_requested =
+                self.gossip.fetcher.on_item(peers, connection, &hash, Transaction::SIZE, cx.now);
+            check.was_requested &= was_requested;
+
+            let is_new = self.gossip.note_arrival(&hash, Some(connection), cx.now);
+            if is_new {
                 new.push(*transaction);
                 check.ids.push(id);
             } else {
-                cx.report_dropped(Hash256(id.0), connection, DropReason::Duplicate);
+                cx.report_dropped(hash, connection, DropReason::Duplicate);
             }
         }
-        // Under load, nearly every batch has something new.
+
+        // A batch counts as a duplicate if less than half of it is new. Under load, nearly every
+        // batch has something new.
         if cx.config.relay.mode() == RelayMode::Mixed && new.len() * 2 < transactions.len() {
             self.gossip.pushers.on_duplicate(cx, peers, connection);
         }
@@ -186,7 +222,8 @@ impl Relay {
             return;
         }
         if self.checking + transactions.len() > TRANSACTIONS_CHECKING {
-            // This node is too slow. A poll brings them back.
+            // The checks can't keep up, so these transactions are dropped and forgotten. A later
+            // mempool poll brings them back.
             for id in check.ids {
                 self.gossip.inventory.forget(&Hash256(id.0));
                 reject(
@@ -224,26 +261,27 @@ impl Relay {
         let origin = if from.is_some() { Origin::Peer } else { Origin::User };
         let mut accepted = Vec::new();
         for ((transaction, result), id) in results.into_iter().zip(ids) {
-            match (result, sender) {
-                (Ok(()), _) => match payments.submit(cx, mempool, id, transaction, origin) {
-                    Ok(()) => {
-                        cx.event(Event::TransactionAccepted { id, from });
-                        accepted.push(id);
-                        self.credit_sender(cx, peers, from, &transaction, was_requested);
-                    }
-                    Err(error) => {
-                        self.note_rejection(mempool, id, transaction.transfer.from, &error, from);
-                        reject(cx, id, error, from);
-                    }
-                },
-                (Err(error), _) => {
-                    reject(cx, id, error.into(), from);
-                    if let Some(sender) = sender {
-                        peers.penalize_sender(cx, sender, Misbehavior::InvalidTransaction);
-                    }
+            if let Err(error) = result {
+                reject(cx, id, error.into(), from);
+                if let Some(sender) = sender {
+                    peers.penalize_sender(cx, sender, Misbehavior::InvalidTransaction);
+                }
+                continue;
+            }
+
+            match payments.submit(cx, mempool, id, transaction, origin) {
+                Ok(()) => {
+                    cx.event(Event::TransactionAccepted { id, from });
+                    accepted.push(id);
+                    self.credit_sender(cx, peers, from, &transaction, was_requested);
+                }
+                Err(error) => {
+                    self.note_rejection(mempool, id, transaction.transfer.from, &error, from);
+                    reject(cx, id, error, from);
                 }
             }
         }
+
         if let Some(connection) = from
             && !accepted.is_empty()
         {

@@ -179,8 +179,11 @@ impl Turns {
 
     /// Returns when the tip should be offered to `peer`, by the rules in the module documentation.
     fn next_offer(&self, now: Time, tip: &Tip, peer: &Peer) -> Time {
+        // The offer leaves a round trip before the uplink is free, so that the request arrives just
+        // in time.
         let needs_request = now + self.busy_until.since(now).saturating_sub(round_trip(peer));
         let free = needs_request.max(self.older_until + tip.upload * PAUSE_UPLOADS);
+        // However busy the uplink is, the peer waits no longer than this.
         let latest =
             self.last_offer + tip.upload * BUSY_UPLOADS * tip.blocks_lacked_by(peer) as u32;
 

@@ -5,8 +5,11 @@
 //!
 //! Headers don't reveal the sizes of their blocks, so a peer that expects tiny ones can request
 //! hundreds of huge ones. They would overflow the outbox, and then the peer's memory. So the node
-//! keeps only a few megabytes on their way, which the peer confirms by answering pings between the
-//! blocks. At that limit, it *declines* all but the next few requests with `NotFound`. The peer can
+//! keeps only a few megabytes on their way. It sends *markers*, which are pings between the blocks,
+//! and each pong confirms the blocks before it. A peer's *room* is the number of further blocks
+//! that fit into the limit.
+//!
+//! Without room, the node *declines* all but the next few requests with `NotFound`. The peer can
 //! tell that from a missing block, because it overtakes the answers to earlier requests.
 
 use super::Relay;
@@ -52,6 +55,7 @@ impl Relay {
         self.upload(cx, peers, ledger, connection, blocks);
     }
 
+    /// Continues serving a peer's block requests after a pong, which may have confirmed a marker.
     pub(crate) fn on_pong(
         &mut self,
         cx: &mut Context,
@@ -67,7 +71,8 @@ impl Relay {
         }
     }
 
-    /// Answers a peer's requests until one has to wait, for the store or for room.
+    /// Answers a peer's requests until one has to wait, for the store or for room. `loaded` are the
+    /// blocks that the store has just read for it.
     fn upload(
         &mut self,
         cx: &mut Context,
@@ -79,39 +84,53 @@ impl Relay {
         while let Some(peer) = peers.get_mut(&connection).filter(|peer| peer.is_ready()) {
             let uploads = &mut peer.relay.uploads;
             let Some(&id) = uploads.waiting.front() else {
-                // An idle connection keeps no memory.
-                return uploads.waiting.shrink_to(KEPT_REQUESTS);
+                // All requests are answered, so the memory of a long queue is released.
+                uploads.waiting.shrink_to(KEPT_REQUESTS);
+                return;
             };
+
             uploads.expire_markers(cx.now);
             if uploads.is_loading || uploads.room() == 0 {
-                return decline_surplus(cx, peers, connection);
+                decline_surplus(cx, peers, connection);
+                return;
             }
 
+            // A request that has to wait stays in the queue, and the check above then ends the
+            // loop.
             match locate(ledger, loaded, &id) {
                 Location::Memory(block) => {
                     send_if_room(cx, peers, &mut self.turns, connection, block)
                 }
+                Location::Store => self.load_requested(cx, ledger, connection, peer),
                 Location::Nowhere => {
                     uploads.waiting.pop_front();
                     peers.send(cx, connection, Message::NotFound { ids: vec![Hash256(id.0)] });
                 }
-                Location::Store => {
-                    let next = uploads.waiting.iter().take(uploads.room().min(LOADS_PER_PEER));
-                    let ids = next
-                        .filter(|id| matches!(locate(ledger, &[], id), Location::Store))
-                        .copied()
-                        .collect();
-                    uploads.is_loading = true;
-
-                    let request = cx.next_request();
-                    self.loads.insert(request, connection);
-                    cx.out.push(Output::Load { request, ids });
-                }
             }
         }
     }
+
+    /// Has the store read those of a peer's next requested blocks that aren't in memory.
+    fn load_requested(
+        &mut self,
+        cx: &mut Context,
+        ledger: &Ledger,
+        connection: ConnectionId,
+        peer: &mut Peer,
+    ) {
+        let uploads = &mut peer.relay.uploads;
+        let next = uploads.waiting.iter().take(uploads.room().min(LOADS_PER_PEER));
+        let ids =
+            next.filter(|id| matches!(locate(ledger, &[], id), Location::Store)).copied().collect();
+        uploads.is_loading = true;
+
+        let request = cx.next_request();
+        self.loads.insert(request, connection);
+        cx.out.push(Output::Load { request, ids });
+    }
 }
 
+/// Where a requested block can be served from.
 enum Location {
     Memory(Arc<Block>),
     Store,
@@ -145,20 +164,18 @@ fn send_if_room(
 ) {
     let Some(peer) = peers.get_mut(&connection) else { return };
     let uploads = &mut peer.relay.uploads;
+
+    // The room was estimated with the size of the previous block, so it is checked again with the
+    // real one.
     uploads.block_size = block.size() + cx.block_padding;
     if uploads.room() == 0 {
         return;
     }
     uploads.waiting.pop_front();
     turns.note_upload(cx, &block.header, uploads.block_size);
+    let marker = count_sent_block(cx, peer);
 
-    let mut marker = None;
-    if peer.capabilities.has(Capabilities::QUEUED_BLOCKS) && uploads.count_block() {
-        let nonce = cx.next_request();
-        uploads.add_marker(nonce, cx.now);
-        marker = Some(Message::Ping { nonce, time: cx.clock() });
-    }
-
+    // The marker gets the block's priority, so that it doesn't overtake the block.
     let answer = Message::Block { block };
     let priority = answer.kind().priority();
     peers.serve(cx, connection, answer);
@@ -167,6 +184,23 @@ fn send_if_room(
     }
 }
 
+/// Counts a block as unconfirmed, and returns the marker to send after it, if one is due. An older
+/// peer gets no markers, so nothing is counted for it.
+fn count_sent_block(cx: &mut Context, peer: &mut Peer) -> Option<Message> {
+    if !peer.capabilities.has(Capabilities::QUEUED_BLOCKS) {
+        return None;
+    }
+    let is_marker_due = peer.relay.uploads.count_block();
+    if !is_marker_due {
+        return None;
+    }
+
+    let nonce = cx.next_request();
+    peer.relay.uploads.add_marker(nonce, cx.now);
+    Some(Message::Ping { nonce, time: cx.clock() })
+}
+
+/// Answers a peer's newest requests with `NotFound`, as far as too many are waiting.
 fn decline_surplus(cx: &mut Context, peers: &mut Peers, connection: ConnectionId) {
     let Some(peer) = peers.get_mut(&connection) else { return };
     let most = most_waiting(peer);
@@ -177,6 +211,7 @@ fn decline_surplus(cx: &mut Context, peers: &mut Peers, connection: ConnectionId
     }
 }
 
+/// Returns how many of a peer's requests may wait for the store or for room.
 fn most_waiting(peer: &Peer) -> usize {
     let room = peer.relay.uploads.room();
     if !peer.capabilities.has(Capabilities::QUEUED_BLOCKS) {

@@ -15,8 +15,8 @@ impl State {
         self.release_closed();
         match validated {
             Connected::Tip { connected, reorg } => self.on_new_tip(&connected, reorg.as_ref()),
-            // It is stored now, so that a long branch does not stay in memory until it becomes the
-            // main chain.
+            // A block of a side branch is stored at once, so that a long branch does not stay in
+            // memory until it becomes the main chain.
             Connected::Side(block) => self.store(&[block]),
             Connected::Invalid(_) => {
                 self.cx.metrics.count_drop(DropReason::Invalid);
@@ -88,7 +88,8 @@ impl State {
     /// Handles a change of the main chain: reports it, updates the payments, stores the blocks,
     /// tells the peers, and mines on the new tip.
     pub(super) fn on_new_tip(&mut self, connected: &[Arc<Block>], reorg: Option<&Reorg>) {
-        // While it downloads a long chain, nobody follows single transfers.
+        // Single transfers and balances are reported only near the tip. Nobody follows them while
+        // the node downloads a long chain.
         let is_recent = !self.sync.is_behind(self.cx.now, REPORTED_BLOCKS);
         self.report_new_tip(connected, reorg, is_recent);
 
@@ -105,8 +106,12 @@ impl State {
         self.prune_history();
         if is_recent || reorg.is_some() {
             self.store(connected);
-        } else if self.storage.collect(&mut self.cx, connected) {
-            self.store(&[]);
+        } else {
+            // During a long download, blocks are collected into larger batches.
+            let is_batch_full = self.storage.collect(&mut self.cx, connected);
+            if is_batch_full {
+                self.store(&[]);
+            }
         }
 
         self.relay_new_tip(connected, &returned);
@@ -157,7 +162,7 @@ impl State {
             relay.share_soon(cx);
         }
 
-        // After the block, on which they may depend.
+        // Returned transactions are announced after the block, because they may depend on it.
         relay.announce_returned(cx, peers, mempool, returned);
     }
 
@@ -178,7 +183,9 @@ impl State {
         let Self { cx, peers, sync, mempool, .. } = self;
         let has_failed = self.read_retries.note_answer(cx, &blocks);
         if self.read_retries.loading == Some(request) {
-            if self.read_retries.on_loaded(cx, &mut sync.ledger, &blocks, has_failed) {
+            let has_progress =
+                self.read_retries.on_loaded(cx, &mut sync.ledger, &blocks, has_failed);
+            if has_progress {
                 self.payments.read_again(cx);
                 sync.advance(cx);
                 sync.schedule(cx, peers);
@@ -196,7 +203,8 @@ impl State {
             let returned = self.payments.on_loaded(cx, &sync.ledger, mempool, blocks, has_failed);
             self.on_returned(&returned);
             if self.payments.has_changes() {
-                // A reorg may have finished, and the batch that says so can remove its blocks.
+                // A reorg may have finished. Pruning now lets the batch that records this also
+                // remove its blocks.
                 self.prune_history();
             }
         } else if self.payments.earlier.loading == Some(request) {
@@ -230,10 +238,10 @@ impl State {
         match self.sync.ledger.insert_header_with_id(id, &block.header, cx.clock()) {
             Ok(_) => {
                 if self.miner.is_requested(&self.sync.ledger, &block.header.parent) {
-                    self.miner.request = None;
+                    self.miner.protocol_request = None;
                     self.decisions.note_mined(id);
                 } else if block.header.miner == cx.id.account() {
-                    self.miner.requested.on_found(id);
+                    self.miner.user_requests.on_found(id);
                 }
                 self.miner.note_mined(&self.sync.ledger, id);
                 self.sync.add_body(cx, peers, None, id, block);

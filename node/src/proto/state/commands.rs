@@ -32,7 +32,8 @@ impl State {
             Command::Mine(mining) => {
                 cx.earlier_mining = cx.config.mining.or(cx.earlier_mining);
                 cx.config.mining = mining;
-                // The miner reports again what does not work.
+                // An earlier mining failure is cleared. The miner reports it again if it still
+                // applies.
                 cx.failures.remove(Failure::MINING);
                 cx.event(Event::MiningChanged {
                     tries_per_second: mining.map(|mining| mining.tries_per_second),
@@ -82,7 +83,7 @@ impl State {
             Command::SkewClock { millis } => {
                 cx.clock_skew = millis;
                 check_clock(cx, &self.sync.ledger);
-                // The miner's template has the old time.
+                // The miner needs a new template, because its current one has the old time.
                 self.run_miner(Miner::update);
             }
             Command::DoubleSpend(_) => cx.warn(
@@ -135,8 +136,8 @@ impl State {
         if std::mem::replace(&mut self.cx.stopping, true) {
             return;
         }
-        // Own items that haven't left yet would be lost. A closing connection still sends what is
-        // in its outbox.
+        // All queued items are sent first, or own ones that haven't left yet would be lost. A
+        // closing connection still sends what is in its outbox.
         self.send_queued(usize::MAX);
 
         let Self { cx, peers, .. } = self;

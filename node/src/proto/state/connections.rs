@@ -106,7 +106,8 @@ impl State {
                 if id == node {
                     discovery.adopt(cx, connection, address, id);
                 }
-                // Behind a carrier's router, another home may use this node's own address.
+                // Reaching itself is expected too: behind a carrier's router, another home may use
+                // this node's own address.
                 id == node || id == cx.id
             }
             Some(DialPurpose::Feeler | DialPurpose::Peer) => {
@@ -153,7 +154,7 @@ impl State {
 
     pub(super) fn on_disconnected(&mut self, connection: ConnectionId, reason: DisconnectReason) {
         if let Some(peer) = self.peers.get_mut(&connection).filter(|peer| !peer.is_closing()) {
-            // First, so that nothing is requested from it again.
+            // The peer is marked as closing first, so that nothing is requested from it again.
             peer.phase = Phase::Closing(reason);
         }
         self.release_requests(connection);
@@ -163,11 +164,12 @@ impl State {
         let Some(mut peer) = peers.remove(&connection) else { return };
         let Phase::Closing(reason) = &peer.phase else { return };
         let mut reason = reason.clone();
-        if peer.id == cx.id
-            && peer.purpose != Purpose::Check
-            && !peer.was_dismissed()
-            && !cx.stopping
-        {
+
+        // This node ends a connection to itself on purpose. Any other with its own id led to a node
+        // with a copy of its key.
+        let has_same_key =
+            peer.id == cx.id && peer.purpose != Purpose::Check && !peer.was_dismissed();
+        if has_same_key && !cx.stopping {
             discovery.on_duplicate_key(cx, &peer);
             reason = DisconnectReason::DuplicateKey;
         }

@@ -64,11 +64,11 @@ impl State {
 
     /// Carries out the protocols' pending decisions about blocks that no longer have to wait.
     pub(super) fn follow_decisions(&mut self) {
-        if self.decisions.candidates.is_empty() && self.decisions.request.is_none()
-            || self.cx.stopping
-        {
+        let has_pending = !self.decisions.candidates.is_empty() || self.decisions.request.is_some();
+        if !has_pending || self.cx.stopping {
             return;
         }
+
         let mut wanted = self.follow_candidates();
         wanted.extend(self.follow_request());
         self.sync.set_wanted(&mut self.cx, &mut self.peers, wanted);
@@ -78,6 +78,8 @@ impl State {
     /// returns the blocks that the remaining decisions are waiting for.
     fn follow_candidates(&mut self) -> Vec<BlockId> {
         let mut wanted = Vec::new();
+        // Each candidate that has to wait adds one block to `wanted`, and any other is removed. So
+        // the length of `wanted` is the position of the next one.
         while let Some(&(id, decision)) = self.decisions.candidates.get(wanted.len()) {
             let position = wanted.len();
             let ledger = &self.sync.ledger;
@@ -98,7 +100,8 @@ impl State {
                 }
                 Readiness::Ready => {
                     self.make_final(id);
-                    // Earlier candidates may be its ancestors or its rivals.
+                    // The earlier candidates are judged again, because they may be ancestors or
+                    // rivals of the new final block.
                     wanted.clear();
                 }
             }
@@ -128,41 +131,64 @@ impl State {
     /// waiting for, if any.
     fn follow_request(&mut self) -> Option<BlockId> {
         let request = self.decisions.request?;
-        let ledger = &self.sync.ledger;
         let id = match request {
-            BlockRequest::Mining(parent) => parent.id(ledger),
+            BlockRequest::Mining(parent) => parent.id(&self.sync.ledger),
             BlockRequest::Validating(id) => id,
         };
-        let height = ledger.header(&id).map_or(0, |header| header.height);
-        let (parent, wanted) = match (self.unless_search_failed(ledger.can_extend(&id)), request) {
-            (Readiness::Needs(needed), _) => (None, Some(needed)),
-            (Readiness::Ready, BlockRequest::Mining(parent)) => (Some(parent), None),
+
+        let readiness = self.unless_search_failed(self.sync.ledger.can_extend(&id));
+        match (readiness, request) {
+            (Readiness::Needs(needed), _) => {
+                self.set_mining_parent(None);
+                return Some(needed);
+            }
+            (Readiness::Ready, BlockRequest::Mining(parent)) => {
+                self.set_mining_parent(Some(parent))
+            }
             (Readiness::Ready, BlockRequest::Validating(_)) => {
-                // Others can fetch it from now on, also if it is not on the main chain.
-                if let Some(block) = ledger.body(&id)
-                    && self.miner.report_own(&mut self.cx, ledger, &block)
-                {
-                    report_transfers(&mut self.cx, &block);
-                }
-                self.cx.event(Event::BlockBuilt { id, height });
-                (None, None)
+                self.report_built(id);
+                self.end_block_request();
             }
             (Readiness::Refused(reason), _) => {
                 self.refuse(id, Decision::Build, reason);
-                (None, None)
+                self.end_block_request();
             }
-        };
-        let has_ended = parent.is_none() && wanted.is_none();
-        if has_ended {
-            self.decisions.request = None;
         }
-        // The driver stops with a block that it has found, so the miner needs a new job at the end.
-        if std::mem::replace(&mut self.miner.request, parent) != parent || has_ended {
-            self.run_miner(Miner::update);
-        }
-        wanted
+        None
     }
 
+    /// Sets the block on which the miner builds for a protocol, and gives it a new job if that has
+    /// changed.
+    fn set_mining_parent(&mut self, parent: Option<Parent>) {
+        if self.miner.protocol_request != parent {
+            self.miner.protocol_request = parent;
+            self.run_miner(Miner::update);
+        }
+    }
+
+    /// Ends a protocol's request for a block. The miner always gets a new job, because the driver
+    /// stops with a block that it has found.
+    fn end_block_request(&mut self) {
+        self.decisions.request = None;
+        self.miner.protocol_request = None;
+        self.run_miner(Miner::update);
+    }
+
+    /// Reports a requested block that has been validated. Others can fetch it from now on, also if
+    /// it is not on the main chain.
+    fn report_built(&mut self, id: BlockId) {
+        let ledger = &self.sync.ledger;
+        if let Some(block) = ledger.body(&id) {
+            let is_own = self.miner.report_own(&mut self.cx, ledger, &block);
+            if is_own {
+                report_transfers(&mut self.cx, &block);
+            }
+        }
+        let height = ledger.header(&id).map_or(0, |header| header.height);
+        self.cx.event(Event::BlockBuilt { id, height });
+    }
+
+    /// Turns the wait for a block into a refusal if the search for that block has failed.
     fn unless_search_failed(&self, readiness: Readiness) -> Readiness {
         let Readiness::Needs(id) = readiness else { return readiness };
         self.sync.refusal_of(&id).map_or(readiness, Readiness::Refused)

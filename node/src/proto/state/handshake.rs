@@ -34,7 +34,7 @@ impl State {
             | Capabilities::PROMPT_FETCHES.0
             | Capabilities::QUEUED_BLOCKS.0;
         let of_peer = Capabilities::PEER.0 | always | compact | mixed;
-        let purpose = if purpose == Purpose::Peer { of_peer } else { Capabilities::QUERY.0 };
+        let of_purpose = if purpose == Purpose::Peer { of_peer } else { Capabilities::QUERY.0 };
 
         let tip = self.sync.ledger.tip();
         Hello {
@@ -48,7 +48,7 @@ impl State {
             height: tip.height,
             work: tip.work,
             tip: tip.id,
-            capabilities: Capabilities(purpose | dht | traversal.0),
+            capabilities: Capabilities(of_purpose | dht | traversal.0),
             time: cx.clock(),
             nonce: cx.rng.next_u64(),
         }
@@ -73,7 +73,7 @@ impl State {
         let purpose = peer.purpose;
         let address = peer.address;
         if peer.id == cx.id {
-            // A node sends nothing to itself, so this is another one.
+            // A node sends nothing to itself, so the sender is another node with the same key.
             return peers.close(
                 cx,
                 connection,
@@ -145,19 +145,49 @@ impl State {
         self.on_ready(connection, hello, version);
     }
 
+    /// Begins the exchange of pings, addresses, transactions and blocks with a new peer.
+    fn send_first_messages(
+        &mut self,
+        connection: ConnectionId,
+        capabilities: Capabilities,
+        hello: &Hello,
+    ) {
+        let Self { cx, peers, discovery, .. } = self;
+        peers.start_pings(cx, connection);
+        discovery.request_addresses(cx, peers, connection);
+        if capabilities.has(Capabilities::DHT) {
+            discovery.join(cx);
+        }
+        if capabilities.has(Capabilities::RELAY) {
+            self.relay.announce_to(cx, peers, connection, &self.mempool.best_ids(ANNOUNCE_TO_NEW));
+        }
+
+        // The tip is announced, because a block that arrived during the handshake was not announced
+        // to this peer.
+        let tip = self.sync.ledger.tip();
+        if tip.work > hello.work
+            && let Some(header) = self.sync.ledger.header(&tip.id).copied()
+        {
+            peers.send(cx, connection, Message::Headers { answer: false, headers: vec![header] });
+        }
+        self.sync.schedule(cx, peers);
+    }
+
     /// Sets up a new peer in all components after its handshake has completed.
     fn on_ready(&mut self, connection: ConnectionId, hello: &Hello, version: u16) {
         let Self { cx, peers, discovery, .. } = self;
         let Some(peer) = peers.get_mut(&connection) else { return };
-        peer.set_ready(cx.now);
         let is_visitor = realm::is_visitor(cx, hello);
         let capabilities =
             if is_visitor { realm::with_visitor(hello.capabilities) } else { hello.capabilities };
+
+        // Record what the Hello says about the peer.
+        peer.set_ready(cx.now);
         peer.capabilities = capabilities;
         peer.ping.note_clock(cx, hello.time);
-
         if cx.config.ignored.contains(&peer.id) {
-            // Its claims don't count, but the node may download from it later.
+            // An ignored peer's claims don't count, but its window opens because the node may
+            // download from it later.
             peer.sync.open_window(hello, &cx.config.sync);
         } else {
             self.sync.on_hello(cx, &mut peer.sync, hello);
@@ -171,7 +201,8 @@ impl State {
         let direction = peer.direction;
         let address = peer.listens.unwrap_or(peer.address);
 
-        // A visitor would refuse whoever learned its address and dialed it.
+        // Tell the other components. A visitor's address isn't kept, because the visitor would
+        // refuse whoever learned it and dialed it.
         if !is_visitor {
             discovery.on_new_peer(cx, peers, connection);
         }
@@ -190,25 +221,11 @@ impl State {
             height: hello.height,
         });
         peers.on_reported_tip(cx, connection, Some(hello.height));
-
         report_balances(cx, &self.sync.ledger, peers);
-        peers.start_pings(cx, connection);
-        discovery.request_addresses(cx, peers, connection);
-        if capabilities.has(Capabilities::DHT) {
-            discovery.join(cx);
-        }
-        if capabilities.has(Capabilities::RELAY) {
-            self.relay.announce_to(cx, peers, connection, &self.mempool.best_ids(ANNOUNCE_TO_NEW));
-        }
 
-        let tip = self.sync.ledger.tip();
-        // A block that arrived during the handshake was not announced to this peer.
-        if tip.work > hello.work
-            && let Some(header) = self.sync.ledger.header(&tip.id).copied()
-        {
-            peers.send(cx, connection, Message::Headers { answer: false, headers: vec![header] });
-        }
-        self.sync.schedule(cx, peers);
+        self.send_first_messages(connection, capabilities, hello);
+
+        let Self { cx, peers, discovery, .. } = self;
         if capabilities.has(Capabilities::PROTOCOLS) {
             let reader = Reader { id, is_given: discovery.book.is_bootstrap(&address) };
             self.protocols.on_new_peer(cx, peers, &self.sync.ledger, connection, reader);

@@ -1,7 +1,7 @@
 //! Messages from peers: checks their rate and passes them to the component that they concern.
 
 use super::State;
-use crate::chain::{BlockId, Header, Ledger};
+use crate::chain::{BlockId, Hash256, Header, Ledger};
 use crate::proto::counters::Metric;
 use crate::proto::peers::Allowance;
 use crate::proto::sync::answer_state_part;
@@ -27,18 +27,18 @@ impl State {
         if !peer.is_ready() && !peer.is_querying() {
             return self.on_handshake_message(connection, message);
         }
-        match peer.check_rate(cx, message) {
-            Allowance::Within => {}
-            allowance => {
-                cx.metrics.count(Metric::Ignored);
-                cx.metrics.count_drop(DropReason::RateLimited);
-                cx.metrics.assign_drops(message);
-                if allowance == Allowance::Spam {
-                    peers.penalize(cx, connection, Misbehavior::Spam);
-                }
-                return;
+
+        let allowance = peer.check_rate(cx, message);
+        if allowance != Allowance::Within {
+            cx.metrics.count(Metric::Ignored);
+            cx.metrics.count_drop(DropReason::RateLimited);
+            cx.metrics.assign_drops(message);
+            if allowance == Allowance::Spam {
+                peers.penalize(cx, connection, Misbehavior::Spam);
             }
+            return;
         }
+
         match peers.get(&connection) {
             Some(peer) if peer.is_ready() => self.on_message(connection, message),
             Some(peer) if peer.is_querying() => self.on_query_message(connection, message),
@@ -110,24 +110,9 @@ impl State {
                     unmapped(*ip, *port),
                 );
             }
-            Message::GetHeaders { locator } => {
-                let headers = sync.ledger.headers_after(locator, MAX_HEADERS);
-                if headers.len() as u64 > cx.config.sync.initial_download
-                    && let Some(last) = headers.last()
-                    && let Some(peer) = peers.get_mut(&connection)
-                {
-                    peer.ping.busy_until_height = last.height;
-                }
-                relay.turns.note_headers(cx.now);
-                peers.serve(cx, connection, Message::Headers { answer: true, headers });
-            }
+            Message::GetHeaders { locator } => self.on_get_headers(connection, locator),
             Message::GetHeadersUntil { locator, last, limit } => {
-                let mut headers =
-                    headers_until(&sync.ledger, locator, last, MAX_HEADERS.min(*limit as usize));
-                if *limit == 1 {
-                    relay.turns.hide_from_check(peers, connection, &mut headers);
-                }
-                peers.serve(cx, connection, Message::Headers { answer: true, headers });
+                self.on_get_headers_until(connection, locator, last, *limit as usize)
             }
             Message::Headers { answer, headers } => {
                 sync.on_headers(cx, peers, connection, *answer, headers)
@@ -161,13 +146,8 @@ impl State {
                 }
             }
             Message::Block { block } | Message::NewBlock { block } => {
-                sync.on_block(
-                    cx,
-                    peers,
-                    connection,
-                    block,
-                    matches!(message, Message::Block { .. }),
-                );
+                let is_answer = matches!(message, Message::Block { .. });
+                sync.on_block(cx, peers, connection, block, is_answer);
                 let history = sync.take_history();
                 if !history.is_empty() {
                     self.on_history(&history);
@@ -179,20 +159,9 @@ impl State {
             Message::BlockTransactions { id, transactions } => {
                 sync.on_block_transactions(cx, peers, connection, *id, transactions);
             }
-            Message::NotFound { ids } => {
-                let mut concerns_sync = false;
-                for id in ids {
-                    concerns_sync |= sync.on_not_found(cx, peers, connection, BlockId(id.0));
-                }
-                // This message has no rate limit, and scheduling may walk a whole window of blocks.
-                if concerns_sync {
-                    sync.schedule(cx, peers);
-                }
-                relay.gossip.fetcher.on_not_found(cx, peers, connection, ids);
-                self.protocols.gossip_mut().fetcher.on_not_found(cx, peers, connection, ids);
-            }
-            // They would take bandwidth from the download, and can't be checked against an old
-            // state anyway.
+            Message::NotFound { ids } => self.on_not_found(connection, ids),
+            // While the node catches up, transactions would take bandwidth from the download, and
+            // can't be checked against an old state anyway.
             Message::Transactions { .. } | Message::Announce { .. } if sync.is_catching_up() => {
                 relay.postpone_transactions(cx, peers, connection);
             }
@@ -219,6 +188,58 @@ impl State {
             | Message::Goodbye { .. }
             | Message::Error { .. } => self.on_query_message(connection, message),
         }
+    }
+
+    fn on_get_headers(&mut self, connection: ConnectionId, locator: &[BlockId]) {
+        let Self { cx, peers, relay, sync, .. } = self;
+        let headers = sync.ledger.headers_after(locator, MAX_HEADERS);
+
+        // A peer that lacks this many blocks is about to download them, which may delay its pongs.
+        let is_far_behind = headers.len() as u64 > cx.config.sync.initial_download;
+        if is_far_behind
+            && let Some(last) = headers.last()
+            && let Some(peer) = peers.get_mut(&connection)
+        {
+            peer.ping.busy_until_height = last.height;
+        }
+
+        relay.turns.note_headers(cx.now);
+        peers.serve(cx, connection, Message::Headers { answer: true, headers });
+    }
+
+    fn on_get_headers_until(
+        &mut self,
+        connection: ConnectionId,
+        locator: &[BlockId],
+        last: &BlockId,
+        limit: usize,
+    ) {
+        let Self { cx, peers, relay, sync, .. } = self;
+        let mut headers = headers_until(&sync.ledger, locator, last, limit.min(MAX_HEADERS));
+
+        let is_tip_check = limit == 1;
+        if is_tip_check {
+            relay.turns.hide_from_check(peers, connection, &mut headers);
+        }
+        peers.serve(cx, connection, Message::Headers { answer: true, headers });
+    }
+
+    /// Passes a `NotFound` to every component that makes requests, because its ids don't show what
+    /// they name.
+    fn on_not_found(&mut self, connection: ConnectionId, ids: &[Hash256]) {
+        let Self { cx, peers, relay, sync, protocols, .. } = self;
+        let mut concerns_sync = false;
+        for id in ids {
+            concerns_sync |= sync.on_not_found(cx, peers, connection, BlockId(id.0));
+        }
+        // Sync is scheduled at most once, because this message has no rate limit, and scheduling
+        // may walk a whole window of blocks.
+        if concerns_sync {
+            sync.schedule(cx, peers);
+        }
+
+        relay.gossip.fetcher.on_not_found(cx, peers, connection, ids);
+        protocols.gossip_mut().fetcher.on_not_found(cx, peers, connection, ids);
     }
 
     /// Routes a message that is allowed on query connections too. Others are ignored there: the

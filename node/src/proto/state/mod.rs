@@ -164,14 +164,14 @@ impl State {
     /// Returns whether a [`Command::MineBlock`] is still waiting for its block to be found.
     #[doc(hidden)]
     pub fn has_block_request(&self) -> bool {
-        self.miner.requested.waiting() > 0
+        self.miner.user_requests.waiting() > 0
     }
 
     /// Counts a block toward a [`Command::MineBlock`], for a wrapper that keeps the block from this
     /// node. Otherwise the node would mine at full speed for as long as the wrapper does that.
     #[doc(hidden)]
     pub fn count_withheld_block(&mut self, id: crate::chain::BlockId) {
-        self.miner.requested.on_withheld(id);
+        self.miner.user_requests.on_withheld(id);
     }
 
     /// Returns what the node's own, possibly skewed clock shows at `now`, in Unix milliseconds. The
@@ -182,7 +182,7 @@ impl State {
 
     #[cfg_attr(not(feature = "tcp"), allow(dead_code, reason = "for the driver on sockets"))]
     pub(crate) fn block_requests(&self) -> &BlockRequests {
-        &self.miner.requested
+        &self.miner.user_requests
     }
 
     /// Returns whether the node is holding back its writes until it retries the failed store.
@@ -262,15 +262,19 @@ impl State {
         self.storage.is_complete().then_some(self.sync.ledger)
     }
 
+    /// Runs `work` at the time `now`, and then the steps that follow every input. All outputs are
+    /// appended to `out`.
     fn run(&mut self, now: Time, out: &mut Vec<Output>, work: impl FnOnce(&mut Self)) {
         self.cx.now = now;
         std::mem::swap(&mut self.cx.out, out);
-        let first = self.cx.out.len();
+        let first_output = self.cx.out.len();
+
         work(self);
+
         self.release_closed();
         self.follow_decisions();
         if !self.protocols.is_empty() {
-            self.serve_protocols(first);
+            self.serve_protocols(first_output);
         }
         if self.payments.has_changes() {
             self.store(&[]);
@@ -360,7 +364,9 @@ impl State {
             Input::Command(command) => self.on_command(command),
             Input::Validated(verdict) => self.on_validated(&verdict),
             Input::TransactionsChecked { request, results } => {
-                if self.relay.on_checked(cx, peers, mempool, &mut self.payments, request, results) {
+                let has_new =
+                    self.relay.on_checked(cx, peers, mempool, &mut self.payments, request, results);
+                if has_new {
                     self.miner.on_new_transactions(cx);
                 }
                 self.cx.metrics.assign_drops_to(MessageKind::Transactions);
@@ -369,22 +375,29 @@ impl State {
             Input::BlockDue(time) => self.miner.on_block_due(cx, time),
             Input::Submitted(block) => self.on_submitted(&block),
             Input::Loaded { request, blocks } => self.on_loaded(request, blocks),
-            Input::Stored(ids) => {
-                let has_recovered = cx.failures.contains_key(Failure::STORE);
-                self.storage.on_stored(cx, &mut self.sync.ledger, &ids);
-                if has_recovered && cx.failures.contains_key(Failure::ADDRESS_BOOK) {
-                    // The disk probably has room for it too.
-                    self.discovery.save(cx, peers);
-                }
-                self.sync.advance(cx);
-                if self.sync.ledger.first_block() > 1 {
-                    // There is room for more blocks from before the snapshot.
-                    self.sync.schedule(cx, peers);
-                }
-            }
+            Input::Stored(ids) => self.on_stored(&ids),
+
             Input::Confirmed(change) => self.storage.on_durable(cx, change),
             Input::StoreFailed(error) => self.storage.on_store_failed(cx, &error),
             Input::ReadFailed(error) => self.read_retries.on_read_failed(cx, &error),
+        }
+    }
+
+    /// Continues whatever was waiting for the store to write the blocks with these `ids`.
+    fn on_stored(&mut self, ids: &[crate::chain::BlockId]) {
+        let Self { cx, peers, sync, .. } = self;
+        let was_failing = cx.failures.contains_key(Failure::STORE);
+        self.storage.on_stored(cx, &mut sync.ledger, ids);
+
+        // If the disk has room for blocks again, it probably has room for the address book too.
+        if was_failing && cx.failures.contains_key(Failure::ADDRESS_BOOK) {
+            self.discovery.save(cx, peers);
+        }
+
+        sync.advance(cx);
+        // Stored blocks make room in memory for more of those before the snapshot.
+        if sync.ledger.first_block() > 1 {
+            sync.schedule(cx, peers);
         }
     }
 
@@ -493,6 +506,7 @@ impl State {
         }
         self.note_others();
         self.repair();
+
         let Self { cx, peers, .. } = self;
         self.maintained = cx.now;
         if cx.failures.contains_key(Failure::CLOCK) {
@@ -505,6 +519,7 @@ impl State {
             // A peer can be evicted once it is old enough, so time alone may change this.
             peers.update_admission(cx);
         }
+
         if !self.sync.is_settled() {
             self.sync.expire_failed_sources(cx);
             self.sync.recheck_obstacles(cx, peers);
@@ -531,7 +546,8 @@ impl State {
                 self.sync.ledger.unvalidated_headers(),
                 self.sync.ledger.header_limit(),
             ),
-            // The ledger does not remove bodies each time that it gets one.
+            // The limit has some slack, because the ledger does not remove bodies each time that it
+            // gets one.
             (
                 "bodies in memory",
                 self.sync.ledger.bodies_in_memory(),
@@ -586,19 +602,21 @@ impl NodeBehavior for State {
             Traversal::start(&mut state.cx);
             state.discovery.start_dialing(&mut state.cx, &mut state.peers);
             state.report.knows_others = state.discovery.knows_others();
-            // Stored blocks of other branches may complete a better chain.
+            // Validation starts at once, because stored blocks of other branches may complete a
+            // better chain.
             state.sync.advance(&mut state.cx);
             state.sync.report(&mut state.cx, &state.peers);
             state.protocols.start(&mut state.cx, &mut state.peers, &state.sync.ledger);
             if check_clock(&mut state.cx, &state.sync.ledger) {
-                // Otherwise the node would look ready until its counters are first read.
+                // A clock failure is reported at once, or the node would look ready until its
+                // counters are first read.
                 state.report_counters(Counters::Traffic);
             }
         });
     }
 
     fn handle(&mut self, now: Time, input: Input, out: &mut Vec<Output>) {
-        // Whoever reads counters has no effect on what happens.
+        // Reading counters must have no effect on what happens, so it triggers no maintenance.
         let is_reading = matches!(input, Input::Command(Command::Read(_)));
         self.run(now, out, |state| {
             if is_reading {

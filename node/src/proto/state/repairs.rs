@@ -62,7 +62,8 @@ impl State {
         let Self { cx, peers, relay, protocols, mempool, .. } = self;
         let Some(peer) = peers.get_mut(&connection).filter(|peer| peer.is_ready()) else { return };
         if message.kind().is_request() && !matches!(message, Message::GetData { .. }) {
-            // Synchronization has given up the request by now, and the peer never saw it.
+            // The peer never saw this request. Chain sync has given it up by now, so it must not
+            // count as unanswered.
             peer.ping.take_unanswered();
         }
 

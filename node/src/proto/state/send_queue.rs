@@ -10,7 +10,8 @@ impl State {
     pub(super) fn note_backlog(&mut self, connection: ConnectionId, backlog: Backlog) {
         self.peers.on_backlog(connection, backlog, self.cx.now);
 
-        // The items leave with the next input, so that a wrapper sees them like any other output.
+        // A timer sends the items with the next input, so that a wrapper sees them like any other
+        // output.
         let has_queued = self.relay.gossip.has_queued() || self.protocols.gossip().has_queued();
         if has_queued && self.peers.uplink_room(&self.cx) > 0 {
             self.cx.timers.set(self.cx.now, Timer::SendQueued);
@@ -24,20 +25,22 @@ impl State {
         let mut transactions = Deliveries::default();
         let mut published = Deliveries::default();
 
+        // The two feeds take turns with their needed copies.
         while room > 0 {
-            let needed = [
-                relay.gossip.choose_needed(cx, peers, &mut transactions),
-                protocols.gossip_mut().choose_needed(cx, peers, &mut published),
-            ];
-            if needed == [None, None] {
+            let transaction_bytes = relay.gossip.choose_needed(cx, peers, &mut transactions);
+            let published_bytes = protocols.gossip_mut().choose_needed(cx, peers, &mut published);
+            if transaction_bytes.is_none() && published_bytes.is_none() {
                 break;
             }
-            room = room.saturating_sub(needed.into_iter().flatten().sum());
+            room =
+                room.saturating_sub(transaction_bytes.unwrap_or(0) + published_bytes.unwrap_or(0));
         }
 
+        // Needed copies that have waited for too long leave even without room.
         relay.gossip.choose_overdue(cx, peers, &mut transactions);
         protocols.gossip_mut().choose_overdue(cx, peers, &mut published);
 
+        // The remaining room goes to optional copies of the items that have been sent least often.
         while room > 0 && !cx.stopping {
             let fewest =
                 [relay.gossip.fewest_copies(cx.now), protocols.gossip().fewest_copies(cx.now)];
@@ -46,9 +49,10 @@ impl State {
             protocols.gossip_mut().choose_optional(cx, peers, copies, &mut room, &mut published);
         }
 
-        // What leaves at once, or has been mined meanwhile, causes no report. So the node looks
-        // again, after this input.
-        if room == 0 && !(transactions.is_empty() && published.is_empty()) {
+        // The room may not really be used up: the driver reports nothing for items that leave at
+        // once, or have been mined meanwhile. So the node looks again after this input.
+        let has_chosen = !transactions.is_empty() || !published.is_empty();
+        if room == 0 && has_chosen {
             cx.set_timer(Duration::from_micros(1), Timer::SendQueued);
         }
 

@@ -39,8 +39,10 @@ impl Synchronizer {
 
     /// Enters or leaves the catch-up state, depending on how far the node is behind.
     pub(super) fn update_catch_up(&mut self, cx: &Context, peers: &Peers) {
-        let lag = cx.config.sync.initial_download;
-        let lag = if self.is_catching_up() { lag.min(STEADY_LAG) } else { lag };
+        // A catch-up begins far behind the tip, but ends only close to it.
+        let initial_download = cx.config.sync.initial_download;
+        let lag =
+            if self.is_catching_up() { initial_download.min(STEADY_LAG) } else { initial_download };
         let beyond = self.ledger.height().saturating_add(lag);
 
         // A catch-up doesn't end in the pause between two large blocks: nothing arrives while one
@@ -56,6 +58,7 @@ impl Synchronizer {
         }
     }
 
+    /// Returns whether a block's timestamp is more than [`RECENT_BLOCK_TIMES`] block times ago.
     pub(super) fn is_old(&self, cx: &Context, header: &Header) -> bool {
         let recent = self.ledger.spec().block_time_ms * RECENT_BLOCK_TIMES;
         header.time.saturating_add(recent) < cx.clock()
@@ -64,6 +67,8 @@ impl Synchronizer {
     /// Returns whether the chain comes from a peer that is still catching up itself. Reaching that
     /// peer's tip doesn't end the download.
     pub(super) fn follows_newcomer(&self, cx: &Context, peers: &Peers) -> bool {
+        // The tip must be old enough for a long download to remain, and old blocks must still be
+        // arriving.
         let possible_blocks = cx.clock().saturating_sub(self.ledger.tip().time)
             / self.ledger.spec().block_time_ms.max(1);
         if possible_blocks <= cx.config.sync.initial_download

@@ -1,5 +1,8 @@
 //! What peers claim about their chains, and how long the node waits for proof.
 //!
+//! A *claim* is the work that a peer says its chain has. It is *proven* once the node has headers
+//! with that much work.
+//!
 //! A claim costs nothing, and neither does a new key, so penalties cannot keep a peer from
 //! repeating one. Instead, once an *unproven peer* (an inbound peer that has sent no new header)
 //! has left a claim unproven, the node distrusts all unproven peers for a while: it still asks them
@@ -13,7 +16,6 @@ use crate::proto::peer_data::{Credibility, Side};
 use crate::proto::peers::{Peer, Peers};
 use crate::proto::{ConnectionId, Direction, Event, Time};
 use crate::wire::Capabilities;
-use std::time::Duration;
 
 fn is_unproven(peer: &Peer) -> bool {
     peer.direction == Direction::Inbound && peer.sync.credibility != Credibility::Proved

@@ -48,11 +48,15 @@ impl Synchronizer {
         let Message::CompactBlock { answer, header, key, ids } = message else { return };
         let id = header.id();
         let is_repeated = self.ledger.header(&id).is_some() && !is_expected(peers, connection, &id);
-        let was_overdue = *answer
-            && peers.get_mut(&connection).is_some_and(|peer| peer.sync.overdue_blocks.remove(&id));
+
+        let mut was_overdue = false;
+        if *answer && let Some(peer) = peers.get_mut(&connection) {
+            was_overdue = peer.sync.overdue_blocks.remove(&id);
+        }
 
         match self.judge_compact(peers, connection, &id, *answer) {
             CompactCase::Expected => {}
+            // The node did request this block, and has dropped its header since.
             CompactCase::Unrequested if was_overdue => return,
             CompactCase::Unrequested => {
                 return peers.penalize(cx, connection, Misbehavior::LateAnswer);
@@ -67,20 +71,23 @@ impl Synchronizer {
             CompactCase::New => self.accept_new_compact(cx, peers, connection, id, header),
         }
 
-        // Go on only with the first compact block for a pending request. If the header was refused,
+        // Only the first compact block for a pending request is filled. If the header was refused,
         // there is no request.
-        let request = self
-            .requests
-            .get_mut(&id)
-            .filter(|request| request.from == connection && !request.has_compact);
-        let Some(request) = request else { return };
+        let Some(request) = self.requests.get_mut(&id) else { return };
+        if request.from != connection || request.has_compact {
+            return;
+        }
         request.has_compact = true;
 
         // Searching the mempool is free for a new best block. For any other, the sender is charged
         // as much as for a list of the mempool's ids.
-        let is_free = !is_repeated && self.ledger.best_header().id == id;
-        if !is_free && !peers.charge_served(cx, connection, mempool.len() * size_of::<TxId>()) {
-            return;
+        let is_new_best = !is_repeated && self.ledger.best_header().id == id;
+        if !is_new_best {
+            let is_within_limit =
+                peers.charge_served(cx, connection, mempool.len() * size_of::<TxId>());
+            if !is_within_limit {
+                return;
+            }
         }
 
         let partial = PartialBlock::new(*header, *key, ids, mempool);

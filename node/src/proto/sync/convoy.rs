@@ -1,13 +1,16 @@
 //! Lets newcomers that crowd the same source download through each other.
 //!
+//! A *newcomer* is a node that is catching up, and a *source* is a peer that isn't. A *convoy* is a
+//! line of newcomers, each of which downloads from the one before it.
+//!
 //! Nodes that start together request the same blocks at the same time, so none ever has a block
 //! that another lacks. To break that tie, a node picks a *guide* among the newcomers that have come
 //! as far, and downloads only from that one. It's the one with the next lower id, so they line up
 //! without negotiating, and each uploads the chain once. The first has the source to itself.
 //!
-//! A guide may be slow or dishonest, so the node keeps it only while it's about as fast as the
-//! sources were. Demanding more would keep a convoy from forming, because nobody gains much until
-//! most have joined. If the sources then prove faster, the next try waits.
+//! A guide may be slow or dishonest, so the node measures it in *trials*, and keeps it only while
+//! it's about as fast as the sources were. Demanding more would keep a convoy from forming, because
+//! nobody gains much until most have joined. If the sources then prove faster, the next try waits.
 
 use super::Synchronizer;
 use crate::chain::Header;
@@ -202,29 +205,30 @@ impl Synchronizer {
     /// term. Otherwise begins the next trial once one has ended.
     fn judge_guide(&mut self, cx: &Context, peers: &mut Peers) {
         let convoy = &mut self.convoy;
-        let (Some(guide), Some(tally)) = (&convoy.guide, convoy.tally) else { return };
+        let Some(guide) = &convoy.guide else { return };
+        let Some(tally) = convoy.tally else { return };
         let peer = peers.get_mut(&guide.connection).filter(|peer| peer.is_ready());
 
-        // A guide that stops sending early in a trial may still reach the required rate in it, so
-        // an idle download ends the trial too.
+        // The rate alone doesn't show that the download is idle, because a guide that stops early
+        // in a trial may still pass that one.
         let is_starved =
             self.requests.is_empty() && cx.now.since(self.last_progress) >= guide.trial;
-        let is_useless = peer.as_ref().is_none_or(|peer| peer.sync.withholding) || is_starved;
-        if !is_useless && cx.now.since(tally.since) < guide.trial {
+        let has_stopped = is_starved || peer.as_ref().is_none_or(|peer| peer.sync.withholding);
+        if !has_stopped && cx.now.since(tally.since) < guide.trial {
             return;
         }
 
         let rate = tally.bytes_per_second(cx.now);
-        if is_useless || rate < guide.required_rate {
+        if has_stopped || rate < guide.required_rate {
             // The guide is blamed only if it had more blocks to send. Otherwise it may only have
             // been waiting for its own guide.
             if let Some(peer) = peer {
-                peer.sync.has_failed_as_guide = peer.sync.height
-                    > self.ledger.height() + u64::from(tally.blocks)
-                    && is_slow(peer);
+                let had_more = peer.sync.height > self.ledger.height() + u64::from(tally.blocks);
+                peer.sync.has_failed_as_guide = had_more && is_slow(peer);
             }
             convoy.rejected_rate = Some(rate);
-            return convoy.leave_guide();
+            convoy.leave_guide();
+            return;
         }
 
         convoy.pause = Duration::ZERO;

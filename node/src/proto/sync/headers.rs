@@ -27,7 +27,7 @@ use crate::chain::{BlockId, Header, HeaderError};
 use crate::proto::context::Context;
 use crate::proto::limits::KNOWN_BLOCKS_PER_PEER;
 use crate::proto::peer_data::{Credibility, HeaderFlow, Refusal};
-use crate::proto::peers::{Peer, Peers};
+use crate::proto::peers::Peers;
 use crate::proto::{ConnectionId, Direction, Misbehavior};
 use crate::shared_sort::SharedSort;
 use crate::wire::limits::MAX_HEADERS;
@@ -145,7 +145,8 @@ impl Synchronizer {
         if !batch.is_consecutive() {
             return peers.penalize(cx, connection, Misbehavior::UnconnectedHeaders);
         }
-        if self.follow_refused(cx, peers, connection, cause, headers) {
+        let extends_refused_chain = self.follow_refused(cx, peers, connection, cause, headers);
+        if extends_refused_chain {
             return;
         }
 
@@ -155,9 +156,10 @@ impl Synchronizer {
             // because only a probe can show that a peer has left it.
             peer.sync.refused.take_if(|chain| !matches!(chain.reason, Refusal::Rival { .. }));
         }
-        if let Some(first) =
-            batch.ids.iter().zip(headers).position(|(id, header)| self.ledger.is_rival(id, header))
-        {
+
+        let first_rival =
+            batch.ids.iter().zip(headers).position(|(id, header)| self.ledger.is_rival(id, header));
+        if let Some(first) = first_rival {
             return self.on_rival(cx, peers, connection, &headers[first..]);
         }
 
@@ -282,6 +284,7 @@ impl Synchronizer {
             Ending::More(last) => {
                 let proven = self.ledger.work(&last).unwrap_or(0);
                 peer.sync.best_known = Some(last);
+                // The claim stays above what is proven, which makes the node ask again.
                 peer.sync.work = peer.sync.work.max(proven.saturating_add(1));
                 self.ledger.expect_more_headers(&last, true);
             }

@@ -14,8 +14,9 @@ impl Synchronizer {
     /// Requests blocks that the store has lost and those before the snapshot, the newest first.
     pub(super) fn request_history(&mut self, cx: &mut Context, peers: &mut Peers) {
         let tip = self.ledger.tip().height;
-        let lowest = cx.config.sync.keep_blocks.map_or(1, |keep| (tip + 1).saturating_sub(keep));
-        let lowest = lowest.min(self.ledger.first_kept_block());
+        let lowest_to_keep =
+            cx.config.sync.keep_blocks.map_or(1, |keep| (tip + 1).saturating_sub(keep));
+        let lowest = lowest_to_keep.min(self.ledger.first_kept_block());
         if self.ledger.first_block() <= lowest.max(1) || cx.now < self.throttled_until {
             return;
         }

@@ -155,11 +155,14 @@ impl Synchronizer {
         let is_too_long = is_too_long(&self.ledger, &chain.fork, &chain.last, peer.direction);
 
         let locator = if chain.last.work >= least_work(&self.ledger) {
+            // The second pass starts again at the fork.
             chain.is_proven = true;
             self.ledger.locator(&chain.fork)
         } else if batch.is_full_answer() && !is_too_long {
+            // The first pass goes on after the last header.
             vec![chain.last.id, chain.fork]
         } else if batch.is_full_answer() && self.ledger.is_outweighed_by(peer.sync.work) {
+            // The chain is too long, although its peer claims more work than this node has.
             return peers.penalize(cx, connection, Misbehavior::LowWork);
         } else {
             refuse(&mut peer.sync, batch, &chain);

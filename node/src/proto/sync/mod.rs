@@ -14,6 +14,16 @@
 //! `bodies` adds that to the ledger, and the driver validates it. A small new block arrives whole,
 //! and skips the first two.
 //!
+//! Some terms recur in these files:
+//!
+//! - A peer *claims* the work of its chain, and *proves* it with headers.
+//! - A *newcomer* is a peer that is catching up too. It *shares* its progress by announcing old
+//!   blocks.
+//! - A *rival* branch lacks this node's final block.
+//! - A *refused* chain is one whose headers the node doesn't store: a rival, one from the future,
+//!   or one of low work.
+//! - A peer is *withholding* if it failed to send the last body that was requested from it.
+//!
 //! Two functions end nearly every handler, and start whatever has become possible:
 //! [`Synchronizer::advance`] the next validation, and [`Synchronizer::schedule`] the next requests.
 //!
@@ -121,6 +131,7 @@ pub(crate) struct Synchronizer {
     snapshot_download: Option<SnapshotDownload>,
     /// Blocks from before the snapshot that have to be stored.
     history: Vec<Arc<Block>>,
+    /// The phase that was last reported, and when.
     reported: Option<(SyncPhase, Time)>,
     /// The last reported number of missing blocks before the snapshot.
     reported_history: u64,

@@ -10,13 +10,12 @@
 //! rival at intervals.
 
 use super::Synchronizer;
-use crate::chain::{Header, Ledger};
+use crate::chain::{BlockId, Header, Ledger};
 use crate::proto::Obstacle;
 use crate::proto::context::Context;
 use crate::proto::limits::RIVAL_PROBE;
 use crate::proto::peer_data::{ChainEnd, PeerSync, Refusal, RefusedChain, Side};
-use crate::proto::peers::Peers;
-use std::iter::successors;
+use crate::proto::peers::{Peer, Peers};
 
 /// Returns the verified end of a chain of consecutive headers, if the first one follows a known
 /// block and is sound.
@@ -26,6 +25,20 @@ fn verified_end(ledger: &Ledger, headers: &[Header]) -> Option<ChainEnd> {
         return None;
     }
     Some(ChainEnd::proven(ledger.work(&first.parent)?, first, rest))
+}
+
+/// Returns the height of the last block that the chain up to `id` shares with the main chain.
+///
+/// A peer can't make this walk long at will: a rival branch doesn't grow, and its unvalidated
+/// headers are pruned.
+fn fork_height(ledger: &Ledger, mut id: BlockId) -> u64 {
+    while let Some(header) = ledger.header(&id) {
+        if ledger.at_height(header.height) == Some(id) {
+            return header.height;
+        }
+        id = header.parent;
+    }
+    0
 }
 
 impl Synchronizer {
@@ -59,14 +72,9 @@ impl Synchronizer {
     ) {
         let Some(end) = verified_end(&self.ledger, headers) else { return };
         let parent = headers[0].parent;
+        let fork = fork_height(&self.ledger, parent);
 
-        // A peer can't make this walk long at will: a rival branch doesn't grow, and its
-        // unvalidated headers are pruned.
-        let ancestors = successors(Some(parent), |id| Some(self.ledger.header(id)?.parent));
-        let mut heights = ancestors.map_while(|id| Some((id, self.ledger.header(&id)?.height)));
-        let fork = heights
-            .find(|(id, height)| self.ledger.at_height(*height) == Some(*id))
-            .map_or(0, |(_, height)| height);
+        // What is known about an earlier rival branch of the peer stays.
 
         let (since, had_more_work) = match peer.refusal() {
             Some(Refusal::Rival { since, has_more_work, .. }) => (*since, *has_more_work),
@@ -86,40 +94,50 @@ impl Synchronizer {
     /// Marks the peers on refused chains that are due to be asked for headers again. The caller
     /// must then call [`Synchronizer::schedule`].
     pub(crate) fn recheck_obstacles(&mut self, cx: &mut Context, peers: &mut Peers) {
-        if !std::mem::take(&mut self.has_obstacles) {
+        if !self.has_obstacles {
             return;
         }
 
+        // The flag is set again for each peer that is still on such a chain.
+        self.has_obstacles = false;
         for (_, peer) in peers.iter_mut() {
-            let is_due = match peer.sync.refused.as_deref_mut().map(|chain| &mut chain.reason) {
-                None | Some(Refusal::LowWork { .. }) => continue,
-                Some(Refusal::FromTheFuture { due, .. }) => {
+            let Some(chain) = peer.sync.refused.as_deref_mut() else { continue };
+            let is_due = match &mut chain.reason {
+                Refusal::LowWork { .. } => continue,
+                Refusal::FromTheFuture { due, .. } => {
                     due.take_if(|due| *due <= cx.clock()).is_some()
                 }
-                Some(Refusal::Rival { .. }) if peer.sync.side == Side::Same => {
+                // The peer has left its rival branch.
+                Refusal::Rival { .. } if peer.sync.side == Side::Same => {
                     peer.sync.refused = None;
                     continue;
                 }
-                Some(Refusal::Rival { next_probe, .. }) if *next_probe <= cx.now => {
+                Refusal::Rival { next_probe, .. } if *next_probe <= cx.now => {
                     *next_probe = cx.now + RIVAL_PROBE;
                     true
                 }
-                Some(Refusal::Rival { .. }) => false,
+                Refusal::Rival { .. } => false,
             };
-            peer.sync.is_due_for_headers |= is_due;
-            self.has_offers |= is_due;
-            self.has_obstacles = true;
 
-            if let Some(Obstacle::FinalBlock { fork, has_more_work: true }) =
-                peer.sync.obstacle(cx, &self.ledger)
-                && let Some(more) = self.rival_warnings.check(cx.now)
-            {
-                let peer = peer.id.short();
-                cx.warn(format!(
-                    "{peer} follows a heavier chain that leaves this one after block {fork}, \
-                     without the final block{more}"
-                ));
+            self.has_obstacles = true;
+            if is_due {
+                peer.sync.is_due_for_headers = true;
+                self.has_offers = true;
             }
+            self.warn_of_heavier_rival(cx, peer);
         }
+    }
+
+    /// Warns, though not too often, if a peer's chain has more work but lacks the final block.
+    fn warn_of_heavier_rival(&mut self, cx: &mut Context, peer: &Peer) {
+        let obstacle = peer.sync.obstacle(cx, &self.ledger);
+        let Some(Obstacle::FinalBlock { fork, has_more_work: true }) = obstacle else { return };
+        let Some(more) = self.rival_warnings.check(cx.now) else { return };
+
+        let peer = peer.id.short();
+        cx.warn(format!(
+            "{peer} follows a heavier chain that leaves this one after block {fork}, without the \
+             final block{more}"
+        ));
     }
 }

@@ -289,7 +289,7 @@ fn unproven_peers_that_take_turns_delay_a_node_only_once() {
         let blocks = chain_of(&test, 50);
         test.connect_with_claim(10);
         test.connect_with_chain(1, &blocks[..40]);
-        // The next one is there before the request to the last one ends.
+        // Each unproven peer connects before the request to the previous one ends.
         for n in 11..14 {
             test.wait(SECOND);
             test.connect_with_claim(n);

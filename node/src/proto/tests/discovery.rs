@@ -71,7 +71,7 @@ fn inbound_query_is_answered_but_is_no_peer() {
     assert_eq!(test.nodes_sent(1), [vec![]], "the answer leaves out the peer itself");
     assert_eq!((test.node.ready_peers().len(), test.node.routing_table_len()), (0, 1));
     assert!(!test.events.iter().any(|event| matches!(event, Event::NewPeer { .. })));
-    // It takes no slot, and the next peer learns its address.
+    // The query connection takes no slot, and the next peer learns its node's address.
     test.complete_handshake_with(2, Capabilities::RELAY);
     test.find(2, None);
     assert_eq!(test.nodes_sent(2), [vec![test.record(1, [127, 0, 0, 1])]]);

@@ -61,7 +61,7 @@ fn sender_of_invalid_transactions_is_banned_after_disconnecting() {
     assert!(test.bans_of(1).is_empty());
     test.execute(out);
     assert_eq!(test.bans_of(1).len(), 1);
-    // It cannot connect again.
+    // The banned peer cannot connect again.
     test.closed.clear();
     test.handle(Input::Connected {
         connection: connection(51),

@@ -290,7 +290,7 @@ fn bodies_follow_headers_and_their_sender_is_rewarded() {
             break;
         }
         assert!(wanted.len() <= limits::LOADS_PER_PEER);
-        // In reverse order, so that they wait for each other.
+        // The bodies arrive in reverse order, so that each has to wait for its parent.
         for id in wanted.iter().rev() {
             let block = blocks.iter().find(|block| block.id() == *id).unwrap();
             test.receive(1, Message::Block { block: Arc::clone(block) });
@@ -311,7 +311,7 @@ fn invalid_header_bans_its_sender() {
     block.header.difficulty = 77;
     test.receive(1, Message::Headers { answer: false, headers: vec![block.header] });
     assert!(test.is_banned(1));
-    // It is refused while banned.
+    // The peer is refused while it is banned.
     test.wait(SECOND);
     test.closed.clear();
     test.connect(1);

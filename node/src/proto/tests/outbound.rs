@@ -376,7 +376,7 @@ fn healthy_connection_resets_the_back_off() {
             test.receive(9, Message::Pong { nonce, time: 0 });
         }
     }
-    // It sends `Goodbye`, like a node that restarts.
+    // The peer sends `Goodbye`, like a node that restarts.
     test.receive(9, Message::Goodbye { reason: GoodbyeReason::ShuttingDown });
     test.wait(Timing::LAB.redial.0);
     assert_eq!(test.dials(), [address], "after the first pause, not the longest");

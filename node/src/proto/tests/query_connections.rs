@@ -99,7 +99,7 @@ impl TestNode {
 #[test]
 fn busy_node_stays_in_the_routing_table() {
     let mut test = TestNode::new(lookups_only());
-    // It queries this node and so enters the routing table. Later this node queries it.
+    // Node 2 queries this node and so enters the routing table. Later this node queries node 2.
     assert!(test.query_from(20, 2, [127, 0, 0, 2]));
     let own = Some(test.record(2, [127, 0, 0, 2]));
     test.receive(20, Message::FindNode { nonce: 7, target: peer_keys(50).node_id(), own });
@@ -145,7 +145,7 @@ fn many_inbound_queries_do_not_block_others() {
         test.query_from(33, 33, [81, 1, 1, 3]) && test.was_closed(20),
         "its subnet has room again"
     );
-    // So is one that has sent no query in time.
+    // A connection that has sent no query in time makes room too.
     test.wait(SECOND * 3);
     assert!(test.query_from(34, 34, [123, 1, 1, 1]));
     assert!(test.was_closed(10));

@@ -549,7 +549,7 @@ fn full_node_names_others() {
     test.receive(3, Message::Handshake { hello });
     assert!(test.was_closed(3));
     assert_eq!(referrals(&mut test, 3).len(), 2);
-    // Nodes of earlier versions do not expect them.
+    // Nodes of earlier versions get no referrals, because they do not expect any.
     test.connect(4);
     let hello = test.hello(4, 0, 0);
     test.receive(4, Message::Handshake { hello });
@@ -599,7 +599,7 @@ fn refused_node_dials_the_others() {
     test.receive(1, Message::Peers { answer: true, addresses: addresses.clone() });
     test.receive(1, Message::Goodbye { reason: GoodbyeReason::Full });
     assert!(test.dialed.contains(&other) && test.reputation(1) == 0);
-    // Only once.
+    // A second referral on one connection costs reputation.
     test.handle(Input::Connected {
         connection: connection(5),
         address: hub,

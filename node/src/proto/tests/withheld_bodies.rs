@@ -170,7 +170,7 @@ fn headers_from_peers_stay_within_limits_and_are_released() {
             let mut builder = Builder::new(Arc::clone(&test.spec));
             builder.grow(MAX_HEADERS, n);
             test.receive(n.into(), headers(&builder.blocks[1..], false));
-            // All but the first, so that none can be validated.
+            // The first body is withheld, so that none of the others can be validated.
             for block in &builder.blocks[2..40] {
                 let block =
                     Arc::new(Block { transactions: transactions.clone(), ..(**block).clone() });
