@@ -56,7 +56,7 @@ fn reorg_is_one_row_that_opens() {
     let snapshot = snapshots::cluster(8, snapshots::TICK);
     let reorg = Arc::clone(&snapshot.reorgs[0]);
     let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);
-    press(&mut app, "6ww\n");
+    press(&mut app, &format!("{REORG_LIST}\n"));
     let shown = page(&mut app);
     assert!(shown.contains(&format!("Reorg above block {}", reorg.fork)), "{shown}");
     assert!(

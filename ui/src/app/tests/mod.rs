@@ -14,6 +14,16 @@ use rumormill_scenario::state::model::{
 use rumormill_scenario::testing::snapshots;
 use std::fmt::Write as _;
 
+// The keys that open a list and give it the focus: a view's digit, and `w` for each panel before
+// it.
+const CLUSTER_EVENTS: &str = "1w";
+const CLUSTER_RELAYS: &str = "1ww";
+const NODE_RELAYS: &str = "2w";
+const NODE_EVENTS: &str = "2ww";
+const MESSAGE_LIST: &str = "4";
+const BLOCK_LIST: &str = "6";
+const REORG_LIST: &str = "6ww";
+
 fn options(theme: ThemeName, glyphs: GlyphSet) -> Options {
     Options { theme, glyphs, ..Options::default() }
 }

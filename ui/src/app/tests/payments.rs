@@ -271,7 +271,7 @@ fn reorg_names_a_reversed_payment_and_its_rival() {
     reorg.new.blocks[0].transfers = Some([Transfer { to, ..reversed.transfer }].into());
     snapshot.payments = vec![Arc::new(reversed)];
     let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);
-    press(&mut app, "6ww\n");
+    press(&mut app, &format!("{REORG_LIST}\n"));
     let page = text(&drawn(&mut app, 200, 40));
     for part in
         ["1 dropped: 1 reversed", "payment 11111111 of 12.50", "22222222 pays efefefef instead"]
@@ -294,7 +294,7 @@ fn old_reorg_does_not_claim_that_its_payments_still_wait() {
             Some([payment(0x11, 1, PaymentStatus::Pending).transfer].into());
 
         let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);
-        press(&mut app, "6ww\n");
+        press(&mut app, &format!("{REORG_LIST}\n"));
         let page = text(&drawn(&mut app, 200, 40));
         assert!(page.contains(expected), "{page}");
     }
