@@ -49,7 +49,7 @@ impl Seat {
         let (sine, cosine) = (TAU * self.rank as f64 / self.count as f64).sin_cos();
         let height = f64::from(area.height - 1) / 2.0;
         let middle = f64::from(area.width - 1) / 2.0;
-        // A flat ring would hardly look like one.
+        // Limit the ring's width, because a very flat ellipse would hardly look like a ring.
         let width = middle.min(4.0 * height);
 
         let column = middle + radius * sine * width;
@@ -82,7 +82,8 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, victim: u32) {
     let places: Vec<Place> =
         nodes.iter().zip(&seats).map(|(node, seat)| place(ctx, node, *seat, drawing)).collect();
 
-    // Any other link would cross the wall, which is the point of the picture.
+    // Draw only the victim's links and those between neighbors on a ring. Any other link would
+    // cross the wall of adversaries, which is the point of the picture.
     let kinds = Kinds::new(ctx);
     let mut routes: Vec<(Route, Kind)> = Vec::new();
     let mut left_out = 0;
@@ -98,7 +99,7 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, victim: u32) {
             Ring::Adversaries => Kind::Hostile,
             Ring::Middle | Ring::Others => Kind::Faint,
         };
-        routes.push((Route::new(places[from].cell, places[to].cell, 0.0), kind));
+        routes.push((Route::straight(places[from].cell, places[to].cell), kind));
     }
 
     links::draw(ctx, drawing, &routes);

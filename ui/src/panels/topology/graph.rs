@@ -29,27 +29,29 @@ pub(super) fn draw(
     let needs_legend = colors.is_some() || lines != Lines::All || !counts::named(ctx).is_empty();
     let has_legend = needs_legend || inside.height >= ROOM_FOR_LEGEND;
     let (drawing, legend) = layout::bottom(inside, has_legend.into());
-    // A large drawing does not touch its frame.
+    // Leave a margin that grows with the drawing, so that a large one doesn't touch its frame.
     let drawing = drawing.inner(Margin::new(drawing.width / 24, drawing.height / 14));
 
     let Places { places, dividers, .. } = place(ctx, drawing);
-    let has_cuts = ctx.snapshot.links.iter().any(|link| link.cut);
     let chosen = links::choose(ctx, lines, metric, !dividers.is_empty());
     let router = Router::new(drawing, &places);
 
+    // Use straight lines in a crowded graph: hundreds of detours would take long to find, and
+    // nobody could follow them.
     let is_crowded = lines == Lines::Faint && places.len() > Layout::MAX_NODES;
     let mut routes = Vec::new();
     for &DrawnLink { ends: (from, to), kind, .. } in &chosen.drawn {
-        // Hundreds of detours would take long to find, and nobody could follow them.
         let route = if is_crowded {
-            Route::new(places[from].cell, places[to].cell, 0.0)
+            Route::straight(places[from].cell, places[to].cell)
         } else {
             router.route(from, to)
         };
         routes.push((route, kind));
     }
+
     links::draw(ctx, drawing, &routes);
-    // On a poster, a divider would look like a partition even after it has healed.
+    // A poster has dividers only while links are cut, or a healed partition would seem to go on.
+    let has_cuts = ctx.snapshot.links.iter().any(|link| link.cut);
     if has_cuts || ctx.poster.is_none() {
         draw_dividers(ctx, drawing, &dividers, has_cuts);
     }

@@ -52,17 +52,16 @@ pub(super) fn draw(
 }
 
 /// Returns the pairs of node positions in which the first has banned the second, or none if there
-/// are too many to label.
+/// are too many to label. Two nodes that have banned each other are listed once.
 fn bans(snapshot: &Snapshot) -> Vec<(usize, usize)> {
     let mut pairs = Vec::new();
     for (judge, node) in snapshot.nodes.iter().enumerate().filter(|(_, node)| node.is_running()) {
         for ban in &node.bans {
-            let banned = snapshot.nodes.iter().position(|other| other.id == ban.id);
-            pairs.extend(
-                banned
-                    .filter(|banned| !pairs.contains(&(*banned, judge)))
-                    .map(|banned| (judge, banned)),
-            );
+            if let Some(banned) = snapshot.nodes.iter().position(|other| other.id == ban.id)
+                && !pairs.contains(&(banned, judge))
+            {
+                pairs.push((judge, banned));
+            }
         }
     }
     if pairs.len() > MAX_LABELS { Vec::new() } else { pairs }
@@ -81,12 +80,11 @@ fn tags(ctx: &RenderContext<'_>) -> Vec<(usize, String, Style)> {
         }
     }
 
-    if let Some((node, text)) =
-        ctx.ui.changes.tracker.progress.as_ref().and_then(|progress| progress.tag.as_ref())
+    if let Some(progress) = &ctx.ui.changes.tracker.progress
+        && let Some((node, text)) = &progress.tag
+        && let Some(position) = snapshot.position(*node)
     {
-        tags.extend(
-            snapshot.position(*node).map(|position| (position, text.clone(), ctx.theme.busy)),
-        );
+        tags.push((position, text.clone(), ctx.theme.busy));
     }
     tags
 }

@@ -30,7 +30,8 @@ pub(super) fn states(ctx: &RenderContext<'_>) -> Vec<Entry> {
     let snapshot = ctx.snapshot;
     let mut states = ctx.ui.summary.assessment.counts();
     states.retain(|(condition, _)| *condition != Condition::InSync);
-    // Branches first, then the worst, so that the mildest are cut off.
+    // List the branches first, and then the worst conditions, so that a narrow legend loses the
+    // mildest.
     states.shared_sort_by_key(|(condition, _)| !matches!(condition, Condition::Branch(_)));
     let described = states.into_iter().map(|(condition, count)| {
         let (symbol, style) = ctx.look(condition);
@@ -76,31 +77,9 @@ pub(super) fn draw_entries(
 /// Draws the network's legend: the symbols of nodes, the unusual lines that are drawn, and what
 /// moves along them.
 pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, lines: Lines, drawn: &[Kind]) {
-    // It comes first, because it says what the lines are.
+    // The meaning of the lines comes first, because later entries are left out for lack of room.
     let mut entries = Vec::new();
-    match lines {
-        Lines::All => {}
-        Lines::Counted => entries.push((
-            ctx.glyphs.set.choose("─2─", "-2-"),
-            Kind::Normal.style(ctx),
-            "2 links".to_owned(),
-        )),
-        Lines::Directed => entries.push((
-            ctx.glyphs.set.choose("◀─", "<-"),
-            Kind::Normal.style(ctx),
-            "who dialed whom".to_owned(),
-        )),
-        Lines::Faint => entries.push(of_line(
-            ctx,
-            Kind::Faint,
-            describe_dense(ctx.snapshot.nodes.len(), drawn.len()),
-        )),
-        Lines::OfSelected => entries.push(of_line(
-            ctx,
-            Kind::Normal,
-            format!("links of {}", ctx.snapshot.node_name(ctx.ui.node)),
-        )),
-    }
+    entries.extend(meaning_of_lines(ctx, lines, drawn.len()));
     entries.extend(states(ctx));
     for (kind, text) in UNUSUAL_LINES {
         if drawn.iter().any(|drawn| drawn.unselected() == kind) {
@@ -110,16 +89,33 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, lines: Lines, drawn:
     if ctx.ui.spread.is_running() {
         let (symbol, style) = links::traveler(ctx);
         entries.push((symbol, style, ctx.ui.spread.subject().to_owned()));
-        entries
-            .extend((!ctx.ui.summary.has_fork).then(|| {
-                (ctx.glyphs.starting, ctx.theme.label, "does not have it yet".to_owned())
-            }));
+        if !ctx.ui.summary.has_fork {
+            entries.push((ctx.glyphs.starting, ctx.theme.label, "does not have it yet".to_owned()));
+        }
     }
 
+    // The counts that the story's note mentions replace the entries that say the same.
     let named = counts::named(ctx);
     entries.retain(|(.., text)| !named.iter().any(|count| count.text.ends_with(text)));
     let rest = counts::draw(ctx, area, &named);
     draw_entries(ctx, rest, &entries);
+}
+
+/// Returns the entry that says what the `count` lines of a picture stand for, unless each is simply
+/// a link.
+fn meaning_of_lines(ctx: &RenderContext<'_>, lines: Lines, count: usize) -> Option<Entry> {
+    let set = ctx.glyphs.set;
+    let style = Kind::Normal.style(ctx);
+    Some(match lines {
+        Lines::All => return None,
+        Lines::Counted => (set.choose("─2─", "-2-"), style, "2 links".to_owned()),
+        Lines::Directed => (set.choose("◀─", "<-"), style, "who dialed whom".to_owned()),
+        Lines::Faint => of_line(ctx, Kind::Faint, describe_dense(ctx.snapshot.nodes.len(), count)),
+        Lines::OfSelected => {
+            let text = format!("links of {}", ctx.snapshot.node_name(ctx.ui.node));
+            of_line(ctx, Kind::Normal, text)
+        }
+    })
 }
 
 fn of_line(ctx: &RenderContext<'_>, kind: Kind, text: String) -> Entry {

@@ -89,11 +89,12 @@ impl Kind {
     pub(super) fn style(self, ctx: &RenderContext<'_>) -> Style {
         match self {
             Self::Faint => ctx.theme.border,
-            // During a fork, the few colors of a terminal are for the branches.
+            // Without a palette, lines are gray during a fork, which leaves the few colors to the
+            // branches.
             Self::Slow | Self::Normal if ctx.ui.summary.has_fork && !ctx.theme.has_palette => {
                 ctx.theme.border
             }
-            // A projector washes out gray lines.
+            // A poster has colored lines, because a projector washes out gray ones.
             Self::Slow | Self::Normal
                 if ctx.poster.is_some() && ctx.theme.has_palette && !ctx.ui.summary.has_fork =>
             {
@@ -150,33 +151,42 @@ impl<'a> Kinds<'a> {
         }
     }
 
+    /// Returns the kind of a link. If several apply, faults and the user's selection come first,
+    /// then the story's note, traffic and adversaries, and finally the link's own properties.
     pub(super) fn of(&self, link: &Link) -> Kind {
         let ends = (link.from, link.to);
+        let is_impaired =
+            self.impairments.is_some_and(|impairments| impairments.describe(link).is_some());
+        let is_selected = self.selected == Some(ends);
+        if link.cut {
+            return if is_selected { Kind::SelectedCut } else { Kind::Cut };
+        }
+        if is_impaired {
+            return if is_selected { Kind::SelectedImpaired } else { Kind::Impaired };
+        }
+        let has_named_latency =
+            self.named_latency.is_some() && link.latency() == self.named_latency;
+        if is_selected || has_named_latency {
+            return Kind::Selected;
+        }
+
         let adversaries = nodes(link)
             .filter(|node| self.snapshot.node(*node).is_some_and(|node| node.adversary.is_some()))
             .count();
-        let is_busy = link.rate >= self.busy_rate;
-        let is_selected = self.selected == Some(ends);
-        let is_impaired =
-            self.impairments.is_some_and(|impairments| impairments.describe(link).is_some());
-
-        match adversaries {
-            _ if is_selected && link.cut => Kind::SelectedCut,
-            _ if is_selected && is_impaired => Kind::SelectedImpaired,
-            _ if is_selected => Kind::Selected,
-            _ if link.cut => Kind::Cut,
-            _ if is_impaired => Kind::Impaired,
-            _ if self.named_latency.is_some() && link.latency() == self.named_latency => {
-                Kind::Selected
-            }
-            0 if self.named_node.is_some_and(|node| is_of(link, node)) => Kind::Named,
-            0 if is_busy => Kind::Busy,
-            _ if is_busy => Kind::Flooded,
-            1 => Kind::Hostile,
-            _ if self.troubled.contains(&ends) => Kind::Troubled,
-            _ if link.is_punched => Kind::Punched,
-            _ if link.latency().is_some_and(|latency| latency > self.slow_latency) => Kind::Slow,
-            _ => Kind::Normal,
+        if adversaries == 0 && self.named_node.is_some_and(|node| is_of(link, node)) {
+            Kind::Named
+        } else if link.rate >= self.busy_rate {
+            if adversaries == 0 { Kind::Busy } else { Kind::Flooded }
+        } else if adversaries == 1 {
+            Kind::Hostile
+        } else if self.troubled.contains(&ends) {
+            Kind::Troubled
+        } else if link.is_punched {
+            Kind::Punched
+        } else if link.latency().is_some_and(|latency| latency > self.slow_latency) {
+            Kind::Slow
+        } else {
+            Kind::Normal
         }
     }
 }
@@ -201,7 +211,7 @@ fn troubled_pairs(snapshot: &Snapshot) -> BTreeSet<(u32, LinkEnd)> {
     let mut pairs = BTreeSet::new();
     for node in &snapshot.nodes {
         for peer in &node.peers {
-            // A peer that is behind has a working link.
+            // Other troubles don't count: a peer that is only behind has a working link.
             if let Some(other) = peer.node
                 && matches!(
                     snapshot.peer_trouble(node, peer),
@@ -223,8 +233,8 @@ pub(super) fn existing<'a>(ctx: &RenderContext<'a>) -> Vec<(&'a Link, (usize, us
     let snapshot = ctx.snapshot;
     let mut links = Vec::new();
     for link in &snapshot.links {
-        // Its peer notices a moment later that a node has stopped, but a slide may show that very
-        // moment.
+        // A poster leaves out the links of a stopped node. Its peers notice a moment later that it
+        // has stopped, but a slide may show that very moment.
         let has_ended =
             nodes(link).any(|node| snapshot.node(node).is_some_and(|node| !node.is_running()));
         if has_ended && ctx.poster.is_some() {
@@ -262,23 +272,21 @@ pub(super) fn choose<'a>(
     are_sides_apart: bool,
 ) -> Chosen<'a> {
     let kinds = Kinds::new(ctx);
+    let labels_all = ctx.snapshot.links.len() <= MAX_LABELS;
     let mut chosen = Chosen::default();
     for (link, ends) in existing(ctx) {
         let kind = kinds.of(link);
-        if link.cut && are_sides_apart || !is_wanted(ctx, lines, link, kind) {
+        let is_shown_by_divider = link.cut && are_sides_apart;
+        if is_shown_by_divider || !is_wanted(ctx, lines, link, kind) {
             chosen.left_out.push(link);
             continue;
         }
 
         let is_ordinary = matches!(kind, Kind::Normal | Kind::Slow | Kind::Busy);
         let kind = if lines == Lines::Faint && is_ordinary { Kind::Faint } else { kind };
-        let has_label = ctx.snapshot.links.len() <= MAX_LABELS
-            || lines == Lines::OfSelected && is_of(link, ctx.ui.node);
-        chosen.drawn.push(DrawnLink {
-            ends,
-            kind,
-            label: if has_label { label(ctx, link, metric) } else { None },
-        });
+        let is_singled_out = lines == Lines::OfSelected && is_of(link, ctx.ui.node);
+        let label = if labels_all || is_singled_out { label(ctx, link, metric) } else { None };
+        chosen.drawn.push(DrawnLink { ends, kind, label });
     }
     chosen
 }
@@ -288,7 +296,8 @@ fn is_of(link: &Link, node: u32) -> bool {
 }
 
 fn is_wanted(ctx: &RenderContext<'_>, lines: Lines, link: &Link, kind: Kind) -> bool {
-    // All members of a class report to the dashboard, n0. That would hide how they are linked.
+    // All members of a class are linked to the dashboard's node, n0. Hide those links unless they
+    // are selected, because they would obscure the links among the members.
     if ctx.ui.host.kind == HostKind::Class && link.from == 0 {
         return kind.is_selected() || link.to == LinkEnd::Node(ctx.ui.node);
     }
@@ -345,27 +354,31 @@ fn draw_route(dots: &mut Dots, area: Rect, route: &Route, kind: Kind, spacing: i
     }
 }
 
+/// Draws a straight line in the dot pattern of its kind. `spacing` is the distance between the dots
+/// of a faint line.
 fn draw_line(dots: &mut Dots, from: (i32, i32), to: (i32, i32), kind: Kind, spacing: i32) {
+    // The pattern runs along the line's longer axis. A cell is two dots wide and four high.
     let is_flat = (to.0 - from.0).abs() > (to.1 - from.1).abs();
-    // A troubled link has short dashes and a cut one long ones. A slow one lacks every third dot,
-    // and a punched one every other. A faint one counts its few dots from its own start, because
-    // those of many lines would line up into links that don't exist.
-    let keep = |x: i32, y: i32| match (kind.unselected(), is_flat) {
-        (Kind::Troubled, true) => x % 4 < 2,
-        (Kind::Troubled, false) => y % 4 < 2,
-        (Kind::Cut, true) => x / 2 % 2 == 0,
-        (Kind::Cut, false) => y / 4 % 2 == 0,
-        (Kind::Slow | Kind::Impaired, true) => x % 3 != 0,
-        (Kind::Slow | Kind::Impaired, false) => y % 3 != 0,
-        (Kind::Faint, true) => (x - from.0) % spacing == 0,
-        (Kind::Faint, false) => (y - from.1) % spacing == 0,
-        (Kind::Punched, true) => x % 2 == 0,
-        (Kind::Punched, false) => y % 2 == 0,
-        _ => true,
+    let (start, dots_per_cell) = if is_flat { (from.0, 2) } else { (from.1, 4) };
+    let keep = |x: i32, y: i32| {
+        let along = if is_flat { x } else { y };
+        match kind.unselected() {
+            // Dashes of two dots.
+            Kind::Troubled => along % 4 < 2,
+            // Dashes of a whole cell.
+            Kind::Cut => along / dots_per_cell % 2 == 0,
+            Kind::Slow | Kind::Impaired => along % 3 != 0,
+            Kind::Punched => along % 2 == 0,
+            // Count from the line's own start, or the dots of many faint lines would line up into
+            // links that don't exist.
+            Kind::Faint => (along - start) % spacing == 0,
+            _ => true,
+        }
     };
     dots.line(from, to, kind as u8, keep);
+
     if matches!(kind, Kind::Busy | Kind::Flooded) || kind.is_selected() {
-        // Twice as thick, so that it differs without colors.
+        // Draw a second line beside the first, so that the link stands out even without colors.
         let beside = |(x, y): (i32, i32)| if is_flat { (x, y + 1) } else { (x + 1, y) };
         dots.line(beside(from), beside(to), kind as u8, keep);
     }

@@ -43,7 +43,7 @@ pub(super) fn fits(nodes: usize, columns: u16) -> bool {
 /// the narrowest.
 pub(crate) fn width(nodes: usize, spare: u16) -> u16 {
     let nodes = nodes.min(LETTERS.len()) as u16;
-    let with_cells = |cell: u16| nodes * cell + BEFORE_CELLS + AFTER_CELLS + FRAME;
+    let with_cells = |cell_width: u16| nodes * cell_width + BEFORE_CELLS + AFTER_CELLS + FRAME;
     let widest = (1..=WIDEST_CELL).rev().map(with_cells).find(|columns| *columns <= spare);
     widest.unwrap_or_else(|| with_cells(1))
 }
@@ -59,16 +59,16 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, rows: &SharedRows) {
     let room = cells.width.saturating_sub(BEFORE_CELLS + AFTER_CELLS);
     // The last cell needs no gap after it.
     let gaps = snapshot.nodes.len().saturating_sub(1).max(1) as u16;
-    let cell = (room.saturating_sub(1) / gaps).clamp(1, WIDEST_CELL);
+    let cell_width = (room.saturating_sub(1) / gaps).clamp(1, WIDEST_CELL);
     if rows.first().is_some_and(|(y, _)| *y > cells.y) {
-        draw_letters(ctx, layout::row(cells, 0), cell);
+        draw_letters(ctx, layout::row(cells, 0), cell_width);
     }
     for (y, index) in rows {
         if let Some(node) = snapshot.node(*index) {
             draw_row(
                 ctx,
                 Rect { y: *y, height: 1, ..cells }.intersection(cells),
-                cell,
+                cell_width,
                 node,
                 &states,
             );
@@ -90,19 +90,26 @@ fn left_out(ctx: &RenderContext<'_>, rows: &SharedRows) -> usize {
 }
 
 /// Returns the cell of a matrix row that belongs to the node at `position`.
-fn cell_at(row: Rect, cell: u16, position: usize) -> Rect {
-    Rect { x: row.x + BEFORE_CELLS + position as u16 * cell, width: 1, ..row }.intersection(row)
+fn cell_at(row: Rect, cell_width: u16, position: usize) -> Rect {
+    Rect { x: row.x + BEFORE_CELLS + position as u16 * cell_width, width: 1, ..row }
+        .intersection(row)
 }
 
-fn draw_letters(ctx: &mut RenderContext<'_>, row: Rect, cell: u16) {
+fn draw_letters(ctx: &mut RenderContext<'_>, row: Rect, cell_width: u16) {
     for (position, node) in ctx.snapshot.nodes.iter().enumerate() {
         let is_selected = node.index == ctx.ui.here().link_to.unwrap_or(ctx.ui.node);
         let style = if is_selected { ctx.theme.title } else { ctx.theme.label };
-        ctx.line(cell_at(row, cell, position)).put(letter(position), style);
+        ctx.line(cell_at(row, cell_width, position)).put(letter(position), style);
     }
 }
 
-fn draw_row(ctx: &mut RenderContext<'_>, row: Rect, cell: u16, node: &Node, states: &LinkStates) {
+fn draw_row(
+    ctx: &mut RenderContext<'_>,
+    row: Rect,
+    cell_width: u16,
+    node: &Node,
+    states: &LinkStates,
+) {
     let snapshot = ctx.snapshot;
     let label = ctx.theme.label;
     ctx.line(row).skip(1).put(letter(snapshot.position(node.index).unwrap_or_default()), label);
@@ -110,7 +117,7 @@ fn draw_row(ctx: &mut RenderContext<'_>, row: Rect, cell: u16, node: &Node, stat
 
     let mut selected_link = None;
     for (position, other) in snapshot.nodes.iter().enumerate() {
-        let at = cell_at(row, cell, position);
+        let at = cell_at(row, cell_width, position);
         let (symbol, style) = match states.between(node.index, other.index) {
             Some(state) => {
                 ctx.hit(at, Hit::Link(node.index, other.index));

@@ -1,7 +1,8 @@
 //! The network as a picture: its nodes, their links, and the copies of a block on their way.
-//! `picture` decides which one fits.
+//! `picture` decides which kind of picture fits.
 //!
-//! As a [`Poster`](crate::state::poster::Poster), it gives up details for larger shapes.
+//! On a stage (the presentation screen of a demo or lesson), the network is drawn as a
+//! [`Poster`](crate::state::poster::Poster), which gives up details for larger shapes.
 
 pub(crate) mod counts;
 mod eclipse;
@@ -102,7 +103,8 @@ fn note(ctx: &RenderContext<'_>, area: Rect, colors: Option<&Colors<'_>>) -> Str
     }
 
     let title = ctx.ui.spread.title(&ctx.snapshot.clock).unwrap_or_default();
-    // Without these words, the picture would seem to contradict the other panels.
+    // If the title doesn't fit, keep its words about slow motion. Without them, the picture would
+    // seem to contradict the other panels.
     if title.ends_with(SLOW_MOTION) && width(&title) + AROUND_NOTE > usize::from(area.width) {
         return SLOW_MOTION.to_owned();
     }

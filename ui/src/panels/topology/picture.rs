@@ -91,10 +91,11 @@ fn displaces_bandwidth(ctx: &RenderContext<'_>) -> bool {
         && ctx.buf.area.width >= WIDE_SCREEN
 }
 
+/// Returns whether the network is laid out in groups, and no partition runs through one of them.
 fn has_whole_groups(ctx: &RenderContext<'_>) -> bool {
     let snapshot = ctx.snapshot;
-    // On a poster, a box fills its slot, which would leave each node alone in a large box of its
-    // own name.
+    // A poster has no boxes if every node is its own group. Its boxes fill their slots, so each
+    // node would be alone in a large box of its own name.
     if ctx.poster.is_some()
         && snapshot.nodes.iter().all(|node| node.group.as_ref() == Some(&node.name))
     {
@@ -113,26 +114,28 @@ fn has_whole_groups(ctx: &RenderContext<'_>) -> bool {
     snapshot.layout.is_grouped
 }
 
+/// Returns whether the network can be drawn as a graph, with a line for each link.
 fn has_room_for_lines(ctx: &RenderContext<'_>, inside: Rect) -> bool {
     let snapshot = ctx.snapshot;
-    let points = points(ctx);
+    let is_poster = ctx.poster.is_some();
     if inside.width < MIN_DRAWING.0 || inside.height < MIN_DRAWING.1 {
         return false;
     }
 
-    // A poster draws the links of a dense ring faintly.
-    let is_too_dense = ctx.ui.density.is_dense() && ctx.poster.is_none();
-    if points > Layout::MAX_NODES
-        && (is_too_dense || has_groups(snapshot) || snapshot.nodes.len() > MAX_RING)
-    {
-        return false;
+    // A large network is drawn only as a single ring. If it is dense, only a poster can do that,
+    // because it draws the links faintly.
+    let points = points(ctx);
+    if points > Layout::MAX_NODES {
+        let is_too_dense = ctx.ui.density.is_dense() && !is_poster;
+        if is_too_dense || has_groups(snapshot) || snapshot.nodes.len() > MAX_RING {
+            return false;
+        }
     }
 
-    // Each side of an ellipse has room for one name in a row. A poster is about the shape, and does
-    // without names.
-    !snapshot.layout.is_empty()
-        || ctx.poster.is_some()
-        || points <= usize::from(inside.height - 1) * 2
+    // Without a layout, the nodes stand on an ellipse, which has room for two names in each row. A
+    // poster is about the shape, and does without names.
+    let needs_names_on_ellipse = snapshot.layout.is_empty() && !is_poster;
+    !needs_names_on_ellipse || points <= usize::from(inside.height - 1) * 2
 }
 
 fn has_groups(snapshot: &Snapshot) -> bool {

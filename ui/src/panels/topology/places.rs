@@ -84,24 +84,14 @@ impl Places {
         names: &[u16],
     ) -> Self {
         let points = points(snapshot, planned);
-        let sides = if sides.len() <= MAX_SIDES { sides } else { &[] };
-        // What is on no side, such as a node that is down, goes with the first one.
-        let side_of = |position: usize| {
-            sides.iter().position(|side| {
-                snapshot.nodes.get(position).is_some_and(|node| side.contains(&node.index))
-            })
-        };
-        let members = |side: usize| {
-            (0..points.len()).filter(|position| side_of(*position).unwrap_or(0) == side).collect()
-        };
-        let members: Vec<Vec<usize>> = (0..sides.len().max(1)).map(members).collect();
+        let members = members_of_sides(snapshot, sides, points.len());
         let bands = bands(area, &members);
 
+        let is_ellipse = snapshot.layout.is_empty();
         let mut places = vec![Place { cell: (area.x, area.y), label: Rect::ZERO }; points.len()];
         let mut all_fit = true;
         for (members, band) in members.iter().zip(&bands) {
-            all_fit &=
-                place_side(&points, members, *band, names, snapshot.layout.is_empty(), &mut places);
+            all_fit &= place_side(&points, members, *band, names, is_ellipse, &mut places);
         }
 
         let dividers =
@@ -129,32 +119,58 @@ impl Places {
 /// screen. A node's position depends only on its index.
 fn points(snapshot: &Snapshot, planned: usize) -> Vec<Point> {
     let share = |at: u16| f64::from(at.min(Layout::SIZE)) / f64::from(Layout::SIZE);
-    let on_circle = |position: usize| {
-        let (sine, cosine) = (TAU * (position as f64 + 0.5) / planned as f64).sin_cos();
-        if planned == 1 { (0.5, 0.5) } else { (0.5 + sine / 2.0, 0.5 - cosine / 2.0) }
-    };
     let mut points: Vec<Point> = match &snapshot.layout.places[..] {
-        [] => (0..planned).map(on_circle).collect(),
+        [] => (0..planned).map(|slot| on_circle(slot, planned)).collect(),
         places => places.iter().map(|(column, row)| (share(*column), share(*row))).collect(),
     };
-    let first_external = snapshot.layout.places.len().max(snapshot.next_index() as usize);
-    let slots = snapshot
-        .nodes
-        .iter()
-        .map(|node| node.index as usize)
-        .chain((first_external..).take(snapshot.external_peers.len()));
-    let mut slots: Vec<usize> = slots.collect();
-    // Nodes that have left keep their places only as long as they are few. Watched nodes share
-    // their numbers with other networks.
-    if snapshot.kind == RunKind::Watch
-        || slots.last().is_some_and(|last| *last >= slots.len() + MAX_GAPS)
-    {
-        slots = (0..slots.len()).collect();
-    }
+
+    // Nodes that were added later, and external peers, go where there is the most room.
+    let slots = slots(snapshot);
     while slots.last().is_some_and(|last| *last >= points.len()) {
         points.push(emptiest(&points));
     }
     slots.into_iter().map(|slot| points[slot]).collect()
+}
+
+/// Returns one of `count` evenly spaced points on a circle, clockwise from the top. A single point
+/// is in the middle.
+fn on_circle(slot: usize, count: usize) -> Point {
+    if count == 1 {
+        return (0.5, 0.5);
+    }
+    let (sine, cosine) = (TAU * (slot as f64 + 0.5) / count as f64).sin_cos();
+    (0.5 + sine / 2.0, 0.5 - cosine / 2.0)
+}
+
+/// Returns the number of the point that each node, and then each external peer, stands on. A node's
+/// slot is normally its index, so that nothing moves when another node leaves.
+fn slots(snapshot: &Snapshot) -> Vec<usize> {
+    let first_external = snapshot.layout.places.len().max(snapshot.next_index() as usize);
+    let of_nodes = snapshot.nodes.iter().map(|node| node.index as usize);
+    let of_external_peers = (first_external..).take(snapshot.external_peers.len());
+    let slots: Vec<usize> = of_nodes.chain(of_external_peers).collect();
+
+    // Close the gaps if many nodes have left. Watched nodes never keep theirs, because they share
+    // their indices with other networks.
+    let has_many_gaps = slots.last().is_some_and(|last| *last >= slots.len() + MAX_GAPS);
+    if has_many_gaps || snapshot.kind == RunKind::Watch {
+        return (0..slots.len()).collect();
+    }
+    slots
+}
+
+/// Sorts the positions of `count` nodes and external peers by the side of a partition that they are
+/// on. Whatever is on no side, such as a node that is down, goes with the first. Without sides, or
+/// with too many, all form a single one.
+fn members_of_sides(snapshot: &Snapshot, sides: &[Vec<u32>], count: usize) -> Vec<Vec<usize>> {
+    let sides = if sides.len() <= MAX_SIDES { sides } else { &[] };
+    let mut members = vec![Vec::new(); sides.len().max(1)];
+    for position in 0..count {
+        let node = snapshot.nodes.get(position);
+        let side = node.and_then(|node| sides.iter().position(|side| side.contains(&node.index)));
+        members[side.unwrap_or(0)].push(position);
+    }
+    members
 }
 
 /// Returns the grid point that is farthest from all `points`.
@@ -173,7 +189,7 @@ fn emptiest(points: &[Point]) -> Point {
 /// Divides an area into a vertical band for each side of a partition, in proportion to their
 /// numbers of nodes.
 fn bands(area: Rect, sides: &[Vec<usize>]) -> Vec<Rect> {
-    // A single node needs room for its name too.
+    // Add a constant to each weight, so that a side with a single node has room for its name.
     let weight = |side: &Vec<usize>| side.len() as u32 + 2;
     let room = u32::from(area.width.saturating_sub(DIVIDE * (sides.len() as u16 - 1)));
     let total_weight: u32 = sides.iter().map(weight).sum();
@@ -248,7 +264,8 @@ fn place_side(
     let left_margin = if is_ellipse { name_room + 1 } else { 1 };
     let right_margin = name_room + 1;
     let room = area.width.saturating_sub(left_margin + right_margin + 1);
-    // A cell is twice as high as wide, and a flat ellipse is hard to follow.
+    // Limit an ellipse's width, because a flat one is hard to follow. A cell is twice as high as
+    // wide.
     let width = if is_ellipse { room.min(area.height.saturating_mul(7) / 2) } else { room };
 
     let horizontal = Axis {

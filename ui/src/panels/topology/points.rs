@@ -24,7 +24,7 @@ pub(super) fn draw(
         draw_point(ctx, area, place, (ctx.glyphs.external_peer, style), (&peer.name, style));
     }
 
-    // Those that the note names come last, so that nothing covers them.
+    // Draw the nodes that the story's note mentions last, so that nothing covers them.
     for is_named in [false, true] {
         for (node, place) in snapshot.nodes.iter().zip(places) {
             if ctx.spotlight.names(&Subject::Node(node.index)) == is_named {
@@ -42,54 +42,65 @@ fn draw_node(
     colors: Option<&Colors<'_>>,
 ) {
     let theme = ctx.theme;
-    let condition = ctx.condition(node);
-    let (symbol, style) = ctx.node_symbol(node);
-    let color = colors.filter(|_| node.is_running()).map(|colors| colors.style(theme, node));
-    let symbol = match condition {
-        _ if color.is_some() => ctx.glyphs.ok,
-        Condition::Branch(branch) => theme.branch(branch).0,
-        Condition::InSync if ctx.ui.spread.is_unreached(node) => ctx.glyphs.starting,
-        _ if node.is_running()
-            && node.adversary.is_none()
-            && ctx.ui.spread.has_arrived(node.index) == Some(false) =>
-        {
-            ctx.glyphs.starting
-        }
-        _ => symbol,
+
+    // While the nodes are colored by a value, that color replaces a running node's usual look.
+    let value_style = match colors {
+        Some(colors) if node.is_running() => Some(colors.style(theme, node)),
+        _ => None,
     };
-    let style = color.unwrap_or(if symbol == ctx.glyphs.starting { theme.label } else { style });
-    let name_style = if ctx.ui.here().marked.contains(&node.index) {
-        theme.accent.underlined()
-    } else {
-        color.unwrap_or(ctx.name_style(&node.name))
+    let symbol = match value_style {
+        Some(style) => (ctx.glyphs.ok, style),
+        None => usual_symbol(ctx, node),
     };
 
+    let name_style = if ctx.ui.here().marked.contains(&node.index) {
+        theme.accent.underlined().bold()
+    } else {
+        value_style.unwrap_or(ctx.name_style(&node.name)).bold()
+    };
     let has_whole_name =
         usize::from(text_area(place).intersection(area).width) >= width(&node.name) + 2;
-    let spotted = if has_whole_name {
-        ctx.spot(&Subject::Node(node.index), name_style.bold())
-    } else {
-        name_style.bold()
-    };
-    let label = draw_point(ctx, area, place, (symbol, style), (&node.name, spotted));
+    let spotlit_style =
+        if has_whole_name { ctx.spot(&Subject::Node(node.index), name_style) } else { name_style };
+
+    let label = draw_point(ctx, area, place, symbol, (&node.name, spotlit_style));
     if has_cursor(ctx, node) {
-        ctx.buf.set_style(label, name_style.bold());
+        ctx.buf.set_style(label, name_style);
         ctx.highlight(label);
     }
     ctx.hit(place.label.intersection(area), Hit::Node(node.index));
 }
 
+/// Returns the symbol and style for a node's branch or condition. It is hollow and gray while the
+/// node lacks the block or message that is spreading.
+fn usual_symbol(ctx: &RenderContext<'_>, node: &Node) -> (&'static str, Style) {
+    let hollow = ctx.glyphs.starting;
+    let spread = &ctx.ui.spread;
+    let is_honest_and_running = node.is_running() && node.adversary.is_none();
+    let (of_condition, style) = ctx.node_symbol(node);
+
+    let symbol = match ctx.condition(node) {
+        Condition::Branch(branch) => ctx.theme.branch(branch).0,
+        Condition::InSync if spread.is_unreached(node) => hollow,
+        _ if is_honest_and_running && spread.has_arrived(node.index) == Some(false) => hollow,
+        _ => of_condition,
+    };
+    (symbol, if symbol == hollow { ctx.theme.label } else { style })
+}
+
+/// Returns whether a node is highlighted as the selected one.
 pub(super) fn has_cursor(ctx: &RenderContext<'_>, node: &Node) -> bool {
     if node.index != ctx.ui.node || ctx.snapshot.nodes.len() < 2 {
         return false;
     }
 
     let Some(poster) = ctx.poster else { return true };
-    if poster.subject.unwrap_or(0) != node.index {
+    let is_users_choice = poster.subject.unwrap_or(0) != node.index;
+    if is_users_choice {
         return true;
     }
-    // The cursor looks like the mark of a note, so the story's own selection gives way to the nodes
-    // that a note names.
+    // The cursor looks like a note's highlight, so hide it
+    // while the note mentions any node.
     poster.subject.is_some()
         && !ctx.spotlight.subjects().any(|subject| matches!(subject, Subject::Node(_)))
 }
@@ -104,26 +115,27 @@ fn draw_point(
     ctx: &mut RenderContext<'_>,
     area: Rect,
     place: &Place,
-    symbol: (&str, Style),
-    name: (&str, Style),
+    (symbol, symbol_style): (&str, Style),
+    (name, name_style): (&str, Style),
 ) -> Rect {
     if place.is_card() {
         let card = place.label.intersection(area).intersection(ctx.buf.area);
         ctx.clear(card);
         Block::bordered()
             .border_set(ctx.glyphs.border)
-            .border_style(symbol.1)
+            .border_style(symbol_style)
             .render(card, ctx.buf);
     }
 
     let label = text_area(place).intersection(area);
     let columns = usize::from(text_area(place).width).saturating_sub(2);
+    let is_name_on_left = place.label.x < place.cell.0 && !place.is_card();
     ctx.clear(label);
     let mut writer = ctx.line(label);
-    if place.label.x < place.cell.0 && !place.is_card() {
-        writer.right(columns, name.0, name.1).skip(1).put(symbol.0, symbol.1);
+    if is_name_on_left {
+        writer.right(columns, name, name_style).skip(1).put(symbol, symbol_style);
     } else {
-        writer.put(symbol.0, symbol.1).skip(1).left(columns, name.0, name.1);
+        writer.put(symbol, symbol_style).skip(1).left(columns, name, name_style);
     }
     label
 }

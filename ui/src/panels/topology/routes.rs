@@ -29,17 +29,23 @@ pub(super) struct Route {
 }
 
 impl Route {
+    /// Creates an arc between two cells, whose middle is `bulge` rows off the straight line.
     pub(super) fn new(from: (u16, u16), to: (u16, u16), bulge: f64) -> Self {
         let [from, to] = [from, to].map(|(x, y)| (f64::from(x), f64::from(y)));
         let width = (to.0 - from.0) / ASPECT;
         let height = to.1 - from.1;
-        // The curve gets halfway to its control point.
+        // A quadratic curve gets only halfway to its control point, so that is twice as far out as
+        // the bulge.
         let scale = 2.0 * bulge / width.hypot(height).max(1.0);
         let control = (
             f64::midpoint(from.0, to.0) - height * scale * ASPECT,
             f64::midpoint(from.1, to.1) + width * scale,
         );
         Self { from, control, to }
+    }
+
+    pub(super) fn straight(from: (u16, u16), to: (u16, u16)) -> Self {
+        Self::new(from, to, 0.0)
     }
 
     pub(super) fn is_straight(&self) -> bool {
@@ -138,7 +144,7 @@ impl<'a> Router<'a> {
             return self.route(to, from).reversed();
         }
 
-        let straight = Route::new(self.places[from].cell, self.places[to].cell, 0.0);
+        let straight = Route::straight(self.places[from].cell, self.places[to].cell);
         let mut best = (u32::MAX, straight);
         for bulge in BULGES {
             let route = Route::new(self.places[from].cell, self.places[to].cell, bulge);

@@ -43,7 +43,7 @@ pub(super) fn draw_route(ctx: &mut RenderContext<'_>, boxes: &Boxes, block: &Rel
     let routes: Vec<_> = arrows.iter().map(|arrow| (arrow.route, arrow.kind)).collect();
     links::draw(ctx, boxes.area, &routes);
     for arrow in &arrows {
-        if arrow.is_upright() {
+        if arrow.is_axis_aligned() {
             draw_solid(ctx, arrow);
         }
         draw_arrowhead(ctx, arrow, arrow.groups.1);

@@ -16,14 +16,13 @@ use rumormill_scenario::state::model::{Layout, Snapshot};
 /// The name of the box for nodes without a group, such as those that were added later.
 const UNGROUPED: &str = "other nodes";
 const MAX_GROUPS: usize = 9;
-/// The minimum gap between two groups' boxes, in columns and rows: enough for a number on a line.
-const MIN_GAP: (u16, u16) = (5, 1);
-/// The preferred gap between two groups' boxes, in columns and rows: enough for `24 links`.
-const GAP: (u16, u16) = (16, 4);
-/// The columns and rows that a box's frame and margin take.
-const FRAME: (u16, u16) = (4, 2);
-/// The minimum width and height of a group's box, which leave room for the number of its links.
-const MIN_BOX: (u16, u16) = (12, 3);
+/// The spacing of boxes in columns. The smallest box has room for the number of its links, the
+/// smallest gap for a number on a line, and the preferred gap for `24 links`.
+const HORIZONTAL: Spacing = Spacing { min_box: 12, min_gap: 5, preferred_gap: 16 };
+/// The spacing of boxes in rows.
+const VERTICAL: Spacing = Spacing { min_box: 3, min_gap: 1, preferred_gap: 4 };
+/// The room that a box's frame and margin take on each side.
+const FRAME: Margin = Margin::new(2, 1);
 /// The maximum size of a group whose internal links are drawn, provided that its box has room for a
 /// ring.
 const SMALL_GROUP: usize = 4;
@@ -32,6 +31,14 @@ const LONGEST_NAME: usize = 12;
 const NODE_WEIGHT: usize = 4;
 /// The weight that a box's frame and title add when a stage divides its width among the groups.
 const FRAME_WEIGHT: usize = 4 * NODE_WEIGHT;
+
+/// The sizes of the boxes and of the gaps between them, along one axis.
+#[derive(Clone, Copy)]
+struct Spacing {
+    min_box: u16,
+    min_gap: u16,
+    preferred_gap: u16,
+}
 
 pub(in crate::panels::topology) struct Boxes {
     /// The screen area that all the groups' boxes share.
@@ -76,7 +83,8 @@ impl Boxes {
             let own = if is_poster {
                 group.fill(slot, &labels(ctx, group, &names))?
             } else {
-                // The title of a box names a group of one well enough.
+                // A node that is named like its group needs no room for its name, which is the
+                // box's title.
                 let named = group
                     .members
                     .iter()
@@ -142,39 +150,29 @@ fn center(snapshot: &Snapshot, group: &Group) -> (usize, usize) {
     (columns / places.len(), rows / places.len())
 }
 
-/// Returns the area that each group's box may fill, or `None` if the boxes don't fit.
+/// Returns the area that each group's box may fill, or `None` if the boxes don't fit. The slots are
+/// equal unless `is_weighted`, which gives larger groups more room.
 fn slots(
     snapshot: &Snapshot,
     groups: &[Group],
     area: Rect,
     is_weighted: bool,
 ) -> Option<Vec<Rect>> {
-    let mut order: Vec<(usize, (usize, usize))> =
-        groups.iter().map(|group| center(snapshot, group)).enumerate().collect();
-    order.shared_sort_by_key(|(_, (column, _))| *column);
+    let stacks = stacks(snapshot, groups);
 
-    let count = groups.len();
-    let columns = if count <= 4 { count.min(2) } else { 3 };
-    let mut stacks: Vec<Vec<usize>> = Vec::new();
-    for column in 0..columns {
-        let stacked = &mut order[column * count / columns..(column + 1) * count / columns];
-        stacked.shared_sort_by_key(|(_, (_, row))| *row);
-        stacks.push(stacked.iter().map(|(group, _)| *group).collect());
-    }
-
-    let mut widths = divide(area.x, area.width, columns, (MIN_BOX.0, MIN_GAP.0, GAP.0))?;
+    let mut columns = divide(area.x, area.width, stacks.len(), HORIZONTAL)?;
     if is_weighted {
-        let largest = stacks
-            .iter()
-            .map(|stack| sizes(groups, stack).into_iter().max().unwrap_or(0) + FRAME_WEIGHT);
-        weigh(&mut widths, &largest.collect::<Vec<_>>(), MIN_BOX.0);
+        let heaviest = |stack: &[usize]| weights(groups, stack).into_iter().max().unwrap_or(0);
+        let column_weights: Vec<usize> =
+            stacks.iter().map(|stack| heaviest(stack) + FRAME_WEIGHT).collect();
+        weigh(&mut columns, &column_weights, HORIZONTAL.min_box);
     }
 
-    let mut slots = vec![Rect::ZERO; count];
-    for (stack, (x, width)) in stacks.iter().zip(widths) {
-        let mut rows = divide(area.y, area.height, stack.len(), (MIN_BOX.1, MIN_GAP.1, GAP.1))?;
+    let mut slots = vec![Rect::ZERO; groups.len()];
+    for (stack, (x, width)) in stacks.iter().zip(columns) {
+        let mut rows = divide(area.y, area.height, stack.len(), VERTICAL)?;
         if is_weighted {
-            weigh(&mut rows, &sizes(groups, stack), MIN_BOX.1);
+            weigh(&mut rows, &weights(groups, stack), VERTICAL.min_box);
         }
         for (group, (y, height)) in stack.iter().zip(rows) {
             slots[*group] = Rect::new(x, y, width, height);
@@ -183,9 +181,27 @@ fn slots(
     Some(slots)
 }
 
+/// Deals the groups into up to three stacks of boxes, from left to right. Each stack lists the
+/// positions of its groups from top to bottom.
+fn stacks(snapshot: &Snapshot, groups: &[Group]) -> Vec<Vec<usize>> {
+    let mut centers: Vec<(usize, (usize, usize))> =
+        groups.iter().map(|group| center(snapshot, group)).enumerate().collect();
+    centers.shared_sort_by_key(|(_, (column, _))| *column);
+
+    let count = groups.len();
+    let columns = if count <= 4 { count.min(2) } else { 3 };
+    let mut stacks = Vec::new();
+    for column in 0..columns {
+        let stack = &mut centers[column * count / columns..(column + 1) * count / columns];
+        stack.shared_sort_by_key(|(_, (_, row))| *row);
+        stacks.push(stack.iter().map(|(group, _)| *group).collect());
+    }
+    stacks
+}
+
 /// Returns the layout weights of the groups at these positions. The first node of a group fits into
 /// the smallest box, so it weighs next to nothing.
-fn sizes(groups: &[Group], positions: &[usize]) -> Vec<usize> {
+fn weights(groups: &[Group], positions: &[usize]) -> Vec<usize> {
     positions.iter().map(|group| NODE_WEIGHT * (groups[*group].members.len() - 1) + 1).collect()
 }
 
@@ -209,21 +225,21 @@ fn weigh(parts: &mut [(u16, u16)], weights: &[usize], least: u16) {
 }
 
 /// Divides a length into equal parts with gaps between them, and returns the start and length of
-/// each. The gaps take about a quarter of the whole.
-fn divide(
-    start: u16,
-    length: u16,
-    parts: usize,
-    (least, least_gap, gap): (u16, u16, u16),
-) -> Option<Vec<(u16, u16)>> {
+/// each, or `None` if they don't fit. The gaps take about a quarter of the whole.
+fn divide(start: u16, length: u16, parts: usize, spacing: Spacing) -> Option<Vec<(u16, u16)>> {
     let parts = u16::try_from(parts).ok()?;
     let gaps = parts.checked_sub(1)?;
-    let most_gap = length.checked_sub(parts * least)? / gaps.max(1);
-    if gaps > 0 && most_gap < least_gap {
+    let max_gap = length.checked_sub(parts * spacing.min_box)? / gaps.max(1);
+    if gaps > 0 && max_gap < spacing.min_gap {
         return None;
     }
 
-    let gap = (length / 4 / gaps.max(1)).max(gap.min(length / 4)).max(least_gap).min(most_gap);
+    // The gaps share a quarter of the length. Each may take that whole quarter to reach the
+    // preferred size.
+    let quarter = length / 4;
+    let wanted_gap = (quarter / gaps.max(1)).max(spacing.preferred_gap.min(quarter));
+    let gap = wanted_gap.max(spacing.min_gap).min(max_gap);
+
     let part = (length - gaps * gap) / parts;
     Some((0..parts).map(|position| (start + position * (part + gap), part)).collect())
 }
@@ -232,7 +248,7 @@ impl Group {
     /// Makes the group's box fill the whole slot, and returns the places of its members, or `None`
     /// if they don't fit.
     fn fill(&mut self, slot: Rect, labels: &[Label]) -> Option<Vec<Place>> {
-        let room = slot.inner(Margin::new(FRAME.0 / 2, FRAME.1 / 2));
+        let room = slot.inner(FRAME);
         let ring = filling::ring(room, labels);
 
         self.frame = slot;
@@ -240,38 +256,48 @@ impl Group {
         ring.or_else(|| filling::rows(room, labels))
     }
 
-    /// Fits the group's box into a slot, and returns the places of its members. They get names that
-    /// are `name` columns wide, if there is room.
-    fn arrange(&mut self, slot: Rect, name: u16) -> Option<Vec<Place>> {
-        let room = slot.inner(Margin::new(FRAME.0 / 2, FRAME.1 / 2));
-        let label = if name > 0 { name + 2 } else { 1 };
+    /// Fits the group's box into a slot, and returns the places of its members, or `None` if they
+    /// don't fit. They get names that are `name_columns` wide, if there is room.
+    fn arrange(&mut self, slot: Rect, name_columns: u16) -> Option<Vec<Place>> {
+        const SYMBOL_ONLY: u16 = 1;
+        let room = slot.inner(FRAME);
+        let label = if name_columns > 0 { name_columns + 2 } else { SYMBOL_ONLY };
 
         self.is_ring = (2..=SMALL_GROUP).contains(&self.members.len())
             && room.height >= RING_ROWS
             && room.width >= 2 * label + 4;
         if self.is_ring {
-            self.frame = middle_rows(slot, room.height.min(RING_ROWS + 2) + FRAME.1);
-            let room = self.frame.inner(Margin::new(FRAME.0 / 2, FRAME.1 / 2));
-            return Some(filling::on_ring(room, self.members.len(), label));
+            let rows = room.height.min(RING_ROWS + 2);
+            self.frame = middle_rows(slot, rows + 2 * FRAME.vertical);
+            return Some(filling::on_ring(self.frame.inner(FRAME), self.members.len(), label));
         }
 
-        // Each option is the width of a label and of the gap after it.
-        let mut cells = [(label, 2), (label, 1), (1, 1), (1, 0)].into_iter();
-        cells.find_map(|(label, gap)| self.in_rows(slot, label, gap))
+        // Try ever tighter rows: narrow the gaps, drop the names, and then drop the gaps.
+        for (label, gap) in [(label, 2), (label, 1), (SYMBOL_ONLY, 1), (SYMBOL_ONLY, 0)] {
+            if let Some(places) = self.in_rows(slot, label, gap) {
+                return Some(places);
+            }
+        }
+        None
     }
 
+    /// Places the members in centered rows, each `label` columns wide and `gap` apart, and fits the
+    /// box's height to them. Returns `None` if they don't fit into the slot.
     fn in_rows(&mut self, slot: Rect, label: u16, gap: u16) -> Option<Vec<Place>> {
-        let room = slot.inner(Margin::new(FRAME.0 / 2, FRAME.1 / 2));
+        let room = slot.inner(FRAME);
         let count = u16::try_from(self.members.len()).ok()?;
-        let rows =
-            count.div_ceil(Some((room.width + gap) / (label + gap)).filter(|most| *most > 0)?);
+        let max_per_row = (room.width + gap) / (label + gap);
+        if max_per_row == 0 {
+            return None;
+        }
+        let rows = count.div_ceil(max_per_row);
         if rows > room.height {
             return None;
         }
 
         // A large box has an empty row around each row of nodes.
         let spacing = u16::from(2 * rows < room.height);
-        self.frame = middle_rows(slot, rows * (1 + spacing) + spacing + FRAME.1);
+        self.frame = middle_rows(slot, rows * (1 + spacing) + spacing + 2 * FRAME.vertical);
 
         let per_row = count.div_ceil(rows);
         let left = room.x + (room.width + gap - per_row * (label + gap)) / 2;

@@ -36,7 +36,10 @@ pub(super) fn ring(room: Rect, labels: &[Label]) -> Option<Vec<Place>> {
     ring_of(room, labels.len(), 1)
 }
 
+/// Places `count` labels that are `label` columns wide on a ring, or returns `None` if they are too
+/// few, too many, or would touch each other.
 fn ring_of(room: Rect, count: usize, label: u16) -> Option<Vec<Place>> {
+    // The names stand outside the ring, on both sides.
     let columns = room.width.checked_sub(2 * label - 1)?;
     if !(2..=MAX_RING).contains(&count)
         || room.height < RING_ROWS
@@ -45,11 +48,13 @@ fn ring_of(room: Rect, count: usize, label: u16) -> Option<Vec<Place>> {
         return None;
     }
 
-    // A cell is twice as high as wide. With an odd number of rows, the ring is the same above and
-    // below its middle.
-    let rows = ((columns * 2 / 3).clamp(RING_ROWS, room.height) - 1) | 1;
-    let places =
-        on_ring(Rect { y: room.y + (room.height - rows) / 2, height: rows, ..room }, count, label);
+    // A cell is twice as high as wide, so the ring takes fewer rows than columns. Round down to an
+    // odd number, which makes the ring the same above and below its middle.
+    let max_rows = (columns * 2 / 3).clamp(RING_ROWS, room.height);
+    let rows = (max_rows - 1) | 1;
+    let centered = Rect { y: room.y + (room.height - rows) / 2, height: rows, ..room };
+
+    let places = on_ring(centered, count, label);
     places::are_apart(&places, Margin::new(1, 0)).then_some(places)
 }
 
@@ -63,7 +68,7 @@ pub(super) fn on_ring(room: Rect, count: usize, label: u16) -> Vec<Place> {
         let (sine, cosine) = (TAU * position as f64 / count as f64).sin_cos();
         let x = left + (f64::from(columns - 1) * (1.0 - cosine) / 2.0).round() as u16;
         let y = room.y + (f64::from(room.height - 1) * (1.0 - sine) / 2.0).round() as u16;
-        // Names are on the outside.
+        // Put names on the outside of the ring: before the symbol on its left half.
         let start = if cosine > 0.1 { x.saturating_sub(name) } else { x };
         places.push(Place { cell: (x, y), label: Rect::new(start, y, label, 1) });
     }
@@ -91,28 +96,36 @@ pub(super) fn rows(room: Rect, labels: &[Label]) -> Option<Vec<Place>> {
 /// Places `count` labels of equal width in the grid that leaves the most room between them.
 fn grid(room: Rect, count: usize, label: u16) -> Option<Vec<Place>> {
     let count = u16::try_from(count).ok()?;
+    let per_row = best_per_row(room, count, label)?;
+    let rows = count.div_ceil(per_row);
+
+    let column_step = (room.width + 1) / per_row;
+    let max_row_step = room.height.saturating_sub(1) / (rows - 1).max(1);
+    let row_step = ((room.height + 1) / rows).min(max_row_step);
+    let left = room.x + (room.width - (per_row - 1) * column_step - label) / 2;
+    let top = room.y + (room.height - (rows - 1) * row_step - 1) / 2;
+
+    let place = |position: u16| {
+        at(left + position % per_row * column_step, top + position / per_row * row_step, label)
+    };
+    Some((0..count).map(place).collect())
+}
+
+/// Returns the number of labels per row that keeps them farthest apart, or `None` if no grid fits.
+fn best_per_row(room: Rect, count: u16, label: u16) -> Option<u16> {
+    let max_per_row = count.min((room.width + 1) / (label + 1));
     let mut best: Option<(u16, u16)> = None;
-    for per_row in 1..=count.min((room.width + 1) / (label + 1)) {
+    for per_row in 1..=max_per_row {
         let rows = count.div_ceil(per_row);
-        let gap = ((room.width + 1) / per_row - label).min(2 * ((room.height + 1) / rows));
+        let horizontal_gap = (room.width + 1) / per_row - label;
+        // A row counts as two columns, because a cell is twice as high as wide.
+        let vertical_gap = 2 * ((room.height + 1) / rows);
+        let gap = horizontal_gap.min(vertical_gap);
         if rows <= room.height && best.is_none_or(|(widest, _)| gap > widest) {
             best = Some((gap, per_row));
         }
     }
-
-    let (_, per_row) = best?;
-    let rows = count.div_ceil(per_row);
-    let across = (room.width + 1) / per_row;
-    let down = ((room.height + 1) / rows).min(room.height.saturating_sub(1) / (rows - 1).max(1));
-    let left = room.x + (room.width - (per_row - 1) * across - label) / 2;
-    let top = room.y + (room.height - (rows - 1) * down - 1) / 2;
-    Some(
-        (0..count)
-            .map(|position| {
-                at(left + position % per_row * across, top + position / per_row * down, label)
-            })
-            .collect(),
-    )
+    best.map(|(_, per_row)| per_row)
 }
 
 /// Places labels of different widths one after the other, wrapping them like words.
@@ -130,7 +143,7 @@ fn lines(room: Rect, widths: &[u16], gap: u16) -> Option<Vec<Place>> {
         }
 
         places.push(at(x, y, columns));
-        // A name never touches the next symbol.
+        // Leave at least one column after a name, so that it doesn't touch the next symbol.
         x = x.saturating_add(columns + gap.max(u16::from(columns > 1)));
     }
     Some(places)

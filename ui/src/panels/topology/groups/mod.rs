@@ -77,7 +77,7 @@ struct Line {
 
 impl Line {
     /// Returns whether the line is straight and either horizontal or vertical.
-    fn is_upright(&self) -> bool {
+    fn is_axis_aligned(&self) -> bool {
         let [from, to] = [0.0, 1.0].map(|share| self.route.cell(share));
         self.route.is_straight() && (from.x == to.x || from.y == to.y)
     }
@@ -103,9 +103,11 @@ pub(super) fn draw(
     routes.extend(routes_within(boxes, &bundles, is_poster));
     links::draw(ctx, boxes.area, &routes);
 
+    // A poster draws its horizontal and vertical lines solid, with arrows where NAT decides who
+    // dials.
     let mut has_arrows = false;
     if is_poster {
-        for line in lines.iter().filter(|line| line.is_upright()) {
+        for line in lines.iter().filter(|line| line.is_axis_aligned()) {
             draw_solid(ctx, line);
             if let Some(dialed) =
                 dialed_from_behind_routers(ctx.snapshot, boxes, &bundles[&line.groups])
@@ -159,7 +161,8 @@ fn bundles(ctx: &RenderContext<'_>, boxes: &Boxes) -> SmallMap<(usize, usize), B
     for (link, ends) in links::existing(ctx) {
         let [one, other] = [ends.0, ends.1].map(|end| boxes.group_of[end]);
         let kind = match kinds.of(link) {
-            // Links between groups are often all slow, and a projector washes out their dots.
+            // A poster draws slow links as normal ones. Links between groups are often all slow,
+            // and a projector washes out dotted lines.
             Kind::Slow if ctx.poster.is_some() => Kind::Normal,
             kind => kind,
         };
@@ -176,11 +179,13 @@ fn lines(
     is_poster: bool,
 ) -> (Vec<Line>, usize) {
     let mut between: Vec<_> = bundles.iter().filter(|((one, other), _)| one != other).collect();
-    // A short line has the fewest places for its label.
+    // Lay out the shortest lines first, because they have the fewest places for their labels.
     between.shared_sort_by_key(|((one, other), _)| {
         distance(boxes.groups[*one].frame, boxes.groups[*other].frame)
     });
 
+    // Many lines get bare numbers as labels. A low poster instead leaves out the slanted ones,
+    // which frees the room for words.
     let are_many = between.len() > MAX_WORDY_LINES;
     let allows_slants = !is_poster || !are_many || boxes.area.height >= ROOM_FOR_SLANTS;
     let is_terse = are_many && allows_slants;
@@ -194,7 +199,7 @@ fn lines(
         });
 
         match line {
-            Some(line) if allows_slants || line.is_upright() || line.kind.is_selected() => {
+            Some(line) if allows_slants || line.is_axis_aligned() || line.kind.is_selected() => {
                 taken.push(line.label.0);
                 lines.push(line);
             }
@@ -214,10 +219,11 @@ fn label(
 ) -> Option<(Rect, String)> {
     let mut texts = bundle.labels();
     if is_terse {
+        // Keep only the last label, which is the bare number.
         texts.drain(..texts.len() - 1);
     }
     for text in texts {
-        // Words need a gap to the line.
+        // Pad a label of several words, to set it off from the line.
         let text = if text.contains(' ') { format!(" {text} ") } else { text };
         if let Some(place) = routes::label_place(route, width(&text) as u16, area, taken) {
             return Some((place, text));
@@ -246,7 +252,8 @@ fn nearest(frame: Rect, (x, y): (u16, u16)) -> (u16, u16) {
 /// pass through the middle of the picture.
 fn route(boxes: &Boxes, (one, other): (usize, usize)) -> Option<Route> {
     let ends = [one, other].map(|group| boxes.groups[group].frame);
-    // Where two boxes share rows or columns, this is among those, which makes the line straight.
+    // Aim at the point halfway between the boxes. If they share rows or columns, it lies within
+    // those, which makes the line horizontal or vertical.
     let [first, second] = ends;
     let halfway = (
         first.left().max(second.left()).midpoint(first.right().min(second.right())),
@@ -284,12 +291,12 @@ fn routes_within(
     for (_, bundle) in
         bundles.iter().filter(|((one, other), _)| one == other && boxes.groups[*one].is_ring)
     {
-        // Many dotted lines can't be followed, and the border of the box says that they are
-        // punched.
+        // If all links are punched, a poster draws them solid: many dotted lines can't be followed,
+        // and the box's border says that they are punched.
         let is_solid = is_poster && bundle.count(Kind::Punched) == bundle.links.len();
         for ((from, to), kind) in &bundle.links {
             let kind = if is_solid { Kind::Normal } else { *kind };
-            routes.push((Route::new(boxes.places[*from].cell, boxes.places[*to].cell, 0.0), kind));
+            routes.push((Route::straight(boxes.places[*from].cell, boxes.places[*to].cell), kind));
         }
     }
     routes
@@ -319,22 +326,23 @@ fn dialed_from_behind_routers(
     boxes: &Boxes,
     bundle: &Bundle,
 ) -> Option<usize> {
-    let mut dialed = None;
+    let mut dialed_group = None;
     for &((one, other), _) in &bundle.links {
         let index = snapshot.nodes.get(other)?.index;
         let peer = snapshot.nodes.get(one)?.peers.iter().find(|peer| peer.node == Some(index))?;
-        let (from, to) =
+        let (dialer, dialed) =
             if peer.direction == Direction::Outbound { (one, other) } else { (other, one) };
-
-        let group = boxes.group_of[to];
-        if peer.is_punched
-            || !snapshot.nodes[from].reachability.is_behind_router()
-            || *dialed.get_or_insert(group) != group
-        {
+        if peer.is_punched || !snapshot.nodes[dialer].reachability.is_behind_router() {
             return None;
         }
+
+        let group = boxes.group_of[dialed];
+        if dialed_group.is_some_and(|earlier| earlier != group) {
+            return None;
+        }
+        dialed_group = Some(group);
     }
-    dialed
+    dialed_group
 }
 
 /// Draws an arrowhead on a line, in the last cell before the box of `group`.
@@ -366,9 +374,9 @@ fn is_true_of_all(ctx: &RenderContext<'_>, group: &Group, test: fn(Reachability)
 /// Returns the title of a group's box. On a stage, it also says if all the group's nodes are behind
 /// NAT.
 fn title(ctx: &RenderContext<'_>, group: &Group, columns: usize) -> String {
-    let is_hidden = is_true_of_all(ctx, group, |known| known.is_behind_router());
+    let is_behind_nat = is_true_of_all(ctx, group, |known| known.is_behind_router());
     let long = format!(" {}, behind NAT ", group.name);
-    if is_hidden && ctx.poster.is_some() && width(&long) <= columns {
+    if is_behind_nat && ctx.poster.is_some() && width(&long) <= columns {
         long
     } else if width(&group.name) + 2 <= columns {
         format!(" {} ", group.name)
@@ -394,11 +402,11 @@ fn draw_box(ctx: &mut RenderContext<'_>, group: &Group) {
 /// Except on a stage, this is omitted if their lines are drawn.
 fn draw_links_within(ctx: &mut RenderContext<'_>, group: &Group, within: Option<&Bundle>) {
     let borders = layout::inset(group.frame);
-    let is_strict = is_true_of_all(ctx, group, |known| {
+    let has_random_ports = is_true_of_all(ctx, group, |known| {
         matches!(known, Reachability::BehindRouter { keeps_port: false, .. })
     });
     let texts = match within {
-        None if is_strict && ctx.poster.is_some() => {
+        None if has_random_ports && ctx.poster.is_some() => {
             vec!["its NAT picks random ports".to_owned(), "random ports".to_owned()]
         }
         None if group.members.len() > 1 => {
@@ -425,15 +433,13 @@ fn draw_blocks(ctx: &mut RenderContext<'_>, boxes: &Boxes, lines: &[Line]) {
     for (from, to, share) in ctx.ui.spread.in_transit() {
         let Some((from, to)) = snapshot.position(from).zip(snapshot.position(to)) else { continue };
         let [sender, receiver] = [from, to].map(|node| boxes.group_of[node]);
+        let groups = (sender.min(receiver), sender.max(receiver));
 
-        let route = match lines
-            .iter()
-            .find(|line| line.groups == (sender.min(receiver), sender.max(receiver)))
-        {
+        let route = match lines.iter().find(|line| line.groups == groups) {
             Some(line) if sender < receiver => line.route,
             Some(line) => line.route.reversed(),
             None if sender == receiver && boxes.groups[sender].is_ring => {
-                Route::new(boxes.places[from].cell, boxes.places[to].cell, 0.0)
+                Route::straight(boxes.places[from].cell, boxes.places[to].cell)
             }
             None => continue,
         };

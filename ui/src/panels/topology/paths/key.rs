@@ -128,7 +128,7 @@ fn draw_hops(ctx: &mut RenderContext<'_>, row: Rect, rings: &Rings) {
     if RING.len() + numbers < room {
         writer.put(RING, theme.label).put(":", theme.label);
     } else if is_poster && RING.len() <= room {
-        // An audience needs the idea more than the numbers.
+        // A poster keeps the explanation and drops the numbers, which matter less to an audience.
         writer.put(RING, theme.label);
         return;
     } else if HOPS.len() + numbers <= room {

@@ -53,47 +53,45 @@ pub(super) fn draw(
     let inside = ctx.frame(area, "Network", if note.is_empty() { &subject } else { note });
     let groups = if colors.is_none() { key::groups(ctx) } else { Vec::new() };
     let (drawing, legend) = layout::bottom(inside, key::rows(ctx, inside, &groups));
+
+    // Until something has spread, there are no rings, and the nodes are scattered evenly.
     let hops = ctx.ui.spread.latest().map(|relay| relay.hops.as_slice());
     let rings = hops.map(|hops| Rings::new(hops, &snapshot.nodes));
-
     let mut dots = Dots::new(drawing);
     let disk = Disk::of(&dots);
     let places = match &rings {
         Some(rings) => rings.dots(disk),
-        None => snapshot
-            .nodes
-            .iter()
-            .map(|node| node.index)
-            .zip(disk.scatter(snapshot.nodes.len()))
-            .collect(),
+        None => {
+            let indices = snapshot.nodes.iter().map(|node| node.index);
+            indices.zip(disk.scatter(snapshot.nodes.len())).collect()
+        }
     };
 
-    let cells = drawing.area() as usize;
-    let mut links = 0;
+    let mut path_count = 0;
     if let Some((hops, rings)) = hops.zip(rings.as_ref()) {
-        let most = if hops.len() * CELLS_FOR_PATH <= cells {
-            hops.len()
-        } else {
-            cells / CELLS_FOR_INNER_PATH
-        };
-        links = draw_paths(ctx, &mut dots, hops, rings, &places, most);
+        let cells = drawing.area() as usize;
+        let all_fit = hops.len() * CELLS_FOR_PATH <= cells;
+        let max_paths = if all_fit { hops.len() } else { cells / CELLS_FOR_INNER_PATH };
+        path_count = draw_paths(ctx, &mut dots, hops, rings, &places, max_paths);
     }
     let peers = draw_chosen_links(ctx, &mut dots, &places);
-    ctx.mark_undrawn_links(snapshot.links.len().saturating_sub(links + peers.len()), "");
+    ctx.mark_undrawn_links(snapshot.links.len().saturating_sub(path_count + peers.len()), "");
 
     let mut marks = Vec::new();
     for node in &snapshot.nodes {
         let Some(dot) = places.get(&node.index) else { continue };
         let mut mark = Mark::new(ctx, node, *dot, rings.as_ref(), colors);
         if peers.contains(&node.index) && !mark.stands_out {
-            mark =
-                Mark { symbol: ctx.glyphs.ok, style: ctx.theme.accent, stands_out: true, ..mark };
+            mark.symbol = ctx.glyphs.ok;
+            mark.style = ctx.theme.accent;
+            mark.stands_out = true;
         } else if !groups.is_empty() && mark.symbol == ctx.glyphs.ok {
-            // The rings tell the hops already.
+            // Color the node by its group instead of its hops, which its ring already shows.
             mark.style = ctx.name_style(&node.name);
         }
         marks.push(mark);
     }
+
     draw_marks(ctx, drawing, dots, &marks);
     names::draw(ctx, drawing, &marks);
     key::draw(ctx, legend, rings.as_ref(), colors, &groups);
@@ -184,15 +182,22 @@ fn draw_chosen_links(
     peers
 }
 
+/// Adds the nodes to the paths in `dots` and paints both. Then draws the nodes' symbols over their
+/// dots, as far as there is room.
 fn draw_marks(ctx: &mut RenderContext<'_>, area: Rect, mut dots: Dots, marks: &[Mark<'_>]) {
     let theme = ctx.theme;
+
+    // A dot's rank is an index into `styles`: `PATH_AHEAD`, `PATH`, and then each distinct style
+    // of a node. `TO_PEER` is beyond the list.
     let mut styles = vec![theme.border, theme.link];
     for mark in marks {
-        let known = styles[FIRST_NODE..].iter().position(|style| *style == mark.style);
-        let rank = known.map_or(styles.len(), |position| FIRST_NODE + position);
-        if known.is_none() {
-            styles.push(mark.style);
-        }
+        let rank = match styles[FIRST_NODE..].iter().position(|style| *style == mark.style) {
+            Some(position) => FIRST_NODE + position,
+            None => {
+                styles.push(mark.style);
+                styles.len() - 1
+            }
+        };
         dots.line(mark.dot, mark.dot, u8::try_from(rank).unwrap_or(u8::MAX), |_, _| true);
     }
     dots.paint(ctx.buf, ctx.glyphs.set, |rank| {
@@ -200,7 +205,7 @@ fn draw_marks(ctx: &mut RenderContext<'_>, area: Rect, mut dots: Dots, marks: &[
     });
 
     let has_symbols = marks.len() * CELLS_FOR_SYMBOL <= area.area() as usize;
-    // Those that stand out come last, so that nothing covers them, and a click finds them.
+    // Draw the nodes that stand out last, so that nothing covers them and a click finds them.
     for stands_out in [false, true] {
         for mark in marks.iter().filter(|mark| mark.stands_out == stands_out) {
             if has_symbols || stands_out {

@@ -21,10 +21,10 @@ enum Claim {
 }
 
 pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, marks: &[Mark<'_>]) {
-    let room = area.area() as usize / CELLS_FOR_NAME;
-    let has_room_for_all = marks.len() <= room;
-    // Among dots, a name can't avoid them all.
-    let nodes: Vec<_> = marks
+    let max_names = area.area() as usize / CELLS_FOR_NAME;
+    let has_room_for_all = marks.len() <= max_names;
+    // In a crowded picture, a name can't avoid every node, so it avoids those that stand out.
+    let avoided_nodes: Vec<_> = marks
         .iter()
         .filter(|mark| has_room_for_all || mark.stands_out)
         .map(|mark| mark.cell(area))
@@ -35,21 +35,22 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, marks: &[Mark<'_>]) 
         for mark in marks {
             let is_wanted = match claim {
                 Claim::Chosen => true,
-                Claim::StandsOut => has_room_for_all || names.len() < room / 4,
+                Claim::StandsOut => has_room_for_all || names.len() < max_names / 4,
                 Claim::Ordinary => has_room_for_all,
             };
             if !is_wanted || claim_of(ctx, mark) != claim {
                 continue;
             }
 
-            let mut places = places(mark, area).filter(|place| is_free(*place, &names));
-            let first = places.clone().next();
-            let place = places.find(|place| is_free(*place, &nodes));
-            let Some(place) = (if claim == Claim::Chosen { place.or(first) } else { place }) else {
-                continue;
-            };
-            draw_name(ctx, area, place, mark);
-            names.push(place);
+            let mut clear_of_names = places(mark, area).filter(|place| is_free(*place, &names));
+            let mut place = clear_of_names.clone().find(|place| is_free(*place, &avoided_nodes));
+            if place.is_none() && claim == Claim::Chosen {
+                place = clear_of_names.next();
+            }
+            if let Some(place) = place {
+                draw_name(ctx, area, place, mark);
+                names.push(place);
+            }
         }
     }
 }
@@ -78,7 +79,7 @@ fn places(mark: &Mark<'_>, area: Rect) -> impl Iterator<Item = Rect> + Clone + u
         Rect { x: cell.x.saturating_sub(columns / 2), y: cell.y.saturating_sub(1), ..right };
     let below = Rect { y: cell.bottom(), ..above };
 
-    // Paths come from the middle, so the outer side is the emptier one.
+    // Prefer the outer side, which is emptier because the paths come from the middle.
     let sides = if cell.x < area.x + area.width / 2 {
         [left, right, above, below]
     } else {

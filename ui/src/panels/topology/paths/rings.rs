@@ -95,8 +95,8 @@ impl Rings {
         let mut dots = SmallMap::new();
         for (node, Place { ring, turn }) in self.places.iter() {
             let is_band = self.sizes[*ring] >= CROWDED;
-            // The fractional parts of the golden ratio's multiples are spread evenly, however many
-            // there are.
+            // Scatter a crowded ring's nodes across its band. The fractional parts of the golden
+            // ratio's multiples are spread evenly, however many there are.
             let inset =
                 if is_band { (f64::from(*node) * GOLDEN_RATIO).fract() * band } else { 0.0 };
             dots.insert(*node, disk.dot(radii[*ring] - inset, *turn));
@@ -134,6 +134,7 @@ impl Rings {
 /// Computes a radial tree layout. Each node gets a sector as wide as the number of paths that end
 /// below it, so that no two paths cross. A node whose sender isn't known hangs from the origin.
 fn tree(hops: &[Hop]) -> SmallMap<u32, Place> {
+    // Find the position in `hops` of each hop's sender. The origin is at position 0.
     let mut positions = SmallMap::new();
     let mut senders = Vec::new();
     for (position, hop) in hops.iter().enumerate() {
@@ -141,21 +142,25 @@ fn tree(hops: &[Hop]) -> SmallMap<u32, Place> {
         positions.insert(hop.node, position);
     }
 
-    let mut ends = vec![0_usize; hops.len()];
+    // Count the leaves below each node, from the outside in. A leaf counts itself.
+    let mut leaves = vec![0_usize; hops.len()];
     for position in (1..hops.len()).rev() {
-        ends[position] = ends[position].max(1);
-        ends[senders[position]] += ends[position];
+        leaves[position] = leaves[position].max(1);
+        leaves[senders[position]] += leaves[position];
     }
 
+    // Divide each sender's sector among its receivers, from the inside out. Sectors are measured in
+    // leaves, and `next_free` holds the start of the unassigned part of each.
     let mut places = vec![Place::default(); hops.len()];
-    let mut free = vec![0; hops.len()];
+    let mut next_free = vec![0; hops.len()];
     for position in 1..hops.len() {
         let sender = senders[position];
-        let start = free[sender];
-        free[sender] += ends[position];
-        free[position] = start;
-        let turn = (start as f64 + ends[position] as f64 / 2.0) / ends[0] as f64;
-        places[position] = Place { ring: places[sender].ring + 1, turn };
+        let start = next_free[sender];
+        next_free[sender] += leaves[position];
+        next_free[position] = start;
+
+        let middle = start as f64 + leaves[position] as f64 / 2.0;
+        places[position] = Place { ring: places[sender].ring + 1, turn: middle / leaves[0] as f64 };
     }
     hops.iter().map(|hop| hop.node).zip(places).collect()
 }
