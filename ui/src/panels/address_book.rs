@@ -22,11 +22,12 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, node: &Node, scroll:
     }
 
     let entries = node.address_book.as_ref().map_or(&[][..], |book| &book.entries);
-    // The node reports this number less often than the entries.
+    // The count can be lower than the number of entries, because the node reports it less often.
     let known = u64::from(node.known_addresses).max(entries.len() as u64);
     let connected =
         entries.iter().filter(|entry| entry.state == DialState::Connected).count() as u64;
-    // Of a large book, the node lists only a part.
+    // Count the connected addresses only if all are listed. The node lists only a part of a large
+    // book.
     let is_complete = !entries.is_empty() && known == entries.len() as u64;
     let counts = [
         Some(format!("{} known", format::exact(known))),
@@ -128,7 +129,8 @@ impl Columns {
 }
 
 fn draw_entries(ctx: &mut RenderContext<'_>, area: Rect, book: &AddressBook, scroll: &mut Scroll) {
-    // The node lists the latest seen first, which would make the rows jump.
+    // Sort the entries, because the node's own order, the latest seen first, would make the rows
+    // jump.
     let mut entries: Vec<&KnownAddress> = book.entries.iter().collect();
     entries.shared_sort_by_key(|entry| (Attention::of(entry), entry.address.as_str()));
     let Some(first) = entries.first() else { return };

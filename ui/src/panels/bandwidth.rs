@@ -126,7 +126,7 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, node: Option<&Node>)
         style: theme.inbound,
         rates: rates(|sample| sample.bytes_in),
     };
-    // What the nodes of a cluster send, they also receive.
+    // A closed cluster needs only one chart, because whatever its nodes send, they also receive.
     if node.is_none() && snapshot.nodes.len() > 1 && snapshot.external_peers.is_empty() {
         let all = Series { label: "all nodes", ..received };
         return all.draw(ctx, inside, all.peak(), Side::Above, inside.height >= ROOM_FOR_LABEL);
@@ -139,7 +139,7 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, node: Option<&Node>)
     };
     let half = inside.height / 2;
     let (above, below) = layout::top(layout::bottom(inside, 2 * half).1, half);
-    // One scale, so that the directions can be compared.
+    // Both charts use one scale, so that the directions can be compared.
     let max = received.peak().max(sent.peak());
     received.draw(ctx, above, max, Side::Above, half >= ROOM_FOR_LABEL);
     sent.draw(ctx, below, max, Side::Below, half >= ROOM_FOR_LABEL);

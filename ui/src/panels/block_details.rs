@@ -10,14 +10,17 @@ use crate::style::theme::Theme;
 use crate::widgets::list::Scroll;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
-use rumormill_scenario::state::model::{BlockPlace, ChainBlock, Transfer};
+use rumormill_scenario::state::model::{BlockPlace, ChainBlock, Snapshot, Transfer};
 use rumormill_scenario::values::format;
+use std::ops::Range;
 
 /// The width of the label column in a block's details.
 const LABEL: usize = 12;
 const HASH_DIGITS: usize = 64;
 /// The width of the column for a transaction's amount.
 const AMOUNT: usize = 14;
+/// The width of the column for a transaction's fee.
+const FEE: usize = 9;
 /// The minimum number of rows reserved for a block's transactions. Their column titles are shown
 /// only if there are more.
 const MIN_ROWS: u16 = 3;
@@ -30,50 +33,41 @@ pub(crate) fn draw(
     block: &ChainBlock,
     scroll: &mut Scroll,
 ) {
-    let theme = ctx.theme;
-    let snapshot = ctx.snapshot;
-    let separator = ctx.glyphs.separator;
-    let arrows = ctx.glyphs.set.choose("←→", "Left/Right");
-    let title = format!("Block {} {}", block.height, block.id);
+    let title = format!("Block {}", height_and_id(block));
     let note = if ctx.active {
-        format!("{arrows} other blocks {separator} Esc goes back")
+        let arrows = ctx.glyphs.set.choose("←→", "Left/Right");
+        format!("{arrows} other blocks {} Esc goes back", ctx.glyphs.separator)
     } else {
         "Enter opens".to_owned()
     };
     let inside = ctx.frame(area, &title, &note);
-    let columns = usize::from(inside.width).saturating_sub(LABEL + 2);
-    let position = snapshot.chain.iter().position(|other| other.hashes.0 == block.hashes.0);
-    let label = |block: &ChainBlock| format!("{} {}", block.height, block.id);
-    let parent = block
-        .parent
-        .and_then(|parent| snapshot.chain.get(parent))
-        .map_or_else(|| "not listed".to_owned(), label);
-    let children: Vec<_> = snapshot
-        .chain
-        .iter()
-        .filter(|child| position.is_some() && child.parent == position)
-        .map(label)
-        .collect();
-    let place = match block.place {
-        _ if let Some(flaw) = ctx.ui.flaws.get(&block.hashes.0) => format!("invalid: {flaw}"),
-        _ if block.is_secret => "secret: no honest node has seen it".to_owned(),
-        BlockPlace::Shared => "on the main chain".to_owned(),
-        BlockPlace::Branch(number) => format!("on branch {}", theme.branch(number).0),
-        BlockPlace::Stale => "stale: on no main chain".to_owned(),
-    };
-    let successors =
-        if children.is_empty() { String::new() } else { format!(", next {}", children.join(", ")) };
-    let age = format::duration(block.age_at(snapshot.clock.elapsed));
-    let branch_work = match block.place {
-        BlockPlace::Shared => String::new(),
-        _ => format!("; branch so far: {}", work(snapshot.branch_work(block))),
-    };
+
+    let below = draw_facts(ctx, inside, block);
+    let below = draw_spread(ctx, below, block);
+    let below = draw_header(ctx, below, block);
+
+    let has_room_for_gap = below.height > MIN_ROWS + 2;
+    let below = layout::top(below, u16::from(has_room_for_gap)).1;
+    draw_transactions(ctx, below, block, scroll);
+}
+
+fn height_and_id(block: &ChainBlock) -> String {
+    format!("{} {}", block.height, block.id)
+}
+
+/// Draws a block's place in the chain, its miner, work, size and age. Returns the rest of the area.
+fn draw_facts(ctx: &mut RenderContext<'_>, area: Rect, block: &ChainBlock) -> Rect {
+    let theme = ctx.theme;
+    let snapshot = ctx.snapshot;
+
+    let place_style = marker(theme, ctx.glyphs.set, block.place).1;
     let mut rows: Vec<(&str, String, Style)> = vec![
-        ("place", place, marker(theme, ctx.glyphs.set, block.place).1),
+        ("place", place_text(ctx, block), place_style),
         ("miner", ctx.name(&block.miner).0.to_owned(), ctx.name_style(&block.miner)),
-        ("parent", format!("{parent}{successors}"), theme.text),
+        ("parent", parent_and_children(snapshot, block), theme.text),
     ];
     if !ctx.ui.is_single() {
+        let columns = usize::from(area.width).saturating_sub(LABEL + 2);
         let nodes = if block.tip_of.is_empty() {
             "no node".to_owned()
         } else {
@@ -81,36 +75,72 @@ pub(crate) fn draw(
         };
         rows.push(("tip of", nodes, theme.text));
     }
+    let age = format::duration(block.age_at(snapshot.clock.elapsed));
     rows.extend([
-        (
-            "work",
-            format!("{}{branch_work}", known(block.difficulty, || work(Some(block.difficulty)))),
-            theme.text,
-        ),
+        ("work", work_text(snapshot, block), theme.text),
         ("size", known(block.size, || format::bytes(block.size)), theme.text),
         ("age", format!("{age}, first seen at {}", ctx.ui.moment(block.at)), theme.text),
     ]);
+
     for (row, (label, value, style)) in rows.iter().enumerate() {
-        ctx.line(layout::row(inside, row))
-            .skip(1)
-            .left(LABEL, label, theme.label)
-            .put(value, *style);
+        let mut writer = ctx.line(layout::row(area, row));
+        writer.skip(1).left(LABEL, label, theme.label).put(value, *style);
     }
-    let below = layout::top(inside, rows.len() as u16).1;
-    let (spread, below) = layout::top(below, u16::from(!ctx.ui.is_single()));
-    match relay(snapshot, block) {
-        Some(relay) => trace::draw_spread(ctx, spread, relay, LABEL),
-        None => drop(
-            ctx.line(spread)
-                .skip(1)
-                .left(LABEL, "reached", theme.label)
-                .put("no longer recorded", theme.text),
-        ),
+    layout::top(area, rows.len() as u16).1
+}
+
+/// Says which chain a block is on, unless it is invalid or secret.
+fn place_text(ctx: &RenderContext<'_>, block: &ChainBlock) -> String {
+    if let Some(flaw) = ctx.ui.flaws.get(&block.hashes.0) {
+        return format!("invalid: {flaw}");
     }
-    let below = draw_header(ctx, below, block);
-    // A gap, if there is room.
-    let below = layout::top(below, u16::from(below.height > MIN_ROWS + 2)).1;
-    draw_transactions(ctx, below, block, scroll);
+    if block.is_secret {
+        return "secret: no honest node has seen it".to_owned();
+    }
+    match block.place {
+        BlockPlace::Shared => "on the main chain".to_owned(),
+        BlockPlace::Branch(number) => format!("on branch {}", ctx.theme.branch(number).0),
+        BlockPlace::Stale => "stale: on no main chain".to_owned(),
+    }
+}
+
+/// Names a block's parent, followed by its children if it has any.
+fn parent_and_children(snapshot: &Snapshot, block: &ChainBlock) -> String {
+    let chain = &snapshot.chain;
+    let parent = match block.parent.and_then(|parent| chain.get(parent)) {
+        Some(parent) => height_and_id(parent),
+        None => "not listed".to_owned(),
+    };
+    let Some(position) = chain.iter().position(|other| other.hashes.0 == block.hashes.0) else {
+        return parent;
+    };
+
+    let children: Vec<_> =
+        chain.iter().filter(|child| child.parent == Some(position)).map(height_and_id).collect();
+    if children.is_empty() { parent } else { format!("{parent}, next {}", children.join(", ")) }
+}
+
+/// Formats a block's work, followed by the work of its branch unless all nodes share the block.
+fn work_text(snapshot: &Snapshot, block: &ChainBlock) -> String {
+    let own = known(block.difficulty, || work(Some(block.difficulty)));
+    match block.place {
+        BlockPlace::Shared => own,
+        _ => format!("{own}; branch so far: {}", work(snapshot.branch_work(block))),
+    }
+}
+
+/// Draws how many nodes a block has reached, in a row that a single node's dashboard doesn't have.
+/// Returns the rest of the area.
+fn draw_spread(ctx: &mut RenderContext<'_>, area: Rect, block: &ChainBlock) -> Rect {
+    let theme = ctx.theme;
+    let (row, rest) = layout::top(area, u16::from(!ctx.ui.is_single()));
+    if let Some(relay) = relay(ctx.snapshot, block) {
+        trace::draw_spread(ctx, row, relay, LABEL);
+    } else {
+        let mut writer = ctx.line(row);
+        writer.skip(1).left(LABEL, "reached", theme.label).put("no longer recorded", theme.text);
+    }
+    rest
 }
 
 pub(crate) fn leading_zeros(hash: &str) -> usize {
@@ -133,46 +163,61 @@ pub(crate) fn put_hash(writer: &mut LineWriter<'_>, theme: &Theme, hash: &str, c
 /// Returns the rest of the area.
 fn draw_header(ctx: &mut RenderContext<'_>, area: Rect, block: &ChainBlock) -> Rect {
     let theme = ctx.theme;
-    let is_known = block.hashes.0 != Default::default();
-    let rows = [
-        ("hash", is_known.then(|| block.hashes.0.to_string()), true),
-        ("target", target(block), true),
-        ("nonce", block.header.and_then(|header| header.nonce).map(format::exact), false),
-        ("parent hash", is_known.then(|| block.hashes.1.to_string()), true),
-        ("Merkle root", block.header.map(|header| header.tx_root.to_string()), false),
-    ];
-    let rows: Vec<_> = rows
-        .into_iter()
-        .filter_map(|(label, text, is_hash)| Some((label, text?, is_hash)))
-        .collect();
     let reserved = if block.transactions == 0 { 1 } else { MIN_ROWS };
     let room = area.height.saturating_sub(reserved);
 
+    let rows = header_rows(block);
     let is_narrow = usize::from(area.width) <= LABEL + HASH_DIGITS;
     let halved = halve_hashes(&rows);
     let rows = if is_narrow && halved.len() <= room.into() { halved } else { rows };
 
     let (own, rest) = layout::top(area, (rows.len() as u16).min(room));
-    for (row, (label, text, is_hash)) in rows.iter().enumerate() {
-        let mut writer = ctx.line(layout::row(own, row));
-        let columns = writer.skip(1).left(LABEL, label, theme.label).room();
-        if *is_hash {
-            put_hash(&mut writer, theme, text, columns)
+    for (index, row) in rows.iter().enumerate() {
+        let mut writer = ctx.line(layout::row(own, index));
+        let columns = writer.skip(1).left(LABEL, row.label, theme.label).room();
+        if row.highlights_zeros {
+            put_hash(&mut writer, theme, &row.text, columns);
         } else {
-            _ = writer.put(text, theme.text)
+            writer.put(&row.text, theme.text);
         }
     }
     rest
 }
 
+/// A row with one field of a block's header, or with half of a hash.
+struct HeaderRow {
+    label: &'static str,
+    text: String,
+    /// Whether the leading zeros of the text show a proof of work.
+    highlights_zeros: bool,
+}
+
+/// Returns a row for each field of a block's header that is known.
+fn header_rows(block: &ChainBlock) -> Vec<HeaderRow> {
+    let hash_row = |label, text| HeaderRow { label, text, highlights_zeros: true };
+    let plain_row = |label, text| HeaderRow { label, text, highlights_zeros: false };
+    let (hash, parent_hash) = &block.hashes;
+    let has_hashes = *hash != Default::default();
+    let nonce = block.header.and_then(|header| header.nonce);
+
+    let rows = [
+        has_hashes.then(|| hash_row("hash", hash.to_string())),
+        target(block).map(|target| hash_row("target", target)),
+        nonce.map(|nonce| plain_row("nonce", format::exact(nonce))),
+        has_hashes.then(|| hash_row("parent hash", parent_hash.to_string())),
+        block.header.map(|header| plain_row("Merkle root", header.tx_root.to_string())),
+    ];
+    rows.into_iter().flatten().collect()
+}
+
 /// Splits each hash over two rows, for a narrow panel.
-fn halve_hashes(rows: &[(&'static str, String, bool)]) -> Vec<(&'static str, String, bool)> {
+fn halve_hashes(rows: &[HeaderRow]) -> Vec<HeaderRow> {
     let mut halved = Vec::new();
-    for (label, text, is_hash) in rows {
-        let (first, second) = text.split_at(text.len().min(HASH_DIGITS / 2));
-        halved.push((*label, first.to_owned(), *is_hash));
+    for row in rows {
+        let (first, second) = row.text.split_at(row.text.len().min(HASH_DIGITS / 2));
+        halved.push(HeaderRow { text: first.to_owned(), ..*row });
         if !second.is_empty() {
-            halved.push(("", second.to_owned(), false));
+            halved.push(HeaderRow { label: "", text: second.to_owned(), highlights_zeros: false });
         }
     }
     halved
@@ -188,69 +233,69 @@ fn draw_transactions(
 ) {
     let theme = ctx.theme;
     let count = block.transactions as usize;
-    let (title, list) = layout::top(area, 1);
     let transfers = block.transfers.as_deref().unwrap_or_default();
-    let text = match count {
-        _ if block.size == 0 => "its payments are unknown: it is older than this run".to_owned(),
-        0 => "no payments".to_owned(),
-        _ if transfers.is_empty() => {
-            format!(
-                "{}, unknown in this recording",
-                format::plural(count as u64, "payment", "payments")
-            )
-        }
-        _ => format::plural(count as u64, "payment", "payments"),
+
+    let (title_row, list) = layout::top(area, 1);
+    let payments = format::plural(count as u64, "payment", "payments");
+    let title = if block.size == 0 {
+        "its payments are unknown: it is older than this run".to_owned()
+    } else if count == 0 {
+        "no payments".to_owned()
+    } else if transfers.is_empty() {
+        format!("{payments}, unknown in this recording")
+    } else {
+        payments
     };
-    ctx.line(title).skip(1).put(&text, theme.title);
+    ctx.line(title_row).skip(1).put(&title, theme.title);
     if transfers.is_empty() {
         return;
     }
+
     let (header, list) = layout::top(list, u16::from(list.height > MIN_ROWS));
     let visible = scroll.visible(list.height.into(), transfers.len());
     if visible.len() < count {
-        let range = format!(
-            "{}-{}",
-            format::exact(visible.start as u64 + 1),
-            format::exact(visible.end as u64)
-        );
         let arrows = ctx.glyphs.set.choose("↑↓", "Up/Down");
-        let rest = if visible.end == transfers.len() && count > transfers.len() {
-            ", the others are not listed"
-        } else {
-            ""
-        };
-        ctx.line(title)
-            .skip(width(&text) + 1)
-            .put(&format!(", {arrows} {range}{rest}"), theme.label);
+        let first = format::exact(visible.start as u64 + 1);
+        let last = format::exact(visible.end as u64);
+        let ends_early = visible.end == transfers.len() && count > transfers.len();
+        let rest = if ends_early { ", the others are not listed" } else { "" };
+        let position = format!(", {arrows} {first}-{last}{rest}");
+        ctx.line(title_row).skip(width(&title) + 1).put(&position, theme.label);
     }
-    let longest =
-        ctx.snapshot.nodes.iter().map(|node| width(&node.name)).max().unwrap_or(0).clamp(8, 16);
-    let numbers = transfers.len().to_string().len().max(3);
+    draw_transfers(ctx, header, list, transfers, visible);
+}
+
+/// Draws the column titles in `header`, and the `visible` transfers in `list`.
+fn draw_transfers(
+    ctx: &mut RenderContext<'_>,
+    header: Rect,
+    list: Rect,
+    transfers: &[Transfer],
+    visible: Range<usize>,
+) {
+    let theme = ctx.theme;
+    let arrow = ctx.glyphs.arrow;
+    let longest_name = ctx.snapshot.nodes.iter().map(|node| width(&node.name)).max();
+    let name_columns = longest_name.unwrap_or(0).clamp(8, 16);
+    let number_columns = transfers.len().to_string().len().max(3);
+
     let mut writer = ctx.line(header);
-    writer.skip(1).right(numbers, "#", theme.label).skip(2).left(longest + 4, "payer", theme.label);
-    writer.left(longest, "payee", theme.label).right(AMOUNT, "coins", theme.label).right(
-        AMOUNT / 2 + 2,
-        "fee",
-        theme.label,
-    );
-    for (at, position) in layout::rows(list, visible) {
+    writer.skip(1).right(number_columns, "#", theme.label).skip(2);
+    writer.left(name_columns + 4, "payer", theme.label).left(name_columns, "payee", theme.label);
+    writer.right(AMOUNT, "coins", theme.label).right(FEE, "fee", theme.label);
+
+    for (row, position) in layout::rows(list, visible) {
         let Transfer { from, to, amount, fee, .. } = &transfers[position];
-        let from = ctx.snapshot.account_name(from);
-        let to = ctx.snapshot.account_name(to);
-        let arrow = ctx.glyphs.arrow;
-        let from = ctx.name(&from);
-        let to = ctx.name(&to);
-        let mut writer = ctx.line(at);
-        writer.skip(1).right(numbers, &(position + 1).to_string(), theme.label).skip(2);
-        writer
-            .left(longest, from.0, from.1)
-            .skip(1)
-            .left(3, arrow, theme.label)
-            .left(longest, to.0, to.1);
-        writer.right(AMOUNT, &format::coins(*amount), theme.title).right(
-            AMOUNT / 2 + 2,
-            &format::coins(*fee),
-            theme.label,
-        );
+        let payer = ctx.snapshot.account_name(from);
+        let payee = ctx.snapshot.account_name(to);
+        let (payer, payer_style) = ctx.name(&payer);
+        let (payee, payee_style) = ctx.name(&payee);
+
+        let mut writer = ctx.line(row);
+        writer.skip(1).right(number_columns, &(position + 1).to_string(), theme.label).skip(2);
+        writer.left(name_columns, payer, payer_style).skip(1).left(3, arrow, theme.label);
+        writer.left(name_columns, payee, payee_style);
+        writer.right(AMOUNT, &format::coins(*amount), theme.title);
+        writer.right(FEE, &format::coins(*fee), theme.label);
     }
 }

@@ -18,7 +18,8 @@ enum Reason {
 
 impl Reason {
     fn of(ui: &UiState, relay: &Relay) -> Option<Self> {
-        // Somebody who has asked for a block wants to see where it went.
+        // Never collapse a block that the user has asked for, because they want to see where it
+        // went.
         if relay.kind != RelayKind::Block || ui.changes.tracker.is_yours(relay) {
             return None;
         }
@@ -82,7 +83,7 @@ pub(super) fn fold<'a>(ui: &UiState, newest_first: &[&'a Relay]) -> Vec<Row<'a>>
         newest_first.iter().map(|&relay| (relay, Reason::of(ui, relay))).collect();
     let mut rows = Vec::new();
     for alike in messages.chunk_by(|(_, one), (_, other)| one.is_some() && one == other) {
-        // The blocks of a download arrive in any order.
+        // Sort by height, because the blocks of a download arrive in any order.
         let mut relays: Vec<&Relay> = alike.iter().map(|(relay, _)| *relay).collect();
         relays.shared_sort_by_key(|relay| Reverse(relay.height));
 

@@ -38,67 +38,80 @@ impl Blocks {
 
     /// Draws the blocks, newest first.
     pub(crate) fn draw(&mut self, ctx: &mut RenderContext<'_>, area: Rect, node: &Node) {
+        let theme = ctx.theme;
         let inside = ctx.frame(area, &ctx.title_of("Last blocks", node), "");
         if node.blocks.is_empty() {
             return ctx.placeholder(inside, "only the genesis block");
         }
-        let theme = ctx.theme;
-        let elapsed = ctx.snapshot.clock.elapsed;
-        let heights = node
-            .blocks
-            .iter()
-            .map(|block| block.height.to_string().len())
-            .max()
-            .unwrap_or(0)
-            .max(6)
-            + 1;
-        let miners =
-            node.blocks.iter().map(|block| width(&block.miner)).max().unwrap_or(0).clamp(5, 9) + 1;
-        let write_row = |writer: &mut LineWriter<'_>, cells: [&str; 7], styles: [Style; 7]| {
-            writer.skip(1).right(heights, cells[0], styles[0]).skip(2).left(9, cells[1], styles[1]);
-            writer.left(miners, cells[2], styles[2]).right(9, cells[3], styles[3]);
-            if writer.room() >= 27 {
-                writer.right(format::BYTES_WIDTH + 2, cells[4], styles[4]);
-            }
-            writer.right(format::DURATION_WIDTH + 1, cells[5], styles[5]).skip(2);
-            // The last column needs room for the name of a node.
-            if writer.room() >= 4 {
-                writer.put(cells[6], styles[6]);
-            }
-        };
+
+        let widths = Widths::of(&node.blocks);
         let (header, list) = layout::top(inside, u16::from(Size::of(ctx.buf.area) != Size::Tiny));
-        write_row(
-            &mut ctx.line(header),
-            ["height", "id", "miner", "payments", "size", "age", "from"],
-            [theme.label; 7],
-        );
+        let titles = ["height", "id", "miner", "payments", "size", "age", "from"];
+        widths.write_row(&mut ctx.line(header), titles.map(|title| (title, theme.label)));
+
         let (selected, visible) = self.0.visible(list.height.into(), &node.blocks, id);
         ctx.mark_cut(&visible, node.blocks.len());
         for (at, position) in layout::rows(list, visible) {
             let block = &node.blocks[position];
-            let from = match (&block.from, block.accepted) {
-                (Some(from), _) => from.clone(),
-                (None, 0) => "mined here".to_owned(),
-                (None, accepted) => format!(
-                    "mined here, reached {}",
-                    format::plural(accepted.into(), "peer", "peers")
-                ),
-            };
-            let (miner, color) = ctx.name(&block.miner);
+            let height = block.height.to_string();
+            let payments = known(block.size, || block.transactions.to_string());
+            let size = known(block.size, || format::bytes(block.size));
+            let age = format::duration(block.age_at(ctx.snapshot.clock.elapsed));
+            let (source, source_style) = source(ctx, block);
             let cells = [
-                &*block.height.to_string(),
-                &block.id,
-                miner,
-                &known(block.size, || block.transactions.to_string()),
-                &known(block.size, || format::bytes(block.size)),
-                &format::duration(block.age_at(elapsed)),
-                &from,
+                (height.as_str(), theme.title),
+                (block.id.as_str(), theme.label),
+                ctx.name(&block.miner),
+                (payments.as_str(), theme.text),
+                (size.as_str(), theme.label),
+                (age.as_str(), theme.label),
+                (source.as_str(), source_style),
             ];
-            let source = block.from.as_ref().map_or(theme.label, |from| ctx.name_style(from));
-            let styles =
-                [theme.title, theme.label, color, theme.text, theme.label, theme.label, source];
-            write_row(&mut ctx.line(at), cells, styles);
+            widths.write_row(&mut ctx.line(at), cells);
             ctx.finish_row(at, ctx.active && position == selected, Hit::Row(position));
+        }
+    }
+}
+
+/// Names the peer that a block came from, or says that the node has mined it.
+fn source(ctx: &RenderContext<'_>, block: &BlockLine) -> (String, Style) {
+    match (&block.from, block.accepted) {
+        (Some(from), _) => (from.clone(), ctx.name_style(from)),
+        (None, 0) => ("mined here".to_owned(), ctx.theme.label),
+        (None, accepted) => {
+            let peers = format::plural(accepted.into(), "peer", "peers");
+            (format!("mined here, reached {peers}"), ctx.theme.label)
+        }
+    }
+}
+
+/// The widths of the columns that have to fit the values of all blocks.
+struct Widths {
+    height: usize,
+    miner: usize,
+}
+
+impl Widths {
+    fn of(blocks: &[BlockLine]) -> Self {
+        let height = blocks.iter().map(|block| block.height.to_string().len()).max().unwrap_or(0);
+        let miner = blocks.iter().map(|block| width(&block.miner)).max().unwrap_or(0);
+        Self { height: height.max(6) + 1, miner: miner.clamp(5, 9) + 1 }
+    }
+
+    /// Writes the header or a block's row from the text and the style of each cell. A narrow row
+    /// leaves out the size, and the source if it has no room for a node's name.
+    fn write_row(&self, writer: &mut LineWriter<'_>, cells: [(&str, Style); 7]) {
+        let [height, id, miner, payments, size, age, source] = cells;
+        writer.skip(1).right(self.height, height.0, height.1);
+        writer.skip(2).left(9, id.0, id.1);
+        writer.left(self.miner, miner.0, miner.1);
+        writer.right(9, payments.0, payments.1);
+        if writer.room() >= 27 {
+            writer.right(format::BYTES_WIDTH + 2, size.0, size.1);
+        }
+        writer.right(format::DURATION_WIDTH + 1, age.0, age.1).skip(2);
+        if writer.room() >= 4 {
+            writer.put(source.0, source.1);
         }
     }
 }

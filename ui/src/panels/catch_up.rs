@@ -43,7 +43,8 @@ impl Step {
         let start = node.sync.start;
         let target = node.sync.target;
         if target <= node.height {
-            // The chain is only claimed so far, or it has more work in fewer blocks.
+            // There is no progress to measure: the better chain is only claimed so far, or it has
+            // more work in fewer blocks.
             return Self { name, done: 0.0, has_begun, result: String::new() };
         }
 
@@ -104,7 +105,9 @@ fn steps(node: &Node, details: &SyncDetails) -> Vec<Step> {
         });
     }
 
-    let has_blocks = sync.headers > sync.start && sync.state.is_none() || sync.downloaded > 0;
+    // Blocks are requested once there are headers, unless the state is downloaded first.
+    let can_request_blocks = sync.headers > sync.start && sync.state.is_none();
+    let has_blocks = can_request_blocks || sync.downloaded > 0;
     steps.push(Step::up_to(
         node,
         "Download blocks",
@@ -118,7 +121,8 @@ fn steps(node: &Node, details: &SyncDetails) -> Vec<Step> {
 fn headers_step(node: &Node, details: &SyncDetails) -> Step {
     let sync = &node.sync;
     let mut step = Step::up_to(node, "Check headers", sync.headers, true);
-    // The chain grows meanwhile, and the newest headers come with their blocks.
+    // Count the step as done near the target, because the chain keeps growing and the newest
+    // headers come with their blocks.
     if sync.headers > node.height && sync.headers.saturating_add(HISTORY_BLOCKS) >= sync.target {
         step.done = 1.0;
         step.result = exact(sync.headers);

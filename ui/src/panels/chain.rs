@@ -134,7 +134,7 @@ impl Chain {
             return ctx.placeholder(inside, self.placeholder(ctx.ui));
         };
 
-        // Between rows that are not neighbors, lines would lead nowhere.
+        // Draw no lines if some blocks are left out of the list, because they would lead nowhere.
         let has_lines = self.filter.is_empty() && !ctx.ui.here().one_node;
         let tree = Tree::new(snapshot, has_lines);
         let indent = 1 + tree.width;
@@ -321,63 +321,60 @@ pub(crate) fn heaviest_branch(snapshot: &Snapshot) -> Option<u8> {
 pub(crate) fn draw_tips(ctx: &mut RenderContext<'_>, area: Rect, scroll: &mut Scroll) {
     let theme = ctx.theme;
     let snapshot = ctx.snapshot;
-    let note = match (snapshot.fork(), branches(snapshot).len()) {
-        (Some(fork), _) => format!("fork since block {}", fork.since),
-        (None, 0) => "one chain".to_owned(),
-        (None, count) => format!("{count} branches"),
-    };
-    let heaviest =
-        heaviest_branch(snapshot).map(|branch| format!("{} has more work", theme.branch(branch).0));
-    let all = ctx.join([heaviest.clone(), Some(note.clone())]);
-    // The header also shows the fork.
-    let note = if width(&all) + " Tips    ".len() <= area.width.into() {
-        all
-    } else {
-        heaviest.unwrap_or(note)
-    };
-    let inside = ctx.frame(area, "Tips", &note);
+    let inside = ctx.frame(area, "Tips", &tips_note(ctx, area.width));
     let tips = tips(snapshot);
     if tips.is_empty() {
         return ctx.placeholder(inside, "no node has a block yet");
     }
-    // Without branches, there is nothing to compare, and no column.
+
+    // Only branches have work to compare. Without any, that column is left out.
     let branch_work = |tip: &&ChainBlock| match tip.place {
         BlockPlace::Branch(_) => work(snapshot.branch_work(tip)),
         _ => String::new(),
     };
     let works: Vec<String> = tips.iter().map(branch_work).collect();
-    let columns = works
-        .iter()
-        .map(String::len)
-        .filter(|columns| *columns > 0)
-        .max()
-        .map_or(0, |columns| columns.max(4));
-    let (title, gap) = if columns > 0 { ("work", 2) } else { ("", 0) };
-    let heights =
-        tips.iter().map(|tip| tip.height.to_string().len()).max().unwrap_or(0).max("height".len());
-    let inside = ctx.column_titles(
-        inside,
-        tips.len(),
-        &format!("   {:>heights$} {:<9}{title:>columns$}{:gap$}nodes", "height", "id", ""),
-        "",
+    let longest_work = works.iter().map(String::len).max().unwrap_or(0);
+    let (work_title, gap) = if longest_work > 0 { ("work", 2) } else { ("", 0) };
+    let work_columns = longest_work.max(work_title.len());
+    let longest_height = tips.iter().map(|tip| tip.height.to_string().len()).max().unwrap_or(0);
+    let height_columns = longest_height.max("height".len());
+
+    let titles = format!(
+        "   {:>height_columns$} {:<9}{work_title:>work_columns$}{:gap$}nodes",
+        "height", "id", ""
     );
-    let visible = scroll.visible(inside.height.into(), tips.len());
+    let list = ctx.column_titles(inside, tips.len(), &titles, "");
+    let visible = scroll.visible(list.height.into(), tips.len());
     ctx.mark_cut(&visible, tips.len());
-    for (at, position) in layout::rows(inside, visible) {
+
+    for (at, position) in layout::rows(list, visible) {
         let tip = tips[position];
         let (symbol, style) = marker(theme, ctx.glyphs.set, tip.place);
         let mut writer = ctx.line(at);
-        writer
-            .skip(1)
-            .put(symbol, style)
-            .skip(1)
-            .right(heights, &tip.height.to_string(), theme.title)
-            .skip(1);
-        writer.left(9, &tip.id, style).right(columns, &works[position], theme.title).skip(gap);
+        writer.skip(1).put(symbol, style).skip(1);
+        writer.right(height_columns, &tip.height.to_string(), theme.title).skip(1);
+        writer.left(9, &tip.id, style).right(work_columns, &works[position], theme.title).skip(gap);
+
         let room = writer.room();
         let names = names(snapshot, &tip.tip_of, room.saturating_sub(1));
         ctx.put_with_names(layout::left(at, at.width - room as u16).1, &names, theme.text);
     }
+}
+
+/// Returns the note for the frame of the tips: which branch has more work, and whether there is a
+/// fork. If both don't fit into `columns`, the fork is dropped, because the header also shows it.
+fn tips_note(ctx: &RenderContext<'_>, columns: u16) -> String {
+    let snapshot = ctx.snapshot;
+    let fork = match (snapshot.fork(), branches(snapshot).len()) {
+        (Some(fork), _) => format!("fork since block {}", fork.since),
+        (None, 0) => "one chain".to_owned(),
+        (None, count) => format!("{count} branches"),
+    };
+    let Some(branch) = heaviest_branch(snapshot) else { return fork };
+
+    let heaviest = format!("{} has more work", ctx.theme.branch(branch).0);
+    let both = ctx.join([Some(heaviest.clone()), Some(fork)]);
+    if width(&both) + " Tips    ".len() <= columns.into() { both } else { heaviest }
 }
 
 /// Returns the blocks that are some node's tip: sorted by branch, and then those on the shared

@@ -115,7 +115,8 @@ impl<'a> Chat<'a> {
             rest = below;
         }
 
-        // Without a rule, no row is left.
+        // Draw the rule in the remaining row. Without `has_rule` there is none, and this draws
+        // nothing.
         let rule = layout::inset(rest);
         let style = ctx.theme.border;
         let symbols = ctx.glyphs.border.horizontal_top.repeat(rule.width.into());
@@ -140,7 +141,8 @@ fn draw_line(ctx: &mut RenderContext<'_>, row: Rect, line: &InputLine) {
     writer.end_at(width(&warning)).put(&warning, theme.bad);
     ctx.cursor = cursor;
 
-    // Without a palette, the row would be reversed, and the cursor lost in it.
+    // Highlight the row only with a palette. Otherwise it would be reversed, which hides the
+    // cursor.
     if theme.has_palette {
         ctx.highlight_row(row);
     }

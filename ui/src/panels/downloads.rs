@@ -78,7 +78,8 @@ impl<'a> Map<'a> {
     /// Returns the combined state of the blocks from `first` to `last`. Blocks that are being
     /// downloaded take precedence, because there are few of them.
     fn state(&self, first: u64, last: u64) -> BlockState {
-        // The ranges may be older than the tip.
+        // Skip the blocks up to the tip, because the ranges may be older than it and still list
+        // them.
         let first = first.max(self.tip.saturating_add(1));
         if first > last {
             return BlockState::Validated;

@@ -39,6 +39,28 @@ impl<'a> Row<'a> {
     fn without_parts(event: &'a Arc<RecentEvent>) -> Self {
         Self { event, parts: &[], is_part: false }
     }
+
+    const fn indent(self) -> usize {
+        if self.is_part { INDENT } else { 0 }
+    }
+
+    /// Draws the event's time, and beside it the `lines` into which its text is wrapped.
+    fn draw(self, ctx: &mut RenderContext<'_>, area: Rect, time_columns: usize, lines: &[&str]) {
+        let theme = ctx.theme;
+        let time = ctx.ui.event_time(self.event);
+        ctx.line(area).skip(1).right(time_columns, &time, theme.label);
+
+        let before_text = (time_columns + 2 + self.indent()) as u16;
+        for (row, line) in lines.iter().enumerate() {
+            let (_, text) = layout::left(layout::inset(layout::row(area, row)), before_text);
+            if let Some(severity) = self.event.severity {
+                let (_, style) = ctx.severity(severity);
+                ctx.line(text).put(line, style);
+            } else {
+                ctx.put_with_names(text, line, theme.text);
+            }
+        }
+    }
 }
 
 /// The identity of an event's row across snapshots. It omits the text and the latest time, which
@@ -169,66 +191,60 @@ impl Events {
     /// events remain visible. Two are enough for a single node, whose user has to read why their
     /// coins are gone.
     pub(crate) fn draw(&mut self, ctx: &mut RenderContext<'_>, area: Rect) {
-        let theme = ctx.theme;
         let events = self.rows(ctx.ui);
         let size = Size::of(ctx.buf.area);
         let rows = usize::from(area.height.saturating_sub(size.border_rows()));
         let (selected, visible) = self.cursor.visible(rows, &events, key);
-        let time = events[visible.clone()]
-            .last()
-            .map_or(0, |oldest| ctx.ui.event_time(oldest.event).len())
-            .max(ctx.time_columns());
-        let columns =
-            usize::from(area.width).saturating_sub(time + if size == Size::Full { 6 } else { 4 });
-        let fewest = if ctx.snapshot.is_own_node() { 2 } else { 3 };
-        let needed = (selected + 1).saturating_sub(visible.start).max(events.len().min(fewest));
-        let mut spare_rows = rows.saturating_sub(needed);
 
-        let is_incomplete = ctx.snapshot.nodes.iter().any(|node| node.lacks_history);
-        let has_parts = ctx.active
-            && events
-                .get(selected)
-                .is_some_and(|row| !row.parts.is_empty() && self.opened != Some(key(row)));
-        let parts = ctx
-            .key_label(Action::Enter)
-            .filter(|_| has_parts)
-            .map(|key| format!("{key} shows details"));
-        let note = ctx.join([is_incomplete.then(|| "earlier ones unknown".to_owned()), parts]);
-        let mut rest = ctx.frame(area, "Events", &note);
+        let mut rest = ctx.frame(area, "Events", &self.note(ctx, events.get(selected)));
         if events.is_empty() {
             return ctx.placeholder(rest, "none yet");
         }
 
-        let first = visible.start;
-        let mut end = first;
+        // The oldest visible event has the longest time, which may include a date.
+        let oldest = events[visible.clone()].last();
+        let longest_time = oldest.map_or(0, |oldest| ctx.ui.event_time(oldest.event).len());
+        let time_columns = longest_time.max(ctx.time_columns());
+        let margins = if size == Size::Full { 6 } else { 4 };
+        let text_columns = usize::from(area.width).saturating_sub(time_columns + margins);
+
+        // Long events may wrap into the rows that aren't needed to show the fewest events, and all
+        // up to the selected one.
+        let fewest = if ctx.snapshot.is_own_node() { 2 } else { 3 };
+        let up_to_selected = (selected + 1).saturating_sub(visible.start);
+        let mut spare_rows = rows.saturating_sub(up_to_selected.max(events.len().min(fewest)));
+
+        let mut drawn = visible.start..visible.start;
         for position in visible {
             if rest.is_empty() {
                 break;
             }
-            end = position + 1;
-            let Row { event, is_part, .. } = events[position];
-            let indent = if is_part { INDENT } else { 0 };
-            let room = MAX_ROWS.min(1 + spare_rows).min(rest.height.into());
-            let lines = wrap_within(&event.text, columns.saturating_sub(indent), room);
+            let row = events[position];
+            let max_rows = MAX_ROWS.min(1 + spare_rows).min(rest.height.into());
+            let columns = text_columns.saturating_sub(row.indent());
+            let lines = wrap_within(&row.event.text, columns, max_rows);
             spare_rows -= lines.len() - 1;
+
             let (at, below) = layout::top(rest, lines.len() as u16);
-            rest = below;
-            let when = ctx.ui.event_time(event);
-            ctx.line(at).skip(1).right(time, &when, theme.label);
-            for (row, line) in lines.into_iter().enumerate() {
-                let text =
-                    layout::left(layout::inset(layout::row(at, row)), (time + 2 + indent) as u16).1;
-                match event.severity {
-                    Some(severity) => {
-                        let style = ctx.severity(severity).1;
-                        ctx.line(text).put(line, style);
-                    }
-                    None => ctx.put_with_names(text, line, theme.text),
-                }
-            }
+            row.draw(ctx, at, time_columns, &lines);
             ctx.finish_row(at, ctx.active && position == selected, Hit::Row(position));
+            rest = below;
+            drawn.end = position + 1;
         }
-        ctx.mark_cut(&(first..end), events.len());
+        ctx.mark_cut(&drawn, events.len());
+    }
+
+    /// Returns the note for the frame, which says if earlier events are missing, and if the
+    /// selected one can be expanded.
+    fn note(&self, ctx: &RenderContext<'_>, selected: Option<&Row<'_>>) -> String {
+        let is_incomplete = ctx.snapshot.nodes.iter().any(|node| node.lacks_history);
+        let can_expand =
+            selected.is_some_and(|row| !row.parts.is_empty() && self.opened != Some(key(row)));
+        let expand_key = if ctx.active && can_expand { ctx.key_label(Action::Enter) } else { None };
+        ctx.join([
+            is_incomplete.then(|| "earlier ones unknown".to_owned()),
+            expand_key.map(|key| format!("{key} shows details")),
+        ])
     }
 }
 

@@ -95,7 +95,7 @@ fn draw_fault(ctx: &mut RenderContext<'_>, area: Rect, fault: &FaultLine) {
     writer.skip(2).left(4, &format!("#{}", fault.number), theme.warn);
     let room = writer.room().saturating_sub(right + 2);
     writer.left(room, &fault.text, theme.text).end_at(right).put(&left, theme.label);
-    if let (true, Some(until)) = (has_bar, fault.until) {
+    if has_bar && let Some(until) = fault.until {
         let left = until.saturating_sub(now);
         let total = until.saturating_sub(fault.since);
         writer.skip(2).bar(BAR, left.as_secs_f64(), total.as_secs_f64(), theme.warn, theme.border);

@@ -125,6 +125,7 @@ fn time_columns(ctx: &RenderContext<'_>, is_short: bool) -> usize {
 /// Divides the `room` of a message's row into the widths of its description and of its path.
 pub(super) fn sentence_and_path(room: usize, is_single: bool) -> (usize, usize) {
     let path = (room * if is_single { 45 } else { 55 } / 100).min(MAX_PATH);
+    // Unless the row is narrow, the path leaves room for a whole description of a block.
     let path = if room >= 2 * BLOCK_SENTENCE - 8 { path.min(room - BLOCK_SENTENCE) } else { path };
     ((room - path).min(MAX_SENTENCE), path)
 }
@@ -141,7 +142,7 @@ fn draw_columns(
         return put(ctx, rest, &words);
     }
 
-    // The widths do not depend on the messages, so that the columns keep still.
+    // The widths depend only on the room, not on the message, so that the columns keep still.
     let is_single = ctx.ui.is_single();
     let room = usize::from(rest.width);
     let spread_width = match (is_single, room >= ROOM_FOR_SPREAD) {
@@ -154,7 +155,7 @@ fn draw_columns(
     let (text, rest) = layout::left(rest, text_width as u16);
     let (path, rest) = layout::left(rest, path_width as u16);
 
-    // In a cluster, the path begins with the miner.
+    // Drop the miner from a narrow description. In a cluster, the path begins with it anyway.
     if relay.kind == RelayKind::Block && !is_single && text.width < ROOM_FOR_MINER {
         words.truncate(1);
     }
@@ -165,7 +166,7 @@ fn draw_columns(
         words.push((remark, style));
     }
 
-    // A payment's sentence matters more than its path.
+    // A payment's long description takes the place of its path, which matters less.
     if relay.kind == RelayKind::Transaction && columns(&words) >= text.width.into() {
         put(ctx, text.union(path), &words);
     } else {
@@ -203,7 +204,8 @@ fn spread_text(ctx: &RenderContext<'_>, relay: &Relay, is_narrow: bool) -> Optio
     }
 
     let took = format::millis(relay.took);
-    // In a view of one node, the time is that until the message got there.
+    // A view of one node shows only the time, because there it is the time until the message
+    // reached that node.
     if is_narrow || ctx.ui.shown_node().is_some() {
         return Some((took, theme.label));
     }
@@ -214,35 +216,59 @@ fn spread_text(ctx: &RenderContext<'_>, relay: &Relay, is_narrow: bool) -> Optio
 /// its middle, because the origin and the last nodes matter most.
 pub(super) fn path_of(ctx: &RenderContext<'_>, relay: &Relay, room: usize) -> Words {
     let label = ctx.theme.label;
-    let stop = |name: &String| {
-        if name == Relay::GAP { (ctx.glyphs.ellipsis.to_owned(), label) } else { named(ctx, name) }
-    };
-    let mut stops: Words = relay.path.iter().map(stop).collect();
-    match &relay.sent_to[..] {
-        _ if !ctx.ui.is_single() => {}
-        [] => {}
-        [name] => stops.push(named(ctx, name)),
-        names => {
-            stops.push((format!("{} peers", names.len() as u64 + relay.unlisted_receivers), label))
-        }
-    }
+    let is_single = ctx.ui.is_single();
+    let mut stops = stops(ctx, relay);
+
+    // A message that has gone nowhere has no path. A cluster still names its origin.
     if stops.len() < 2 {
-        let is_secret =
-            ctx.snapshot.chain.iter().any(|block| block.is_secret && relay.is_of(block));
-        stops.extend(is_secret.then(|| (" keeps it secret".to_owned(), label)));
-        return if ctx.ui.is_single() { Words::new() } else { stops };
+        if is_single {
+            return Words::new();
+        }
+        if ctx.snapshot.chain.iter().any(|block| block.is_secret && relay.is_of(block)) {
+            stops.push((" keeps it secret".to_owned(), label));
+        }
+        return stops;
     }
-    let arrow = (format!(" {} ", ctx.glyphs.arrow), label);
-    let fits =
-        |stops: &Words| columns(stops) + stops.len().saturating_sub(1) * width(&arrow.0) <= room;
-    if stops.len() > 2 && !fits(&stops) && !ctx.ui.is_single() {
+
+    // To fit, first replace the stops after the origin with an ellipsis, and then drop the spaces
+    // around the arrows.
+    let spaced_arrow = format!(" {} ", ctx.glyphs.arrow);
+    let arrow_columns = width(&spaced_arrow);
+    let fits = |stops: &Words| columns(stops) + (stops.len() - 1) * arrow_columns <= room;
+    if stops.len() > 2 && !fits(&stops) && !is_single {
         stops[1] = (ctx.glyphs.ellipsis.to_owned(), label);
         while stops.len() > 3 && !fits(&stops) {
             stops.remove(2);
         }
     }
-    let arrow = if fits(&stops) { arrow } else { (ctx.glyphs.arrow.to_owned(), label) };
-    stops.into_iter().flat_map(|stop| [arrow.clone(), stop]).skip(1).collect()
+    let arrow = if fits(&stops) { spaced_arrow.as_str() } else { ctx.glyphs.arrow };
+    separated(stops, arrow, label)
+}
+
+/// Returns the names along a message's path. For a single node, the last is whom it was sent on to.
+fn stops(ctx: &RenderContext<'_>, relay: &Relay) -> Words {
+    let label = ctx.theme.label;
+    let stop = |name: &String| {
+        if name == Relay::GAP { (ctx.glyphs.ellipsis.to_owned(), label) } else { named(ctx, name) }
+    };
+    let mut stops: Words = relay.path.iter().map(stop).collect();
+
+    if ctx.ui.is_single() {
+        match &relay.sent_to[..] {
+            [] => {}
+            [name] => stops.push(named(ctx, name)),
+            names => {
+                let count = names.len() as u64 + relay.unlisted_receivers;
+                stops.push((format!("{count} peers"), label));
+            }
+        }
+    }
+    stops
+}
+
+/// Puts a separator between every two words.
+fn separated(words: Words, separator: &str, style: Style) -> Words {
+    words.into_iter().flat_map(|word| [(separator.to_owned(), style), word]).skip(1).collect()
 }
 
 fn sentence(ctx: &RenderContext<'_>, relay: &Relay) -> Sentence {
@@ -306,26 +332,29 @@ fn block_sentence(ctx: &RenderContext<'_>, relay: &Relay) -> Sentence {
     let theme = ctx.theme;
     let block = ctx.snapshot.chain.iter().rev().find(|block| relay.is_of(block));
     let is_stale = block.is_some_and(|block| block.place == BlockPlace::Stale);
-    let mut words = vec![(
-        format!("block {}", relay.height.unwrap_or_default()),
-        if is_stale { theme.label } else { theme.title },
-    )];
-    // The chain no longer has old blocks. One that came from no peer is the node's own.
-    let miner =
-        block.map(|block| &block.miner).or(relay.path.first().filter(|origin| ctx.is_own(origin)));
-    words.extend(
-        miner.into_iter().flat_map(|miner| [(" by ".to_owned(), theme.label), named(ctx, miner)]),
-    );
-    let remark = block.filter(|block| block.size > 0).map(|block| match block.transactions {
-        _ if is_stale => format!(", {}", ctx.ui.stale_or_invalid(block)),
-        0 => ", empty".to_owned(),
-        count => format!(", {}", format::plural(count.into(), "payment", "payments")),
-    });
-    Sentence {
-        symbol: ctx.glyphs.message,
-        words,
-        remark: remark.map(|remark| (remark, theme.label)),
+    let title_style = if is_stale { theme.label } else { theme.title };
+    let mut words = vec![(format!("block {}", relay.height.unwrap_or_default()), title_style)];
+
+    // The snapshot's chain lacks old blocks. Their miner is known only if the path begins at the
+    // user's own node, which means that the block came from no peer.
+    let miner = match block {
+        Some(block) => Some(&block.miner),
+        None => relay.path.first().filter(|origin| ctx.is_own(origin)),
+    };
+    if let Some(miner) = miner {
+        words.extend([(" by ".to_owned(), theme.label), named(ctx, miner)]);
     }
+
+    // A size of 0 means that the block's content is unknown.
+    let remark = block.filter(|block| block.size > 0).map(|block| {
+        let text = match block.transactions {
+            _ if is_stale => format!(", {}", ctx.ui.stale_or_invalid(block)),
+            0 => ", empty".to_owned(),
+            count => format!(", {}", format::plural(count.into(), "payment", "payments")),
+        };
+        (text, theme.label)
+    });
+    Sentence { symbol: ctx.glyphs.message, words, remark }
 }
 
 /// Describes a relayed payment, as in `you pay carol 12.50  waiting`.
@@ -356,7 +385,7 @@ fn payment_sentence(ctx: &RenderContext<'_>, payment: &Payment) -> Sentence {
         PaymentStatus::Confirmed { height, .. } => {
             Some((format!("  in block {height}"), theme.label))
         }
-        // Generated traffic always waits for a moment.
+        // Don't point out that a generated payment is pending, because they all are for a moment.
         PaymentStatus::Pending if !payment.is_kept => None,
         _ => {
             words.push(state);
@@ -371,36 +400,33 @@ fn payment_sentence(ctx: &RenderContext<'_>, payment: &Payment) -> Sentence {
 pub(super) fn draw_details(ctx: &mut RenderContext<'_>, area: Rect, relay: &Relay) {
     let theme = ctx.theme;
     let plain = |text: String| vec![(text, theme.text)];
+
     let mut rows = vec![("what", sentence(ctx, relay).words)];
     if ctx.ui.rumor_sender(relay).is_some() {
-        for line in wrap(&rumors::quoted(relay), usize::from(area.width).saturating_sub(LABEL + 1))
-        {
+        let columns = usize::from(area.width).saturating_sub(LABEL + 1);
+        for line in wrap(&rumors::quoted(relay), columns) {
             rows.push(("", vec![(line.to_owned(), theme.title)]));
         }
     }
     rows.push(("time", plain(ctx.ui.moment(relay.at))));
-    rows.extend(
-        payment_of(ctx.ui, relay)
-            .map(|payment| ("state", plain(payments::state(ctx.snapshot, payment)))),
-    );
+    if let Some(payment) = payment_of(ctx.ui, relay) {
+        rows.push(("state", plain(payments::state(ctx.snapshot, payment))));
+    }
+
     if !relay.hops.is_empty() {
+        // The path ends at this node. The sender is the stop before it, if there is one.
         let sender = relay.path.iter().rev().nth(1).or(relay.path.last());
-        let receivers = relay
-            .sent_to
-            .iter()
-            .flat_map(|name| [(", ".to_owned(), theme.label), named(ctx, name)])
-            .skip(1);
+        let receivers = if relay.sent_to.is_empty() {
+            plain("no peer".to_owned())
+        } else {
+            let names = relay.sent_to.iter().map(|name| named(ctx, name)).collect();
+            separated(names, ", ", theme.label)
+        };
         rows.push(("came from", sender.map(|name| named(ctx, name)).into_iter().collect()));
-        rows.push((
-            "went on to",
-            if relay.sent_to.is_empty() {
-                plain("no peer".to_owned())
-            } else {
-                receivers.collect()
-            },
-        ));
+        rows.push(("went on to", receivers));
         rows.push(("dropped", plain(drops(&relay.drops))));
     }
+
     for (row, (label, words)) in rows.iter().enumerate() {
         let (name, value) = layout::left(layout::row(area, row), LABEL as u16 + 1);
         ctx.line(name).skip(1).put(label, theme.label);

@@ -10,7 +10,6 @@ use crate::state::location::Overlay;
 use crate::state::{Hit, RenderContext, Switching, UiState};
 use crate::view_id::ViewId;
 use ratatui::layout::Rect;
-use rumormill_scenario::state::diagnosis::ProblemGroup;
 use rumormill_scenario::state::model::{
     Capability, ClockMode, HostKind, NodeState, ProblemKind, RunKind, Severity,
 };
@@ -217,7 +216,7 @@ fn deserves_hint(ui: &UiState, mode: InputMode, popup: Option<&PopUp>, action: A
     match action {
         Action::Decrease | Action::Increase => popup_fields > 0,
         Action::PreviousField | Action::NextField => popup_fields > 1,
-        // A cluster's footers have no room to spare.
+        // In a cluster, only the Payments view has room to spare for this hint.
         Action::Traffic => {
             ui.host.kind != HostKind::Cluster || mode == InputMode::View(ViewId::Payments)
         }
@@ -249,7 +248,7 @@ fn hints_that_fit(hints: &[Hint], mut room: usize, spacing: Spacing) -> Vec<&Hin
     let mut fits = vec![false; hints.len()];
     for position in trailing.chain(menu_and_undo).chain(0..hints.len()) {
         let columns = hints[position].width(spacing);
-        // The last hint needs no gap behind it.
+        // A hint fits without the gap after it, because the last one needs none.
         if !fits[position] && columns <= room {
             fits[position] = true;
             room = room.saturating_sub(columns + spacing.between_hints);
@@ -314,36 +313,38 @@ pub(crate) fn messages(
     view: Option<ViewId>,
 ) {
     let snapshot = ctx.snapshot;
-    // The first view of a single node says how to get a peer.
     let all = ctx.ui.summary.assessment.problems();
-    let is_on_page = |group: &ProblemGroup| {
-        ctx.ui.is_single() && all.len() == 1 && group.problem.kind == ProblemKind::NoPeers
-    };
     let worst = all.first().zip(view);
-    // In a cluster, the user has caused the problems. Elsewhere they are news.
+    if let Some(message) = message {
+        return latest_action::draw_message(ctx, area, message, worst.is_some());
+    }
+
+    // In an experiment, the user has caused the problems, so an action's progress comes first.
+    // Elsewhere a problem that needs attention does, unless the action has news.
     let needs_attention = worst.is_some_and(|(group, _)| group.problem.severity > Severity::Notice);
-    let is_urgent = snapshot.kind != RunKind::Experiment && needs_attention;
+    let is_urgent = needs_attention && snapshot.kind != RunKind::Experiment;
     let tracker = &ctx.ui.changes.tracker;
     let follows_action = view.is_some() && (!is_urgent || tracker.has_news());
 
-    match (worst, message, explanation) {
-        (_, None, _) if follows_action && let Some(progress) = &tracker.progress => {
-            latest_action::draw_progress(ctx, area, progress);
+    if follows_action && let Some(progress) = &tracker.progress {
+        latest_action::draw_progress(ctx, area, progress);
+    } else if needs_attention && let Some((group, view)) = worst {
+        problems::draw_line(ctx, area, group, view);
+    } else if let Some(explanation) = explanation {
+        ctx.placeholder(area, explanation);
+    } else if !snapshot.faults.is_empty() {
+        faults::short(ctx, area);
+    } else if let Some((group, view)) = worst {
+        // A single node's Node view already says how to get a peer.
+        let only_lacks_peers = all.len() == 1 && group.problem.kind == ProblemKind::NoPeers;
+        let is_on_page = view == ViewId::Node && ctx.ui.is_single() && only_lacks_peers;
+        if !is_on_page {
+            problems::draw_line(ctx, area, group, view);
         }
-        (Some((problem, view)), None, _) if needs_attention => {
-            problems::draw_line(ctx, area, problem, view)
-        }
-        (_, Some(message), _) => latest_action::draw_message(ctx, area, message, worst.is_some()),
-        (_, _, Some(explanation)) => ctx.placeholder(area, explanation),
-        _ if !snapshot.faults.is_empty() => faults::short(ctx, area),
-        (Some((problem, ViewId::Node)), ..) if is_on_page(problem) => {}
-        (Some((problem, view)), ..) => problems::draw_line(ctx, area, problem, view),
-        _ if view == Some(ViewId::Node)
-            && let Some(suggestion) = suggestion(ctx) =>
-        {
-            ctx.placeholder(area, &suggestion)
-        }
-        _ => {}
+    } else if view == Some(ViewId::Node)
+        && let Some(suggestion) = suggestion(ctx)
+    {
+        ctx.placeholder(area, &suggestion);
     }
 }
 
@@ -378,6 +379,7 @@ pub(crate) fn starting(ctx: &mut RenderContext<'_>, area: Rect) {
     let glyphs = ctx.glyphs;
     let title = &ctx.snapshot.title;
     let is_searching = ctx.ui.host.kind == HostKind::Watch && ctx.ui.host.abilities.joining;
+
     let mut writer = ctx.line(area);
     if area.width > 24 {
         writer.skip(1).put("rumormill ", theme.title);
@@ -394,17 +396,21 @@ pub(crate) fn starting(ctx: &mut RenderContext<'_>, area: Rect) {
     if writer.room() > 12 {
         writer.end_at(8).put("q", theme.title).put(" quit", theme.label);
     }
-    if !is_searching {
-        return;
-    }
 
+    if is_searching {
+        explain_empty_watch(ctx, layout::top(area, 2).1);
+    }
+}
+
+/// Says why `watch` has no node yet: which ones it cannot reach, or else how to start or name one.
+fn explain_empty_watch(ctx: &mut RenderContext<'_>, area: Rect) {
+    let theme = ctx.theme;
     let unreachable = &ctx.ui.host_status.unreachable;
     if !unreachable.is_empty() {
         let columns = usize::from(area.width).saturating_sub(2);
-        for (row, line) in
-            unreachable.iter().flat_map(|sentence| wrap(sentence, columns)).enumerate()
-        {
-            ctx.line(layout::row(area, row + 2)).skip(1).put(line, theme.warn);
+        let lines = unreachable.iter().flat_map(|sentence| wrap(sentence, columns));
+        for (row, line) in lines.enumerate() {
+            ctx.line(layout::row(area, row)).skip(1).put(line, theme.warn);
         }
         return;
     }
@@ -421,9 +427,7 @@ pub(crate) fn starting(ctx: &mut RenderContext<'_>, area: Rect) {
         ),
     ];
     for (row, (text, typed)) in advice.into_iter().enumerate() {
-        ctx.line(layout::row(area, row + 2))
-            .skip(1)
-            .put(text, theme.text)
-            .put(&typed, theme.accent.bold());
+        let mut writer = ctx.line(layout::row(area, row));
+        writer.skip(1).put(text, theme.text).put(&typed, theme.accent.bold());
     }
 }

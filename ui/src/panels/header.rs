@@ -10,7 +10,7 @@ use ratatui::style::{Modifier, Style};
 use rumormill_node::shared_sort::SharedSort;
 use rumormill_scenario::state::diagnosis::Status;
 use rumormill_scenario::state::model::{
-    Capability, Clock, ClockMode, HostKind, Known, Node, Reachability, Severity,
+    Capability, Clock, ClockMode, HostKind, Known, Node, Reachability, Severity, Snapshot,
 };
 use rumormill_scenario::values::format;
 use std::cmp::Reverse;
@@ -46,7 +46,7 @@ pub(crate) fn address_details(node: &Node) -> Vec<String> {
         }
         Reachability::Unknown => None,
     };
-    // In a simulation, a node has no address that anyone could dial.
+    // A simulated node has no address that anyone could dial, so none is shown.
     let address = (!node.address.is_empty()).then(|| node.address.clone());
     address.into_iter().chain(reachability).collect()
 }
@@ -58,26 +58,16 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, frozen: bool, age: O
     let (title, details) = match ctx.ui.single_node() {
         Some(node) => (node.name.as_str(), address_details(node)),
         None => {
-            let nodes = format::plural(snapshot.nodes.len() as u64, "node", "nodes");
-            (
-                snapshot.title.as_str(),
-                [nodes]
-                    .into_iter()
-                    .chain(snapshot.seed.map(|seed| format!("seed {seed}")))
-                    .collect(),
-            )
+            let mut details = vec![format::plural(snapshot.nodes.len() as u64, "node", "nodes")];
+            details.extend(snapshot.seed.map(|seed| format!("seed {seed}")));
+            (snapshot.title.as_str(), details)
         }
     };
+    let title = if title.is_empty() { "rumormill" } else { title };
+
     let right = clock(ctx, frozen, age);
     let status = ctx.ui.summary.assessment.status();
-    title_line(
-        ctx,
-        area,
-        if title.is_empty() { "rumormill" } else { title },
-        &details,
-        status,
-        &right,
-    );
+    title_line(ctx, area, title, &details, status, &right);
 }
 
 fn status_mark(ctx: &RenderContext<'_>, status: &Status) -> (&'static str, Style) {
@@ -96,7 +86,7 @@ pub(crate) fn networks(ctx: &mut RenderContext<'_>, area: Rect) -> Rect {
     let (line, rest) = layout::top(area, u16::from(!list.is_empty()));
     let shown = ctx.snapshot.network.as_deref().unwrap_or_default();
 
-    // The worst come first, in case there is no room for all.
+    // List the networks with the worst status first, in case there is no room for all.
     let mut others: Vec<_> = list
         .iter()
         .filter(|(name, _)| name != shown)
@@ -131,44 +121,58 @@ pub(crate) fn title_line(
     title: &str,
     details: &[String],
     status: &Status,
-    mut right: &[(String, Style)],
+    right: &[(String, Style)],
 ) {
     let theme = ctx.theme;
     let area = layout::inset(area);
     let (symbol, style) = status_mark(ctx, status);
-    let columns =
-        |parts: &[(String, Style)]| parts.iter().map(|(text, _)| width(text) + GAP).sum::<usize>();
-    let shortest = width(title).min(MIN_TITLE);
-    let mut room = usize::from(area.width).saturating_sub(width(&status.text) + 2);
-    while columns(right) > room || right.len() > 1 && columns(right) + shortest + GAP > room {
-        right = &right[1..];
-    }
-    room -= columns(right);
-    let lefts =
-        (0..=details.len()).rev().map(|count| ctx.join(details[..count].iter().cloned().map(Some)));
-    let details = lefts
-        .into_iter()
-        .find(|text| width(title) + 2 + width(text) + GAP <= room)
+
+    // The status gets its room first, then the texts at the right, the title, and its details.
+    let beside_status = usize::from(area.width).saturating_sub(width(&status.text) + 2);
+    let min_title_columns = width(title).min(MIN_TITLE) + GAP;
+    let right = last_that_fit(right, beside_status, min_title_columns);
+    let title_room = beside_status - total_width(right);
+    let details = (0..=details.len())
+        .rev()
+        .map(|count| ctx.join(details[..count].iter().cloned().map(Some)))
+        .find(|text| width(title) + 2 + width(text) + GAP <= title_room)
         .unwrap_or_default();
+
     let title_style = ctx.name_style(title).add_modifier(Modifier::BOLD);
     let mut writer = ctx.line(area);
-    if shortest + GAP <= room {
+    if min_title_columns <= title_room {
         writer
-            .left(width(title).min(room - GAP), title, title_style)
+            .left(width(title).min(title_room - GAP), title, title_style)
             .skip(if details.is_empty() { 0 } else { 2 })
             .put(&details, theme.label)
             .skip(GAP);
-        // It begins in the same column whatever it says, as long as there is room.
-        writer.column((usize::from(area.width) * 2 / 5).min(room));
+        // Start the status in a fixed column if there is room, so that it doesn't jump around.
+        writer.column((usize::from(area.width) * 2 / 5).min(title_room));
     }
-    writer
-        .put(symbol, style)
-        .skip(1)
-        .put(&status.text, style.add_modifier(Modifier::BOLD))
-        .end_at(columns(right));
+    writer.put(symbol, style).skip(1).put(&status.text, style.add_modifier(Modifier::BOLD));
+
+    writer.end_at(total_width(right));
     for (text, style) in right {
         writer.skip(GAP).put(text, *style);
     }
+}
+
+/// Returns the width of texts with a gap before each.
+fn total_width(texts: &[(String, Style)]) -> usize {
+    texts.iter().map(|(text, _)| width(text) + GAP).sum()
+}
+
+/// Drops texts from the front until the rest fit in `room` and leave `title_columns` free. The very
+/// last text may take the title's columns too.
+fn last_that_fit(
+    mut texts: &[(String, Style)],
+    room: usize,
+    title_columns: usize,
+) -> &[(String, Style)] {
+    while texts.len() > 1 && total_width(texts) + title_columns > room {
+        texts = &texts[1..];
+    }
+    if total_width(texts) > room { &[] } else { texts }
 }
 
 /// Returns the texts at the right of the header: a single node's balance, the playback state and
@@ -180,97 +184,130 @@ pub(crate) fn clock(
 ) -> Vec<(String, Style)> {
     let theme = ctx.theme;
     let snapshot = ctx.snapshot;
-    let set = ctx.glyphs.set;
-    let clock = snapshot.clock;
-    let is_replay = snapshot.recording.is_some();
+    let elapsed = snapshot.clock.elapsed;
     let node = ctx.ui.single_node();
     let mut parts = Vec::new();
+
     if let Some(balance) = node.map(|node| node.lasting(format::coins(node.balance)))
         && balance != Known::Unknown
     {
         let (balance, style) = ctx.known(balance, theme.text);
         parts.push((format!("balance {balance}"), style));
     }
-    // Most clusters pay from the start.
+    // Don't point out automatic payments in a cluster: most clusters have them on from the start.
     if snapshot.sends_sample_payments && ctx.ui.host.kind != HostKind::Cluster {
         parts.push(("auto-pay on".to_owned(), theme.busy));
     }
-    let mode = match clock.mode {
-        _ if age.is_some() => {
-            ctx.key_label(Action::SeekForward).map(|key| (format!("{key} forward"), theme.label))
-        }
-        ClockMode::Paused => Some((format!("{} paused", ctx.glyphs.paused), theme.busy)),
-        ClockMode::Ended => Some((format!("{} ended", set.choose("■", "#")), theme.busy)),
-        ClockMode::Live if is_replay => {
-            Some((format!("{} replay {}", ctx.glyphs.play, speed(clock)), theme.label))
-        }
-        ClockMode::Live => ctx
-            .ui
-            .host
-            .can(Capability::Speed)
-            .then(|| (format!("{} {}", ctx.glyphs.play, speed(clock)), theme.label)),
-    };
-    parts.extend(mode);
+
+    if age.is_none() {
+        parts.extend(playback_state(ctx));
+    } else if let Some(key) = ctx.key_label(Action::SeekForward) {
+        parts.push((format!("{key} forward"), theme.label));
+    }
+
     parts.push(match node {
-        Some(node) if node.is_running() => (
-            format!("up {}", format::duration(clock.elapsed.saturating_sub(node.started_at))),
-            theme.label,
-        ),
-        _ => (ctx.ui.time(clock.elapsed), theme.title),
+        Some(node) if node.is_running() => {
+            let uptime = elapsed.saturating_sub(node.started_at);
+            (format!("up {}", format::duration(uptime)), theme.label)
+        }
+        _ => (ctx.ui.time(elapsed), theme.title),
     });
-    let past = match age {
-        _ if frozen => Some(" FROZEN ".to_owned()),
-        age => age.map(|age| format!(" {} AGO ", format::minutes(age))),
-    };
-    parts.extend(past.map(|text| (text, theme.tab)));
+
+    if frozen {
+        parts.push((" FROZEN ".to_owned(), theme.tab));
+    } else if let Some(age) = age {
+        parts.push((format!(" {} AGO ", format::minutes(age)), theme.tab));
+    }
     parts
+}
+
+/// Says that the run is paused or has ended, or how fast it plays. Returns `None` for a live run
+/// whose speed cannot be changed.
+fn playback_state(ctx: &RenderContext<'_>) -> Option<(String, Style)> {
+    let theme = ctx.theme;
+    let glyphs = ctx.glyphs;
+    let clock = ctx.snapshot.clock;
+    match clock.mode {
+        ClockMode::Paused => Some((format!("{} paused", glyphs.paused), theme.busy)),
+        ClockMode::Ended => Some((format!("{} ended", glyphs.set.choose("■", "#")), theme.busy)),
+        ClockMode::Live if ctx.snapshot.recording.is_some() => {
+            Some((format!("{} replay {}", glyphs.play, speed(clock)), theme.label))
+        }
+        ClockMode::Live if ctx.ui.host.can(Capability::Speed) => {
+            Some((format!("{} {}", glyphs.play, speed(clock)), theme.label))
+        }
+        ClockMode::Live => None,
+    }
 }
 
 /// Draws the tabs of the views, and the number of active faults. On narrow screens only the current
 /// tab has a name. A view that this run lacks keeps a faint tab, so that the digits have no gaps.
 pub(crate) fn tabs(ctx: &mut RenderContext<'_>, area: Rect, current: ViewId) {
     let theme = ctx.theme;
-    let views = ViewId::ALL;
-    let stage = ctx.key_label(Action::Stage).map(|key| format!(" {key} Stage "));
-    // Whether all names fit, with this many columns around each.
-    let others = 2 + stage.as_deref().map_or(0, width);
-    let fits = |around: usize| {
-        views.iter().map(|view| view.title(ctx.snapshot).len() + around).sum::<usize>() + others
-            <= area.width.into()
-    };
-    let has_names = fits(3);
-    let padding = if fits(4) { " " } else { "" };
-    let gap = usize::from(fits(6));
-    // Not all terminals with few colors show reversed text.
-    let [open, close] = if theme.has_palette { [" ", " "] } else { ["[", "]"] };
-    let faults = ctx.snapshot.faults.len() as u64;
     let snapshot = ctx.snapshot;
-    let is_indented = !has_names || fits(4);
     let ui = ctx.ui;
-    let mut writer = ctx.line(area);
-    writer.skip(usize::from(is_indented));
+    let stage_tab = ctx.key_label(Action::Stage).map(|key| format!(" {key} Stage "));
+    let spacing = TabSpacing::widest(snapshot, area, stage_tab.as_deref().map_or(0, width));
+    // Without a palette, the current tab gets brackets: not all terminals with few colors show
+    // reversed text.
+    let [open, close] = if theme.has_palette { [" ", " "] } else { ["[", "]"] };
+
     let mut hits = Vec::new();
-    hits.extend(stage.map(|text| {
-        (writer.area_of(|writer| writer.put(&text, theme.accent)), Hit::Action(Action::Stage))
-    }));
-    for view in views.iter().copied() {
+    let mut writer = ctx.line(area);
+    writer.skip(usize::from(spacing != TabSpacing::Tight));
+    if let Some(text) = stage_tab {
+        let tab = writer.area_of(|writer| writer.put(&text, theme.accent));
+        hits.push((tab, Hit::Action(Action::Stage)));
+    }
+
+    for &view in ViewId::ALL {
         let digit = view.digit();
         let name = view.title(snapshot);
         let style = if view.applies_to(ui) { theme.label } else { theme.border };
-        let (text, style) = match view == current {
-            true => (format!("{open}{digit} {name}{close}"), theme.tab),
-            false if has_names => (format!(" {digit} {name}{padding}"), style),
-            false => (format!(" {digit} "), style),
+        let (text, style) = match spacing {
+            _ if view == current => (format!("{open}{digit} {name}{close}"), theme.tab),
+            TabSpacing::DigitsOnly => (format!(" {digit} "), style),
+            TabSpacing::Tight => (format!(" {digit} {name}"), style),
+            TabSpacing::Padded | TabSpacing::Wide => (format!(" {digit} {name} "), style),
         };
         hits.push((writer.area_of(|writer| writer.put(&text, style)), Hit::Tab(view)));
-        writer.skip(gap);
+        writer.skip(usize::from(spacing == TabSpacing::Wide));
     }
+
+    let faults = snapshot.faults.len() as u64;
     let text = format::plural(faults, "active fault", "active faults");
     if faults > 0 && writer.room() > text.len() + 1 {
-        hits.push((
-            writer.end_at(text.len() + 1).area_of(|writer| writer.put(&text, theme.warn)),
-            Hit::Tab(ViewId::Faults),
-        ));
+        let count = writer.end_at(text.len() + 1).area_of(|writer| writer.put(&text, theme.warn));
+        hits.push((count, Hit::Tab(ViewId::Faults)));
     }
     ctx.hits.extend(hits);
+}
+
+/// How much room the tabs take, from the least to the most.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum TabSpacing {
+    /// Only the current tab has a name.
+    DigitsOnly,
+    /// Every tab has a name, with no space after it. The line isn't indented.
+    Tight,
+    /// Every tab has a name and a space after it.
+    Padded,
+    /// The tabs are padded, and have a blank column between them.
+    Wide,
+}
+
+impl TabSpacing {
+    /// Returns the widest spacing that fits in `area`, beside a tab of `stage_columns`.
+    fn widest(snapshot: &Snapshot, area: Rect, stage_columns: usize) -> Self {
+        let names: usize = ViewId::ALL.iter().map(|view| view.title(snapshot).len()).sum();
+        let room = usize::from(area.width).saturating_sub(names + stage_columns + 2);
+        // A tab needs three columns besides its name: its digit, with a space on each side.
+        let columns_per_tab = room / ViewId::ALL.len();
+        match columns_per_tab {
+            0..=2 => Self::DigitsOnly,
+            3 => Self::Tight,
+            4 | 5 => Self::Padded,
+            _ => Self::Wide,
+        }
+    }
 }

@@ -40,8 +40,7 @@ impl Advice {
 /// Returns the area for those rows.
 pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, node: &Node, listed: usize) -> Rect {
     let lines = fit(advice(ctx, node), area);
-    // The first peer that is missing matters more than the advice, and the advice more than the
-    // others.
+    // Give the first absent peer its row first, then the advice, and then the other absent peers.
     let room = area.height.saturating_sub(rows(lines.len(), 0)).max(1);
     let (list, rest) = layout::top(area, rows(listed, 0).min(room));
 
@@ -142,7 +141,7 @@ fn advice(ctx: &RenderContext<'_>, node: &Node) -> Vec<Advice> {
 /// Returns a hint to press an action's key, or `None` if the action has no key on this dashboard.
 fn press(ctx: &RenderContext<'_>, action: Action, text: &str) -> Option<Advice> {
     let key = ctx.key_label(action)?;
-    // In an open line, the key would only be a letter.
+    // While the line for rumors is open, the key would only type a letter, so Esc comes first.
     let keys = if ctx.rumor_line.is_some() {
         format!("press Esc, then {key}")
     } else {
@@ -179,7 +178,7 @@ fn obstacle(ctx: &RenderContext<'_>, node: &Node) -> Option<&'static str> {
 }
 
 fn may_return(ctx: &RenderContext<'_>, node: &Node, peer: &AbsentPeer) -> bool {
-    // A practice peer leaves only when the user has removed it.
+    // A practice peer won't return, because it leaves only when the user has removed it.
     if peer.ended_by == Some(EndedBy::Peer)
         && peer.last_seen.as_ref().is_some_and(|seen| seen.is_practice_peer_of(node))
     {
@@ -220,7 +219,7 @@ fn start_missing(ctx: &RenderContext<'_>, address: SocketAddr) -> Advice {
 /// can't dial the node.
 fn invitation(ctx: &RenderContext<'_>) -> Vec<Advice> {
     let Some(address) = ctx.ui.host_status.join_hints.address else { return Vec::new() };
-    // Friends who didn't listen could reach each other only through this node.
+    // Include `--listen`, or the friends could reach each other only through this node.
     let arguments = format!("{} {}", dial_arguments(address), listen_option(address.ip()));
     vec![Advice::new("A friend types:", &command(ctx, &arguments)), Advice::new(FRIEND_NOTE, "")]
 }

@@ -103,7 +103,7 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect) {
     writer.skip(1).left(names + columns.bar, "received", theme.label);
     writer.right(BYTES, "bytes", theme.label).right(COUNT, "messages", theme.label);
 
-    // The total and the line about waste follow the bars.
+    // Leave two rows below the bars, for the total and for the line about waste.
     let bars = bars(&kinds, usize::from(list.height).saturating_sub(2 + drops.len()));
     let longest = bars.iter().map(|bar| bar.bytes).max();
     for (row, bar) in bars.iter().enumerate() {
@@ -147,7 +147,7 @@ impl Columns {
             writer.bar(self.bar, bar.bytes as f64, longest as f64, theme.inbound, theme.border);
         }
 
-        // A number that is cut off would be wrong.
+        // Leave out a number that doesn't fit, because a truncated one would be wrong.
         writer.column(1 + self.names + self.bar);
         for (columns, number) in
             [(BYTES, format::bytes(bar.bytes)), (COUNT, format::count(bar.messages))]

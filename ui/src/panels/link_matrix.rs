@@ -91,24 +91,23 @@ impl LinkMatrix {
         let nodes = &snapshot.nodes;
         let states = LinkStates::new(snapshot, &ctx.ui.summary.assessment);
         let connected = states.iter().filter(|(_, state)| state.is_connected()).count();
-        let inside =
-            ctx.frame(area, "Links", &format!("{} connected", format::exact(connected as u64)));
-        let other = other_end(ctx.ui);
+        let note = format!("{} connected", format::exact(connected as u64));
+        let inside = ctx.frame(area, "Links", &note);
 
-        let most = inside.height.saturating_sub(FACTS).max(inside.height.min(3));
-        let (matrix, facts) =
-            layout::top(inside, u16::try_from(nodes.len() + 1).unwrap_or(most).min(most));
+        // The matrix leaves room for the facts, but keeps at least three rows.
+        let max_rows = inside.height.saturating_sub(FACTS).max(inside.height.min(3));
+        let wanted_rows = u16::try_from(nodes.len() + 1).unwrap_or(u16::MAX);
+        let (matrix, facts) = layout::top(inside, wanted_rows.min(max_rows));
         let (titles, list) = layout::top(matrix, 1);
         let widths = Widths::new(nodes, inside.width);
-        let fitting = usize::from(inside.width).saturating_sub(widths.names) / widths.cell;
+        let max_columns = usize::from(inside.width).saturating_sub(widths.names) / widths.cell;
 
-        let column = other.and_then(|other| snapshot.position(other)).unwrap_or(0);
-        let columns = self.columns.visible_with(column, fitting, nodes.len());
-        let rows = self.rows.visible_with(
-            snapshot.position(ctx.ui.node).unwrap_or(0),
-            list.height.into(),
-            nodes.len(),
-        );
+        // Scroll both ways to keep the selected link in sight.
+        let other = other_end(ctx.ui);
+        let selected_column = other.and_then(|other| snapshot.position(other)).unwrap_or(0);
+        let selected_row = snapshot.position(ctx.ui.node).unwrap_or(0);
+        let columns = self.columns.visible_with(selected_column, max_columns, nodes.len());
+        let rows = self.rows.visible_with(selected_row, list.height.into(), nodes.len());
         ctx.mark_cut(&rows, nodes.len());
         let unobserved =
             snapshot.links.iter().filter(|link| matches!(link.to, LinkEnd::ExternalPeer(_)));
@@ -119,15 +118,12 @@ impl LinkMatrix {
         for (at, position) in layout::rows(list, rows) {
             grid.draw_row(ctx, at, position);
         }
-        if let Some((one, other)) =
-            ctx.ui.selected_node().zip(other.and_then(|other| snapshot.node(other)))
+
+        if let Some(one) = ctx.ui.selected_node()
+            && let Some(other) = other.and_then(|other| snapshot.node(other))
         {
-            draw_facts(
-                ctx,
-                layout::top(facts, 1).1,
-                [one, other],
-                states.between(one.index, other.index),
-            );
+            let state = states.between(one.index, other.index);
+            draw_facts(ctx, layout::top(facts, 1).1, [one, other], state);
         }
     }
 }
@@ -160,45 +156,46 @@ impl Grid<'_> {
         let theme = ctx.theme;
         let nodes = &ctx.snapshot.nodes;
         let node = &nodes[position];
-        let color = ctx.name_style(&node.name).bold();
-        ctx.line(row).skip(1).put(letter(position), theme.label).skip(1).left(
-            self.widths.names - LETTER - 1,
-            &node.name,
-            color,
-        );
+        let name_style = ctx.name_style(&node.name).bold();
+        let mut writer = ctx.line(row);
+        writer.skip(1).put(letter(position), theme.label).skip(1);
+        writer.left(self.widths.names - LETTER - 1, &node.name, name_style);
         ctx.hit(row, Hit::Node(node.index));
 
-        for (shown, other) in nodes[self.columns.clone()]
-            .iter()
-            .enumerate()
-            .filter(|(_, other)| other.index != node.index)
-        {
-            let cell = self.widths.cell(row, shown);
-            let state = self.states.between(node.index, other.index);
-            let (symbol, style) = match state {
-                Some(state) => look(ctx, state, None),
-                None => (ctx.glyphs.set.choose("·", "."), theme.border),
-            };
-            let text = match state {
-                Some(LinkState::Open) | None => {
-                    connection(node, other).and_then(|peer| peer.rtt).map(format::millis)
-                }
-                // The latest ping of a lossy link is often quick.
-                Some(state) => Some(state.word().to_owned()),
-            };
+        for (shown, other) in nodes[self.columns.clone()].iter().enumerate() {
+            if other.index != node.index {
+                self.draw_cell(ctx, self.widths.cell(row, shown), node, other);
+            }
+        }
+    }
 
-            let mut writer = ctx.line(cell);
-            writer.put(symbol, style);
-            if self.widths.cell >= CELL_WITH_PING {
-                writer.skip(1).put(
-                    &text.unwrap_or_default(),
-                    if state == Some(LinkState::Open) { theme.label } else { style },
-                );
+    /// Draws the symbol for the link between two nodes and, in a wide cell, its ping or its
+    /// trouble.
+    fn draw_cell(&self, ctx: &mut RenderContext<'_>, cell: Rect, node: &Node, other: &Node) {
+        let theme = ctx.theme;
+        let state = self.states.between(node.index, other.index);
+        let (symbol, style) = match state {
+            Some(state) => look(ctx, state, None),
+            None => (ctx.glyphs.set.choose("·", "."), theme.border),
+        };
+        let text = match state {
+            Some(LinkState::Open) | None => {
+                connection(node, other).and_then(|peer| peer.rtt).map(format::millis)
             }
-            ctx.hit(cell, Hit::Link(node.index, other.index));
-            if node.index == ctx.ui.node && Some(other.index) == self.other {
-                ctx.highlight(cell);
-            }
+            // Name the trouble instead of the ping, which is often quick even on a lossy link.
+            Some(state) => Some(state.word().to_owned()),
+        };
+        let text_style = if state == Some(LinkState::Open) { theme.label } else { style };
+
+        let mut writer = ctx.line(cell);
+        writer.put(symbol, style);
+        if self.widths.cell >= CELL_WITH_PING {
+            writer.skip(1).put(&text.unwrap_or_default(), text_style);
+        }
+
+        ctx.hit(cell, Hit::Link(node.index, other.index));
+        if node.index == ctx.ui.node && Some(other.index) == self.other {
+            ctx.highlight(cell);
         }
     }
 }

@@ -173,46 +173,41 @@ impl Links {
     }
 
     pub(crate) fn draw(&mut self, ctx: &mut RenderContext<'_>, area: Rect) {
+        let theme = ctx.theme;
         let snapshot = ctx.snapshot;
         let links = sorted(ctx.ui);
-        let changed = links.iter().filter(|(change, _)| *change != Change::None).count();
-        // A class that you only look at has no configured links.
+
+        // A class that the user can only watch has no configured conditions, so leave those out.
         let is_measured_only = !ctx.ui.host.can(Capability::Faults)
             && snapshot.links.iter().all(|link| link.configured.is_none());
         let note = if is_measured_only {
             format::plural(links.len() as u64, "link", "links")
         } else {
+            let worse = links.iter().filter(|(change, _)| *change != Change::None).count();
             format!(
-                "configured and measured {} {changed} of {} links are worse than usual",
+                "configured and measured {} {worse} of {} links are worse than usual",
                 ctx.glyphs.separator,
                 links.len()
             )
         };
         let inside = ctx.frame(area, "Links", &note);
-        if links.is_empty() {
+        let Some(&(first_change, first_link)) = links.first() else {
             return ctx.placeholder(inside, "none");
-        }
-        let names = snapshot
-            .links
-            .iter()
-            .map(|link| width(&name(snapshot, link)))
-            .max()
-            .unwrap_or(0)
-            .clamp(5, 11)
-            + 1;
-        let cells = |ctx: &RenderContext<'_>, position: usize| {
-            cells(ctx, links[position].1, links[position].0, names)
         };
+
+        let longest_name = snapshot.links.iter().map(|link| width(&name(snapshot, link))).max();
+        let name_columns = longest_name.unwrap_or(0).clamp(5, 11) + 1;
         let hidden = if is_measured_only { CONFIGURED_COLUMNS.into() } else { BTreeSet::new() };
-        let (columns, _) =
-            table::fit(&cells(ctx, 0), &hidden, usize::from(inside.width).saturating_sub(1));
+        let sample_row = cells(ctx, first_link, first_change, name_columns);
+        let (columns, _) = table::fit(&sample_row, &hidden, inside.width.saturating_sub(1).into());
         let (header, list) = layout::top(inside, u16::from(inside.height > 2));
         table::header(ctx, header, 1, &columns, None);
+
         let (selected, visible) = self.0.visible(usize::from(list.height), &links, key);
         ctx.mark_cut(&visible, links.len());
         for (at, position) in layout::rows(list, visible) {
-            let theme = ctx.theme;
-            let cells = cells(ctx, position);
+            let (change, link) = links[position];
+            let cells = cells(ctx, link, change, name_columns);
             table::row(ctx.line(at).skip(1), theme, &columns, cells);
             ctx.finish_row(at, ctx.active && position == selected, Hit::Row(position));
         }
@@ -237,7 +232,8 @@ fn cells(
         Change::Delayed => (glyphs.lagging, "delay", theme.warn),
         Change::None => (glyphs.ok, "open", theme.ok),
     };
-    // Without a fault, the preset has made the link like that.
+    // Don't show bad conditions as trouble while no fault is active, because the preset has then
+    // set them up.
     let is_as_planned =
         ctx.snapshot.faults.is_empty() && (Change::Lossy..Change::None).contains(&change);
     let (symbol, style) = if is_as_planned { (glyphs.ok, theme.text) } else { (symbol, style) };

@@ -53,8 +53,10 @@ pub(crate) fn entries(keys: &KeyMap, ui: &UiState) -> Vec<Entry> {
                 .iter()
                 .copied()
                 .find(|key| keys.lookup(*key, mode, ui.key_context()) == Some(action));
-            let wording =
-                entry.opposite.filter(|_| is_in_effect(action, ui)).unwrap_or(entry.wording);
+            let wording = match entry.opposite {
+                Some(opposite) if is_in_effect(action, ui) => opposite,
+                _ => entry.wording,
+            };
             let mut label = wording.label.to_owned();
             let mut advice = wording.advice.to_owned();
             if action == Action::Undo
@@ -74,8 +76,9 @@ fn suits_selection(action: Action, group: Group, ui: &UiState) -> bool {
         return false;
     }
     if ui.here().link_to.is_some() {
-        return action == Action::Undo
-            || group == Group::Links && !matches!(action, Action::Partition | Action::Mark);
+        let is_about_one_link =
+            group == Group::Links && !matches!(action, Action::Partition | Action::Mark);
+        return is_about_one_link || action == Action::Undo;
     }
     match action {
         Action::ToggleLink => other_marked(ui).is_some(),
@@ -147,6 +150,18 @@ fn arrange(groups: &[Vec<Row>], count: usize) -> Vec<Vec<Row>> {
 
 fn height_of(columns: &[Vec<Row>]) -> u16 {
     columns.iter().map(Vec::len).max().unwrap_or(0) as u16
+}
+
+/// Returns the menu's area in the lower right corner of the page. On a large screen, it covers at
+/// least the right half.
+fn menu_area(page: Rect, columns: &[Vec<Row>], size: Size) -> Rect {
+    let right_half =
+        if size == Size::Full { page.width - layout::share(page.width, 46) } else { 0 };
+    let for_entries = columns.len() as u16 * COLUMN + 2;
+    let width = for_entries.max(MIN_WIDTH).max(right_half).min(page.width);
+
+    let (_, right) = layout::left(page, page.width - width);
+    layout::bottom(right, height_of(columns) + OTHER_ROWS).1
 }
 
 /// Arranges the menu's entries in two columns, which leaves the network map in sight. If the page
@@ -221,34 +236,26 @@ impl Menu {
     pub(crate) fn draw(&mut self, ctx: &mut RenderContext<'_>, page: Rect) {
         let entries = entries(ctx.keys, ctx.ui);
         let columns = columns_for(&entries, page);
-        let action_of = |row: &Row| {
-            if let Row::Entry(position) = row { Some(entries[*position].action) } else { None }
+        let action_of = |row: &Row| match row {
+            Row::Entry(position) => Some(entries[*position].action),
+            Row::Title(_) | Row::Gap => None,
         };
         self.columns =
             columns.iter().map(|column| column.iter().map(action_of).collect()).collect();
 
-        let half = if Size::of(ctx.buf.area) == Size::Full {
-            page.width - layout::share(page.width, 46)
-        } else {
-            0
-        };
-        let width = (columns.len() as u16 * COLUMN + 2).max(MIN_WIDTH).max(half).min(page.width);
-        let area = layout::bottom(
-            layout::left(page, page.width - width).1,
-            height_of(&columns) + OTHER_ROWS,
-        )
-        .1;
+        let area = menu_area(page, &columns, Size::of(ctx.buf.area));
         let inside = ctx.floating_frame(area, &title(ctx.ui), "", true);
         ctx.hit(area, Hit::Menu);
-
         let has_advice = inside.height > 2 * ADVICE_ROWS;
         let (list, advice) = layout::bottom(inside, if has_advice { 1 + ADVICE_ROWS } else { 0 });
+
+        // All columns scroll together, to keep the selected entry in sight.
         let selected = self.position(&entries);
-        let row = columns
+        let selected_row = columns
             .iter()
             .find_map(|column| column.iter().position(|row| *row == Row::Entry(selected)));
         let rows = usize::from(height_of(&columns));
-        let visible = self.scroll.visible_with(row.unwrap_or(0), list.height.into(), rows);
+        let visible = self.scroll.visible_with(selected_row.unwrap_or(0), list.height.into(), rows);
         ctx.mark_cut(&visible, rows);
         ctx.page_rows = list.height;
 
@@ -257,21 +264,15 @@ impl Menu {
             let (own, others) = layout::left(rest, list.width / columns.len() as u16);
             rest = others;
             for (at, position) in layout::rows(own, visible.clone()) {
-                draw_row(
-                    ctx,
-                    at,
-                    column.get(position).copied().unwrap_or(Row::Gap),
-                    &entries,
-                    selected,
-                );
+                let row = column.get(position).copied().unwrap_or(Row::Gap);
+                draw_row(ctx, at, row, &entries, selected);
             }
         }
 
         let Some(entry) = entries.get(selected) else { return };
         let style = ctx.theme.text;
-        for (row, line) in
-            wrap(&entry.advice, usize::from(advice.width).saturating_sub(2)).into_iter().enumerate()
-        {
+        let lines = wrap(&entry.advice, usize::from(advice.width).saturating_sub(2));
+        for (row, line) in lines.into_iter().enumerate() {
             ctx.line(layout::row(advice, row + 1)).skip(1).put(line, style);
         }
     }

@@ -15,26 +15,14 @@ const LABEL: usize = 12;
 pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, node: &Node) {
     let theme = ctx.theme;
     let inside = ctx.frame(area, "Mining and mempool", "");
+
+    let hash_rate = match node.mining {
+        Some(mining) => format!("{} hashes/s", format::count(mining.tries_per_second)),
+        None => "off".to_owned(),
+    };
     let (count, bytes) = node.mempool;
-    let mining = node.mining;
-    let tries = mining.map_or_else(
-        || "off".to_owned(),
-        |mining| format!("{} hashes/s", format::count(mining.tries_per_second)),
-    );
-    let mining = mining.filter(|mining| mining.tries_per_second > 0);
-    let own_block =
-        match mining.map(|mining| mining.difficulty as f64 / mining.tries_per_second as f64) {
-            Some(seconds) if seconds < 60.0 => {
-                format!("about every {}", format::millis(Duration::from_secs_f64(seconds)))
-            }
-            Some(seconds) => {
-                format!(
-                    "about every {}",
-                    format::duration(Duration::try_from_secs_f64(seconds).unwrap_or(Duration::MAX))
-                )
-            }
-            None => "none expected".to_owned(),
-        };
+    let payments = format::plural(count, "payment", "payments");
+    let mempool = format!("{payments}, {}", format::bytes(bytes));
     let reorgs = match node.reorgs {
         (0, _) => "none".to_owned(),
         (count, deepest) => format!("{} (deepest {deepest})", format::count(count)),
@@ -44,22 +32,16 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, node: &Node) {
         format::count(node.blocks_mined),
         format::count(node.blocks_received)
     );
-    let counted =
-        |text: String| if node.lacks_history { Known::Unknown } else { node.lasting(text) };
+
+    // The totals of a watched node would be too low until it has sent its history.
+    let total = |text: String| if node.lacks_history { Known::Unknown } else { node.lasting(text) };
     let rows = [
-        ("mining", node.passing(tries)),
-        ("own block", node.passing(own_block)),
-        (
-            "mempool",
-            node.passing(format!(
-                "{}, {}",
-                format::plural(count, "payment", "payments"),
-                format::bytes(bytes)
-            )),
-        ),
-        ("this run", counted(blocks)),
+        ("mining", node.passing(hash_rate)),
+        ("own block", node.passing(own_block_interval(node))),
+        ("mempool", node.passing(mempool)),
+        ("this run", total(blocks)),
         ("balance", node.lasting(format::coins(node.balance))),
-        ("reorgs", counted(reorgs)),
+        ("reorgs", total(reorgs)),
         ("addresses", node.passing(format!("{} known", node.known_addresses))),
     ];
     for (row, (label, value)) in rows.into_iter().enumerate() {
@@ -68,9 +50,18 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, node: &Node) {
         } else {
             ctx.known(value, theme.text)
         };
-        ctx.line(layout::row(inside, row))
-            .skip(1)
-            .left(LABEL, label, theme.label)
-            .put(&text, style);
+        let mut writer = ctx.line(layout::row(inside, row));
+        writer.skip(1).left(LABEL, label, theme.label).put(&text, style);
     }
+}
+
+/// Says how often a node can expect to mine a block, at its hash rate and the current difficulty.
+fn own_block_interval(node: &Node) -> String {
+    let Some(mining) = node.mining.filter(|mining| mining.tries_per_second > 0) else {
+        return "none expected".to_owned();
+    };
+    let seconds = mining.difficulty as f64 / mining.tries_per_second as f64;
+    let interval = Duration::try_from_secs_f64(seconds).unwrap_or(Duration::MAX);
+    let text = if seconds < 60.0 { format::millis(interval) } else { format::duration(interval) };
+    format!("about every {text}")
 }

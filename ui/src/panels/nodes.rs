@@ -80,7 +80,8 @@ pub(crate) fn name_and_state(nodes: &[Node], state_priority: u8) -> [Column; 2] 
     let longest =
         |text: fn(&Node) -> &str| nodes.iter().map(|node| width(text(node))).max().unwrap_or(0);
     let behavior = longest(|node| node.adversary.as_deref().unwrap_or_default());
-    // The longest state names occur only after an RPC call, or in `watch`.
+    // Reserve room for the longest state name that this run can have. The longest of all occur only
+    // after an RPC call, or in `watch`.
     let longest_word = if nodes.iter().any(|node| node.sync.phase == SyncPhase::Paused) {
         Condition::SyncPaused
     } else if nodes.iter().any(|node| node.record.is_some()) {
@@ -357,7 +358,7 @@ fn draw_cause(ctx: &mut RenderContext<'_>, area: Rect, node: &Node) {
         (Condition::Unreachable, _) => format!("from here since {since}, but its peers reach it"),
         (Condition::NoAnswer | Condition::Down, _) => {
             match node.reason.as_deref().unwrap_or_default() {
-                // Nobody knows since when.
+                // A node without an id has never answered, so there is no time to show.
                 reason if node.id.is_empty() => reason.to_owned(),
                 reason => format!("{since} {reason}"),
             }
@@ -457,6 +458,8 @@ impl Nodes {
 
     /// Draws the node table without a border. Returns the screen row of each drawn node.
     pub(crate) fn draw_rows(&mut self, ctx: &mut RenderContext<'_>, area: Rect) -> SharedRows {
+        let theme = ctx.theme;
+        let ui = ctx.ui;
         let nodes = &ctx.snapshot.nodes;
         let mut drawn = SharedRows::new();
         let Some(first) = nodes.first() else { return drawn };
@@ -464,30 +467,18 @@ impl Nodes {
             return drawn;
         }
 
-        let theme = ctx.theme;
-        let ui = ctx.ui;
-        let node_columns = NodeColumns::new(ctx.snapshot);
+        // A row has a sign, the table's columns, the protocols' values, and a watched node's strip.
         let (area, strips) = layout::left(area, area.width - strip_columns(ctx, area));
-
-        // The last column does not touch the frame.
-        let room = usize::from(area.width).saturating_sub(SIGN + 1);
-        // Whoever runs a protocol watches its values, so they come before all columns that can be
-        // left out.
+        let strip_at = |row: Rect| layout::inset(Rect { y: row.y, height: row.height, ..strips });
+        let node_columns = NodeColumns::new(ctx.snapshot);
         let sample_row = node_columns.cells(ctx, (first, None));
-        let (required, _) = table::fit(&sample_row, &self.0.hidden, 0);
-        let required_width: usize = required.iter().map(|column| column.width).sum();
-        let values = values::Columns::new(ctx.snapshot, room.saturating_sub(required_width));
-        let (mut columns, free) = table::fit(&sample_row, &self.0.hidden, room - values.width());
-        if columns[REPUTATION].width > 0 {
-            columns[REPUTATION].width += free.min(MAX_BAR);
-        }
+        let (columns, values) = self.fit_columns(ctx.snapshot, &sample_row, area.width);
 
         let has_header = area.height > 2 || usize::from(area.height) > nodes.len();
         let (header, list) = layout::top(area, u16::from(has_header));
         table::header(ctx, header, SIGN, &columns, self.0.sorted_column());
         let table_width: usize = columns.iter().map(|column| column.width).sum();
         values.header(ctx.line(header).skip(SIGN + table_width), theme);
-        let strip_at = |row: Rect| layout::inset(Rect { y: row.y, height: row.height, ..strips });
         track_record::header(ctx, strip_at(header));
 
         let rows = self.rows(ui);
@@ -527,6 +518,28 @@ impl Nodes {
             drawn.push((at.y, node.index));
         }
         drawn
+    }
+
+    /// Divides a row's width among the table's columns and those of the protocols' values. The
+    /// values come before all optional columns, because whoever runs a protocol watches them.
+    fn fit_columns<'a>(
+        &self,
+        snapshot: &'a Snapshot,
+        sample_row: &[Cell<'_>; 16],
+        width: u16,
+    ) -> ([Column; 16], values::Columns<'a>) {
+        // Leave a blank column at the right, so that the table doesn't touch the frame.
+        let room = usize::from(width).saturating_sub(SIGN + 1);
+
+        let (required, _) = table::fit(sample_row, &self.0.hidden, 0);
+        let required_width: usize = required.iter().map(|column| column.width).sum();
+        let values = values::Columns::new(snapshot, room.saturating_sub(required_width));
+
+        let (mut columns, free) = table::fit(sample_row, &self.0.hidden, room - values.width());
+        if columns[REPUTATION].width > 0 {
+            columns[REPUTATION].width += free.min(MAX_BAR);
+        }
+        (columns, values)
     }
 }
 

@@ -1,4 +1,7 @@
 //! The list of payments, the life of one, and the balances of the nodes.
+//!
+//! Payments with the same payer and nonce are versions of one payment, such as the original and a
+//! replacement with a higher fee. Only one of them can be in the chain.
 
 use super::relays::contains;
 use crate::canvas::layout;
@@ -44,27 +47,10 @@ impl Payments {
     /// The other versions of a payment follow the one that holds its nonce.
     fn matching<'a>(&self, ui: &'a UiState) -> Vec<&'a Payment> {
         let snapshot = &*ui.snapshot;
-        let matches = |payment: &&Payment| {
-            let name = |account| contains(&snapshot.account_name(account), &self.filter);
-            let text = || {
-                contains(&payment.id.short(), &self.filter)
-                    || contains(&state(snapshot, payment), &self.filter)
-            };
-            self.filter.is_empty()
-                || text()
-                || name(&payment.transfer.from)
-                || name(&payment.transfer.to)
-        };
-        let mut groups: Vec<Vec<&Payment>> = Vec::new();
-        let mut positions = SmallMap::new();
-        for payment in &snapshot.payments {
-            let position = *positions.get_or_insert_with(nonce(payment), || {
-                groups.push(Vec::new());
-                groups.len() - 1
-            });
-            groups[position].push(payment);
-        }
-        groups.retain(|versions| versions.iter().any(matches));
+        let mut groups = group_versions(snapshot);
+        groups.retain(|versions| versions.iter().any(|version| self.matches(snapshot, version)));
+
+        // Within a group, a confirmed version comes first, and those that have a rival come last.
         for versions in &mut groups {
             versions.shared_sort_by_key(|version| {
                 (snapshot.confirmations(version) == 0, version.status.rival().is_some())
@@ -74,6 +60,16 @@ impl Payments {
         let own = own_account(ui);
         groups.shared_sort_by_key(|versions| Reverse(rank(versions, own, snapshot.clock.elapsed)));
         groups.concat()
+    }
+
+    /// Returns whether a payment's id, state, payer or payee contains the filter text.
+    fn matches(&self, snapshot: &Snapshot, payment: &Payment) -> bool {
+        let filter = &self.filter;
+        filter.is_empty()
+            || contains(&payment.id.short(), filter)
+            || contains(&state(snapshot, payment), filter)
+            || contains(&snapshot.account_name(&payment.transfer.from), filter)
+            || contains(&snapshot.account_name(&payment.transfer.to), filter)
     }
 
     pub(crate) fn selected<'a>(&self, ui: &'a UiState) -> Option<&'a Payment> {
@@ -238,6 +234,20 @@ fn draw_cells(
     writer.skip(2).put(status.0, status.1);
 }
 
+/// Groups the versions of each payment, in the order in which the snapshot first lists them.
+fn group_versions(snapshot: &Snapshot) -> Vec<Vec<&Payment>> {
+    let mut groups: Vec<Vec<&Payment>> = Vec::new();
+    let mut positions = SmallMap::new();
+    for payment in &snapshot.payments {
+        let position = *positions.get_or_insert_with(nonce(payment), || {
+            groups.push(Vec::new());
+            groups.len() - 1
+        });
+        groups[position].push(payment);
+    }
+    groups
+}
+
 fn own_account(ui: &UiState) -> Option<AccountId> {
     ui.single_node()?.id.parse().ok()
 }
@@ -317,66 +327,68 @@ pub(crate) fn draw_life(ctx: &mut RenderContext<'_>, area: Rect, payment: Option
         let inside = ctx.frame(area, "Life of a payment", "");
         return ctx.placeholder(inside, "none is selected");
     };
+
+    let transfer = &original(snapshot, payment).transfer;
+    let payer = snapshot.account_name(&transfer.from);
+    let payee = snapshot.account_name(&transfer.to);
+    let coins = format::coins(transfer.amount);
+    let note = format!("{coins} from {} to {}", ctx.name(&payer).0, ctx.name(&payee).0);
+    let inside = ctx.frame(area, &format!("Life of {}", payment.id.short()), &note);
+
+    // Only the first line of a step shows its time.
+    let steps = life_steps(ctx, payment);
+    let columns = usize::from(inside.width).saturating_sub(TIME + 4).max(1);
+    let mut lines = Vec::new();
+    for step in &steps {
+        for (row, line) in wrap(&step.text, columns).into_iter().enumerate() {
+            lines.push((if row == 0 { step.at } else { None }, line, step.style));
+        }
+    }
+
+    let hidden = lines.len().saturating_sub(inside.height.into());
+    for (row, (at, line, style)) in lines.into_iter().skip(hidden).enumerate() {
+        let time = at.map(|at| time_of(ctx.ui, payment, at)).unwrap_or_default();
+        let mut writer = ctx.line(layout::row(inside, row));
+        writer.skip(1).right(TIME, &time, theme.label).skip(2).put(line, style);
+    }
+}
+
+/// An event in the life of a payment.
+struct LifeStep {
+    /// The time of the event, or `None` for the current number of confirmations, which comes last.
+    at: Option<Duration>,
+    text: String,
+    style: Style,
+}
+
+/// Returns the events in the lives of all versions of a payment, oldest first.
+fn life_steps(ctx: &RenderContext<'_>, payment: &Payment) -> Vec<LifeStep> {
+    let snapshot = ctx.snapshot;
     let name = |account: &AccountId| snapshot.account_name(account).into_owned();
     let versions = snapshot.versions(payment);
-    let transfer = &original(snapshot, payment).transfer;
-    let payer = name(&transfer.from);
-    let payee = name(&transfer.to);
-    let note = format!(
-        "{} from {} to {}",
-        format::coins(transfer.amount),
-        ctx.name(&payer).0,
-        ctx.name(&payee).0
-    );
-    let inside = ctx.frame(area, &format!("Life of {}", payment.id.short()), &note);
+
     let mut steps = Vec::new();
     for version in &versions {
         let subject = if versions.len() > 1 { version.id.short() + " " } else { String::new() };
-        let mut add = |at, text: String, style| steps.push((at, format!("{subject}{text}"), style));
         if let Some(node) = version.sent_by {
+            let sender = snapshot.node_name(node);
             let what = if version.transfer.is_cancellation() { " as a cancellation" } else { "" };
-            add(
-                Some(version.at),
-                format!("sent by {}{what}", ctx.name(&snapshot.node_name(node)).0),
-                theme.text,
-            );
+            let text = format!("{subject}sent by {}{what}", ctx.name(&sender).0);
+            steps.push(LifeStep { at: Some(version.at), text, style: ctx.theme.text });
         }
         for step in &version.steps {
-            add(
-                Some(step.at),
-                describe_status(&version.transfer, &step.status, &name),
-                status_style(ctx, &step.status),
-            );
+            let status = describe_status(&version.transfer, &step.status, &name);
+            let style = status_style(ctx, &step.status);
+            steps.push(LifeStep { at: Some(step.at), text: format!("{subject}{status}"), style });
         }
-        if let confirmations @ 1.. = snapshot.confirmations(version) {
-            add(
-                None,
-                format!("has {}", format::plural(confirmations, "confirmation", "confirmations")),
-                theme.text,
-            );
+        if let count @ 1.. = snapshot.confirmations(version) {
+            let confirmations = format::plural(count, "confirmation", "confirmations");
+            let text = format!("{subject}has {confirmations}");
+            steps.push(LifeStep { at: None, text, style: ctx.theme.text });
         }
     }
-    steps.shared_sort_by_key(|(at, ..)| (at.is_none(), *at));
-    let columns = usize::from(inside.width).saturating_sub(TIME + 4).max(1);
-    let lines: Vec<_> = steps
-        .iter()
-        .flat_map(|(at, text, style)| {
-            wrap(text, columns)
-                .into_iter()
-                .enumerate()
-                .map(move |(row, line)| (at.filter(|_| row == 0), line, *style))
-        })
-        .collect();
-    for (row, (at, line, style)) in
-        lines[lines.len().saturating_sub(inside.height.into())..].iter().enumerate()
-    {
-        let time = at.map(|at| time_of(ctx.ui, payment, at)).unwrap_or_default();
-        ctx.line(layout::row(inside, row))
-            .skip(1)
-            .right(TIME, &time, theme.label)
-            .skip(2)
-            .put(line, *style);
-    }
+    steps.shared_sort_by_key(|step| (step.at.is_none(), step.at));
+    steps
 }
 
 /// The panel with the balances of the observed nodes, and of a single node's peers. The selected

@@ -116,21 +116,39 @@ fn remark<'a>(
         return Some((text.into(), theme.warn));
     }
 
-    let is_current = |at: Duration| {
+    // A penalty is worth a remark while it is recent, or while the reputation is still negative.
+    let still_matters = |at: Duration| {
         peer.reputation <= -1.0 || ctx.snapshot.clock.elapsed.saturating_sub(at) < RECENT_PENALTY
     };
-    if let Some(penalty) =
-        peer.reputation_history.iter().find(|change| change.delta < 0.0 && is_current(change.at))
-    {
+    let mut penalties = peer.reputation_history.iter().filter(|change| change.delta < 0.0);
+    if let Some(penalty) = penalties.find(|penalty| still_matters(penalty.at)) {
         return Some((format::offense(&penalty.reason).into(), theme.warn));
     }
-    match peer
-        .node
-        .and_then(|index| ctx.snapshot.node(index))
-        .and_then(|node| node.adversary.as_deref())
-    {
+
+    let observed = peer.node.and_then(|index| ctx.snapshot.node(index));
+    match observed.and_then(|node| node.adversary.as_deref()) {
         Some(behavior) => Some((format!("attacker: {behavior}").into(), theme.bad)),
         None => peer.is_punched.then(|| ("hole punching".into(), theme.label)),
+    }
+}
+
+/// Returns the symbol before a connected peer's name, which has the peer's color while all is well.
+fn symbol(
+    ctx: &RenderContext<'_>,
+    peer: &Peer,
+    trouble: Option<PeerTrouble>,
+) -> (&'static str, Style) {
+    let theme = ctx.theme;
+    let glyphs = ctx.glyphs;
+    let observed = peer.node.and_then(|index| ctx.snapshot.node(index));
+    if !peer.is_ready {
+        (glyphs.syncing, theme.busy)
+    } else if observed.is_some_and(|node| node.adversary.is_some()) {
+        (glyphs.adversary, theme.bad)
+    } else if trouble.is_some() {
+        (glyphs.lagging, theme.warn)
+    } else {
+        (if peer.is_punched { glyphs.router } else { glyphs.ok }, ctx.name_style(&peer.name))
     }
 }
 
@@ -203,62 +221,57 @@ fn cells<'a>(
     node: &'a Node,
     is_short: bool,
 ) -> impl Fn(&RenderContext<'_>, &'a Peer, &[Column]) -> [Cell<'a>; 12] {
-    let longest = |text: fn(&Peer) -> &str| {
-        node.peers.iter().map(|peer| width(text(peer))).max().unwrap_or(0)
-    };
-    let addresses = if longest(|peer| &peer.address) <= "127.0.0.1:65535".len() { 18 } else { 24 };
-    let heights = peer_details::height_columns(node);
+    let longest_address = node.peers.iter().map(|peer| width(&peer.address)).max().unwrap_or(0);
+    let address_width = if longest_address <= "127.0.0.1:65535".len() { 18 } else { 24 };
+    let unless_short = |width| if is_short { 0 } else { width };
     let peak = node.peers.iter().flat_map(|peer| &peer.rate_history).copied().max().unwrap_or(0);
-    let names = name_columns(node);
-    let rates = format::BYTES_WIDTH + 2;
-    let detail = move |columns| if is_short { 0 } else { columns };
+
+    let name = Column::text(0, "  peer", name_columns(node));
+    let connected = Column::text(3, "connected", 12);
+    let height = Column::number(0, "height", peer_details::height_columns(node));
+    let ping = Column::number(0, "ping", format::MILLIS_WIDTH + 2);
+    let reputation = Column::number(0, "reputation", MIN_REPUTATION);
+    let rate_in = Column::number(1, "in/s", format::BYTES_WIDTH + 2);
+    let rate_out = Column::number(1, "out/s", format::BYTES_WIDTH + 2);
+    let last_minute = Column::text(2, "  last minute", table::SPARKLINE + 3);
+    let address = Column::text(5, "  address", unless_short(address_width));
+    let id = Column::text(5, " id", unless_short(10));
+    let version = Column::text(5, " version", unless_short(17));
+    let remarks = Column::text(4, "  remark", REMARK_COLUMNS).untitled();
+
     move |ctx, peer, shown| {
         let theme = ctx.theme;
-        let glyphs = ctx.glyphs;
         let color = ctx.name_style(&peer.name);
         let trouble = ctx.snapshot.peer_trouble(node, peer);
-        let symbol = match peer.node.and_then(|index| ctx.snapshot.node(index)) {
-            _ if !peer.is_ready => (glyphs.syncing, theme.busy),
-            Some(node) if node.adversary.is_some() => (glyphs.adversary, theme.bad),
-            _ if trouble.is_some() => (glyphs.lagging, theme.warn),
-            _ => (if peer.is_punched { glyphs.router } else { glyphs.ok }, color),
-        };
-        let (ping, ping_style) = peer_details::ping(theme, peer);
         let direction = if peer.direction == Direction::Inbound { "in" } else { "out" };
         let age = format::duration(ctx.snapshot.clock.elapsed.saturating_sub(peer.connected_at));
+        let (ping_text, ping_style) = peer_details::ping(theme, peer);
+        let reputation_style = peer_details::reputation_style(theme, peer.reputation);
         let (remark, remark_style) = remark(ctx, node, peer)
             .map_or_else(Default::default, |(text, style)| (format!("  {text}"), style));
-        let last_minute = Column::text(2, "  last minute", table::SPARKLINE + 3);
-        // A remark matters more than the traffic.
-        let is_displaced =
-            !remark.is_empty() && shown.get(REMARK).is_some_and(|column| column.width == 0);
+
+        // If the remark's own column has no room, a remark takes the place of the sparkline.
+        let lacks_remarks = shown.get(REMARK).is_some_and(|column| column.width == 0);
+        let traffic = if lacks_remarks && !remark.is_empty() {
+            last_minute.cell(remark.clone(), remark_style)
+        } else {
+            last_minute.sparkline(peer.rate_history.clone(), peak, color)
+        };
+
         [
-            Column::text(0, "  peer", names).tagged(
-                symbol,
-                &peer.name,
-                color.bold(),
-                tag(node, peer),
-            ),
-            Column::text(3, "connected", 12).cell(format!("{direction:<4}{age:>7}"), theme.text),
-            Column::number(0, "height", heights)
+            name.tagged(symbol(ctx, peer, trouble), &peer.name, color.bold(), tag(node, peer)),
+            connected.cell(format!("{direction:<4}{age:>7}"), theme.text),
+            height
                 .cell(peer_details::height(ctx, peer), peer_details::height_style(theme, trouble)),
-            Column::number(0, "ping", format::MILLIS_WIDTH + 2).cell(ping, ping_style),
-            Column::number(0, "reputation", MIN_REPUTATION)
-                .centered(peer.reputation, peer_details::reputation_style(theme, peer.reputation)),
-            Column::number(1, "in/s", rates).cell(bandwidth::rate(node, peer.rate.0), theme.text),
-            Column::number(1, "out/s", rates).cell(bandwidth::rate(node, peer.rate.1), theme.text),
-            if is_displaced {
-                last_minute.cell(remark.clone(), remark_style)
-            } else {
-                last_minute.sparkline(peer.rate_history.clone(), peak, color)
-            },
-            Column::text(5, "  address", detail(addresses))
-                .cell(format!("  {}", peer.address), theme.label),
-            Column::text(5, " id", detail(10))
-                .cell(format!(" {}", id_prefix(&peer.id)), theme.label),
-            Column::text(5, " version", detail(17))
-                .cell(format!(" {}", peer_details::agent(ctx, peer)), theme.label),
-            Column::text(4, "  remark", REMARK_COLUMNS).untitled().cell(remark, remark_style),
+            ping.cell(ping_text, ping_style),
+            reputation.centered(peer.reputation, reputation_style),
+            rate_in.cell(bandwidth::rate(node, peer.rate.0), theme.text),
+            rate_out.cell(bandwidth::rate(node, peer.rate.1), theme.text),
+            traffic,
+            address.cell(format!("  {}", peer.address), theme.label),
+            id.cell(format!(" {}", id_prefix(&peer.id)), theme.label),
+            version.cell(format!(" {}", peer_details::agent(ctx, peer)), theme.label),
+            remarks.cell(remark, remark_style),
         ]
     }
 }

@@ -20,24 +20,21 @@ const INDENT: usize = 3;
 /// The minimum width of a field's value between its arrows.
 const MIN_VALUE: usize = 12;
 
-/// Draws a pop-up, in one line if there is no room for a box.
+/// Draws a pop-up, in one line if there is no room for a box. From the top down, the box has the
+/// warnings, the help, the fields with their errors, and the keys.
 pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, popup: &PopUp) {
     let theme = ctx.theme;
     let warnings = popup.warnings.len();
-    let longest = popup
-        .warnings
-        .iter()
-        .chain([&popup.title])
-        .map(|text| width(text))
-        .fold(width(popup.help), usize::max)
-        + 6;
-    let columns = u16::try_from(longest).unwrap_or(u16::MAX).max(MIN_WIDTH).min(area.width);
-    let names = popup.fields.iter().map(|field| width(&field.name)).max().unwrap_or(0).max(7) + 1;
-    let rows = field_rows(popup, usize::from(columns).saturating_sub(INDENT + names + 3));
+    let columns = wanted_width(popup).min(area.width);
+    let longest_name = popup.fields.iter().map(|field| width(&field.name)).max().unwrap_or(0);
+    let name_columns = longest_name.max(7) + 1;
+    let rows = field_rows(popup, usize::from(columns).saturating_sub(INDENT + name_columns + 3));
 
-    let around = EXTRA_ROWS + warnings as u16 - u16::from(rows.is_empty());
-    let height = list::rows(rows.len(), around).min(area.height);
-    if height < list::rows(rows.len().min(MIN_FIELDS), around) || area.width < MIN_WIDTH {
+    // A pop-up without fields needs one gap less.
+    let other_rows = EXTRA_ROWS + warnings as u16 - u16::from(rows.is_empty());
+    let height = list::rows(rows.len(), other_rows).min(area.height);
+    let min_height = list::rows(rows.len().min(MIN_FIELDS), other_rows);
+    if height < min_height || area.width < MIN_WIDTH {
         return draw_in_one_line(ctx, layout::bottom(area, 1).1, popup);
     }
 
@@ -53,32 +50,44 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, popup: &PopUp) {
     }
     ctx.line(layout::row(inside, 1 + warnings)).skip(2).put(popup.help, theme.label);
 
+    // Scroll to the last row of the selected field, so that its error is in sight too.
     let selected = rows.iter().rposition(|(position, _)| *position == popup.selected).unwrap_or(0);
-    let visible =
-        Scroll::default().visible_with(selected, usize::from(height - around), rows.len());
+    let room = usize::from(height - other_rows);
+    let visible = Scroll::default().visible_with(selected, room, rows.len());
     ctx.mark_cut(&visible, rows.len());
     for (at, row) in layout::rows(layout::top(inside, 3 + warnings as u16).1, visible) {
         match rows[row] {
             (_, Some(error)) => {
-                ctx.line(at).skip(INDENT + names).put(error, theme.bad);
+                ctx.line(at).skip(INDENT + name_columns).put(error, theme.bad);
             }
-            (position, None) => draw_field(ctx, at, popup, position, names),
+            (position, None) => draw_field(ctx, at, popup, position, name_columns),
         }
     }
 
-    let mut writer = ctx.line(layout::bottom(inside, 1).1);
-    let verb = if popup.fields.is_empty() { " confirms" } else { " applies" };
-    let confirm =
-        writer.skip(2).area_of(|writer| writer.put("Enter", theme.title).put(verb, theme.label));
+    draw_keys(ctx, layout::bottom(inside, 1).1, popup);
+}
+
+/// Returns the width of a box that has room for a pop-up's title, help and warnings.
+fn wanted_width(popup: &PopUp) -> u16 {
+    let texts = popup.warnings.iter().chain([&popup.title]);
+    let longest = texts.map(|text| width(text)).fold(width(popup.help), usize::max);
+    u16::try_from(longest + 6).unwrap_or(u16::MAX).max(MIN_WIDTH)
+}
+
+/// Draws the clickable hints for confirming and cancelling a pop-up.
+fn draw_keys(ctx: &mut RenderContext<'_>, row: Rect, popup: &PopUp) {
+    let theme = ctx.theme;
+    let enter = if popup.fields.is_empty() { " confirms" } else { " applies" };
     // This pop-up may itself confirm cancelling a payment, so "cancels" would be ambiguous.
-    let verb = if matches!(popup.command(), Some(HostCommand::Node(_, NodeRequest::Replace { .. })))
-    {
-        " goes back"
-    } else {
-        " cancels"
-    };
+    let replaces_payment =
+        matches!(popup.command(), Some(HostCommand::Node(_, NodeRequest::Replace { .. })));
+    let escape = if replaces_payment { " goes back" } else { " cancels" };
+
+    let mut writer = ctx.line(row);
+    let confirm =
+        writer.skip(2).area_of(|writer| writer.put("Enter", theme.title).put(enter, theme.label));
     let cancel =
-        writer.skip(3).area_of(|writer| writer.put("Esc", theme.title).put(verb, theme.label));
+        writer.skip(3).area_of(|writer| writer.put("Esc", theme.title).put(escape, theme.label));
     ctx.hit(confirm, Hit::Action(Action::Confirm));
     ctx.hit(cancel, Hit::Action(Action::Cancel));
 }
@@ -159,7 +168,8 @@ fn draw_field(
     let less = writer.area_of(|writer| writer.put(decrease, arrows).skip(1));
     let x = row.right() - writer.room() as u16;
     let columns = width(&text).max(MIN_VALUE);
-    // Centered, so that the arrows do not move.
+    // Center the value in a field of a minimum width, so that the arrows don't move when it
+    // changes.
     writer.skip((columns - width(&text)) / 2).put(&text, theme.title);
     let more = writer
         .column(usize::from(x - row.x) + columns)

@@ -102,29 +102,33 @@ pub(crate) fn draw_line(
     let area = layout::inset(area);
     let room = usize::from(area.width).saturating_sub(SYMBOL + width(headline));
 
-    let has_keys = matches!(view, ViewId::Cluster | ViewId::Node)
+    // The suggested keys act on the selected node, and only in these views.
+    let keys_work_here = matches!(view, ViewId::Cluster | ViewId::Node)
         && node_of(problem).is_none_or(|node| node == ctx.ui.node);
-    let keys = if has_keys { keys(ctx, group).unwrap_or_default() } else { String::new() };
-    let sentences = [advice, &keys]
+    let keys = if keys_work_here { keys(ctx, group).unwrap_or_default() } else { String::new() };
+    let [advice, keys] = [advice, &keys]
         .map(|text| if text.is_empty() { String::new() } else { format!(". {text}") });
 
-    let has_details = !parts.is_empty() || problem.text.len() > headline.len() + sentences[0].len();
-    let shows_all = width(&sentences.concat()) < room && (has_keys || problem.keys.is_empty());
+    let has_details = !parts.is_empty() || problem.text.len() > headline.len() + advice.len();
+    let omits_keys = !keys_work_here && !problem.keys.is_empty();
+    let all_fits = width(&format!("{advice}{keys}")) < room;
     let hint = match ctx.ui.summary.assessment.problems().len() {
-        1 if shows_all && !has_details => None,
+        1 if all_fits && !omits_keys && !has_details => None,
         1 => Some("details".to_owned()),
         count => Some(format!("{count} problems")),
     };
-    // The headline matters more than the words of the hint.
-    let hint =
-        hint.map(|hint| if HINT_KEY + hint.len() <= room { hint } else { "more".to_owned() });
-    let area = hint.map_or(area, |hint| draw_hint(ctx, area, &hint));
+    let area = match hint {
+        None => area,
+        Some(hint) if HINT_KEY + hint.len() <= room => draw_hint(ctx, area, &hint),
+        // Shorten the hint rather than the headline.
+        Some(_) => draw_hint(ctx, area, "more"),
+    };
 
     let (symbol, style) = ctx.severity(problem.severity);
     let label = ctx.theme.label;
     let mut writer = ctx.line(area);
     writer.put(symbol, style).skip(1).put(headline, style);
-    for sentence in sentences {
+    for sentence in [advice, keys] {
         if width(&sentence) <= writer.room() {
             writer.put(&sentence, label);
         }
@@ -196,54 +200,56 @@ impl Problems {
     /// always shown in full, and the others as far as there is room.
     pub(crate) fn draw(&mut self, ctx: &mut RenderContext<'_>, page: Rect) {
         let theme = ctx.theme;
-        let problems = self.rows(ctx.ui);
+        let rows = self.rows(ctx.ui);
+        let selected = self.cursor.position(&rows, key);
         let columns = usize::from(page.width).saturating_sub(MARGINS + 2);
-        let needed = problems
-            .iter()
-            .take(page.height.into())
-            .map(|row| row.height(ctx, columns))
-            .sum::<usize>()
-            .max(1);
-        let area = layout::bottom(page, list::rows(needed, 2)).1;
 
-        let selected = self.cursor.position(&problems, key);
-        let has_parts = problems
-            .get(selected)
-            .is_some_and(|row| row.has_parts() && self.opened != Some(key(row)));
-        let parts = ctx
-            .key_label(Action::Enter)
-            .filter(|_| has_parts)
-            .map(|key| format!("{key} shows details"));
-        let position =
-            (problems.len() > 1).then(|| format!("{} of {}", selected + 1, problems.len()));
-        let note = ctx.join([parts, position, Some("Esc closes".to_owned())]);
-        let mut rest = ctx.floating_frame(area, "Problems", &note, true);
+        let heights = rows.iter().take(page.height.into()).map(|row| row.height(ctx, columns));
+        let area = layout::bottom(page, list::rows(heights.sum::<usize>().max(1), 2)).1;
+        let mut rest = ctx.floating_frame(area, "Problems", &self.note(ctx, &rows, selected), true);
         ctx.hit(ctx.last_frame.note, Hit::Action(Action::Back));
         ctx.page_rows = rest.height;
+        let Some(selected_row) = rows.get(selected) else { return ctx.placeholder(rest, "none") };
 
-        let Some(chosen) = problems.get(selected) else { return ctx.placeholder(rest, "none") };
-        let rows = usize::from(rest.height).saturating_sub(chosen.height(ctx, columns) - 1).max(1);
-        let mut spare_rows = rows.saturating_sub(problems.len());
-        let visible = self.scroll.visible_with(selected, rows, problems.len());
-        ctx.mark_cut(&visible, problems.len());
+        // The selected problem gets all its lines, and each other one at least one. Whatever is
+        // left goes to the others from the top down, but only if it suffices for a whole text.
+        let extra_lines = selected_row.height(ctx, columns) - 1;
+        let max_rows = usize::from(rest.height).saturating_sub(extra_lines).max(1);
+        let mut spare_lines = max_rows.saturating_sub(rows.len());
+        let visible = self.scroll.visible_with(selected, max_rows, rows.len());
+        ctx.mark_cut(&visible, rows.len());
+
         for position in visible {
-            let problem = problems[position];
-            let text = problem.text(ctx);
-            let mut lines = wrap(&text, columns.saturating_sub(problem.indent()));
+            let row = rows[position];
+            let text = row.text(ctx);
+            let mut lines = wrap(&text, columns.saturating_sub(row.indent()));
             if position != selected {
-                match spare_rows.checked_sub(lines.len() - 1) {
-                    Some(left) => spare_rows = left,
+                match spare_lines.checked_sub(lines.len() - 1) {
+                    Some(left) => spare_lines = left,
                     None => lines = vec![&text],
                 }
             }
+
             let (at, below) = layout::top(rest, lines.len() as u16);
             rest = below;
-            let (symbol, style) = ctx.severity(problem.problem.severity);
-            ctx.line(at).skip(1 + problem.indent()).put(symbol, style);
-            for (row, line) in lines.into_iter().enumerate() {
-                ctx.line(layout::row(at, row)).skip(3 + problem.indent()).put(line, theme.text);
+            let (symbol, style) = ctx.severity(row.problem.severity);
+            ctx.line(at).skip(1 + row.indent()).put(symbol, style);
+            for (index, line) in lines.into_iter().enumerate() {
+                ctx.line(layout::row(at, index)).skip(3 + row.indent()).put(line, theme.text);
             }
             ctx.finish_row(at, position == selected, Hit::Problem(position));
         }
+    }
+
+    /// Returns the note for the frame: the keys that work, and the position of the selected row.
+    fn note(&self, ctx: &RenderContext<'_>, rows: &[Row<'_>], selected: usize) -> String {
+        let can_expand =
+            rows.get(selected).is_some_and(|row| row.has_parts() && self.opened != Some(key(row)));
+        let expand_key = if can_expand { ctx.key_label(Action::Enter) } else { None };
+        ctx.join([
+            expand_key.map(|key| format!("{key} shows details")),
+            (rows.len() > 1).then(|| format!("{} of {}", selected + 1, rows.len())),
+            Some("Esc closes".to_owned()),
+        ])
     }
 }

@@ -70,8 +70,8 @@ fn cells<'a>(nodes: &'a [Node]) -> impl Fn(&RenderContext<'_>, &'a Node) -> [Cel
     let has_progress = |node: &Node| is_catching_up(node) || is_behind(node);
     let any_progress = nodes.iter().any(has_progress);
     let any_download = nodes.iter().any(is_catching_up);
-    let of_progress = move |columns| if any_progress { columns } else { 0 };
-    let of_download = move |columns| if any_download { columns } else { 0 };
+    let if_any_progress = move |columns| if any_progress { columns } else { 0 };
+    let if_any_download = move |columns| if any_download { columns } else { 0 };
 
     move |ctx, node| {
         let theme = ctx.theme;
@@ -81,31 +81,31 @@ fn cells<'a>(nodes: &'a [Node]) -> impl Fn(&RenderContext<'_>, &'a Node) -> [Cel
             ctx.known(node.lasting(format::exact(node.height)), theme.text);
         let when_syncing = |text: String| if is_catching_up(node) { text } else { String::new() };
 
-        let percent = node.synced_percent().filter(|_| has_progress(node));
-        let bar = Column::number(1, "", of_progress(11));
+        let percent = if has_progress(node) { node.synced_percent() } else { None };
+        let bar = Column::number(1, "", if_any_progress(11));
         let lags = lag::along_time_axis(ctx, node, table::SPARKLINE as u32);
         let scale = lags.iter().copied().fold(lag::MIN_SCALE, u64::max);
         [
             name.marked(ctx.node_symbol(node), &node.name, ctx.name_style(&node.name)),
             state.cell(word, state_style),
-            Column::text(6, "phase", of_download(11))
+            Column::text(6, "phase", if_any_download(11))
                 .cell(when_syncing(format::phase(sync.phase).to_owned()), theme.text),
             Column::number(3, "height", heights).cell(height, height_style),
-            Column::number(3, "target", of_download(heights))
+            Column::number(3, "target", if_any_download(heights))
                 .cell(when_syncing(format::exact(sync.target.max(node.height))), theme.text),
-            Column::number(0, "sync", of_progress(6))
+            Column::number(0, "sync", if_any_progress(6))
                 .cell(percent.map(|percent| format!("{percent}%")).unwrap_or_default(), theme.text),
             percent.map_or_else(
                 || bar.cell("", theme.text),
                 |percent| bar.bar(percent as f64, 100.0, theme.busy),
             ),
-            Column::number(5, "blocks/s", of_download(9)).cell(
+            Column::number(5, "blocks/s", if_any_download(9)).cell(
                 when_syncing(sync.speed().map(format::decimal).unwrap_or_default()),
                 theme.text,
             ),
-            Column::number(4, "ETA", of_download(format::DURATION_WIDTH + 1))
+            Column::number(4, "ETA", if_any_download(format::DURATION_WIDTH + 1))
                 .cell(sync.eta.map(format::duration).unwrap_or_default(), theme.text),
-            Column::text(7, "  headers from", of_download(15))
+            Column::text(7, "  headers from", if_any_download(15))
                 .cell(format!("  {}", sync.from.as_deref().unwrap_or_default()), theme.text),
             Column::text(8, "  recent lag", table::SPARKLINE + 4)
                 .sparkline(lags, scale, theme.busy),
@@ -139,6 +139,7 @@ impl Progress {
             nodes::matches(node, ui, filter) || contains(format::phase(node.sync.phase), filter)
         };
         let mut rows: Vec<&Node> = ui.snapshot.nodes.iter().filter(matches).collect();
+        // The usual order has the syncing nodes first, and then those that are behind.
         rows.shared_sort_by_key(|node| {
             (!is_syncing(node), ui.summary.assessment.condition(node) != Condition::Behind)
         });
@@ -160,6 +161,7 @@ impl Progress {
             ctx.frame(area, "Synchronization", &note)
         };
         let Some(first) = ctx.snapshot.nodes.first() else { return };
+
         let cells = cells(&ctx.snapshot.nodes);
         let room = usize::from(inside.width).saturating_sub(SIGN);
         let (mut columns, free) = table::fit(&cells(ctx, first), &self.0.hidden, room);
@@ -168,10 +170,12 @@ impl Progress {
         }
         let (header, list) = layout::top(inside, u16::from(inside.height > 2));
         table::header(ctx, header, SIGN, &columns, self.0.sorted_column());
+
         let rows = self.rows(ctx.ui);
         if rows.is_empty() {
             return ctx.placeholder(list, "no match; Esc clears the filter");
         }
+
         let selected = rows.iter().position(|node| node.index == ctx.ui.node).unwrap_or(0);
         let is_trouble: Vec<bool> =
             rows.iter().map(|node| ctx.condition(node).is_trouble()).collect();

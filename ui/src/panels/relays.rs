@@ -58,7 +58,8 @@ fn is_notable(ui: &UiState, payment: &Payment) -> bool {
     let is_attacker =
         payment.sent_by.and_then(|node| ui.snapshot.node(node)).is_some_and(Node::hides_blocks);
     let is_for_user = payment.is_received && payment.transfer.amount > MAX_SAMPLE_PAYMENT;
-    payment.is_kept || is_attacker || ui.is_single() && (is_for_user || payment.status.is_open())
+    let concerns_single_node = ui.is_single() && (is_for_user || payment.status.is_open());
+    payment.is_kept || is_attacker || concerns_single_node
 }
 
 /// Returns the snapshot's relayed messages, plus the user's own that it no longer has, newest
@@ -82,17 +83,14 @@ fn as_seen<'a>(ui: &UiState, relay: &'a Relay) -> Cow<'a, Relay> {
         return Cow::Borrowed(relay);
     }
 
-    // Hops can refer to each other in a circle.
-    let hops = successors(Some(arrival), |hop| hop_of(hop.from?)).take(relay.hops.len());
-    let start = relay
-        .hops
-        .iter()
-        .find(|hop| hop.from.is_none())
-        .map_or(Duration::ZERO, |origin| origin.after);
-    let took = arrival.after.saturating_sub(start);
+    let origin_hop = relay.hops.iter().find(|hop| hop.from.is_none());
+    let took = arrival.after.saturating_sub(origin_hop.map_or(Duration::ZERO, |hop| hop.after));
 
+    // Walk back from sender to sender. The steps are limited, because hops can form a circle.
+    let hops = successors(Some(arrival), |hop| hop_of(hop.from?)).take(relay.hops.len());
     let mut path: Vec<String> =
         hops.map(|hop| ui.snapshot.node_name(hop.node).into_owned()).collect();
+    // If the recorded hops don't lead all the way back, a gap stands for the rest.
     if let Some(origin) = relay.path.first().filter(|origin| !path.contains(origin)) {
         path.extend([Relay::GAP.to_owned(), origin.clone()]);
     }
@@ -168,7 +166,8 @@ impl Relays {
 
     fn omits_by_default(&self, ui: &UiState, relay: &Relay) -> bool {
         match relay.kind {
-            // The user's older rumors would come back without their text.
+            // Omit the user's rumors that the snapshot no longer lists. The tracker keeps them, but
+            // they would be shown without their text.
             RelayKind::Message if self.has_chat(ui) => {
                 !ui.snapshot.relays.iter().any(|listed| listed.key == relay.key)
             }
@@ -187,14 +186,14 @@ impl Relays {
     fn pin_to_top(&self, ui: &UiState, relays: &mut [&Relay]) {
         let now = ui.snapshot.clock.elapsed;
 
-        // The payments that a user waits for, or was warned of.
+        // Pin the payments that the user waits for, or was warned of.
         if ui.is_single() {
             relays.shared_sort_by_key(|relay| {
                 !feed::payment_of(ui, relay).is_some_and(|payment| payment.needs_attention(now))
             });
         }
 
-        // The user's latest message, unless it is a rumor.
+        // Above those, pin the user's latest message, unless it is a rumor.
         if let Some(latest) = ui.changes.tracker.yours(now).next_back()
             && now < latest.at + PINNED
             && ui.rumor_sender(latest).is_none()
@@ -202,7 +201,7 @@ impl Relays {
             relays.shared_sort_by_key(|relay| !is_same(relay, latest));
         }
 
-        // Recent rumors, unless they have a chat of their own.
+        // Above all, pin recent rumors, unless they have a chat of their own.
         if self.is_short && !self.has_chat(ui) {
             relays.shared_sort_by_key(|relay| {
                 ui.rumor_sender(relay).is_none() || now.saturating_sub(relay.at) >= RUMOR_PINNED

@@ -80,7 +80,7 @@ impl Reorgs {
             &format!("{:>9} nodes, depth and branches", "time"),
             "",
         );
-        // All rows have the same form.
+        // Use the long form only if it fits for every reorg, so that all rows look alike.
         let fits = |reorg: &&Arc<Reorg>| {
             TIME + width(&who(snapshot, reorg)) + 1 + width(&reorg.change()) <= inside.width.into()
         };
@@ -114,40 +114,48 @@ impl Reorgs {
         scroll: &mut Scroll,
     ) {
         let theme = ctx.theme;
-        let snapshot = ctx.snapshot;
         let inside = ctx.frame(area, &format!("Reorg above block {}", reorg.fork), "Esc goes back");
-        let columns = usize::from(inside.width).saturating_sub(LABEL + 2);
-        let [old, new] = reorg.names();
-        let first = ctx.ui.moment(reorg.at.0);
-        let last = ctx.ui.moment(reorg.at.1);
-        let time = if first == last { first } else { format!("{first} to {last}") };
-        let (summary, reversed) = transactions(snapshot, reorg);
-        let mut rows = vec![
-            ("what", format!("{} {}", who(snapshot, reorg), reorg.change()), theme.title),
-            ("when", time, theme.text),
-            ("nodes", names(snapshot, &reorg.nodes, columns), theme.text),
-            ("payments", summary, theme.text),
-        ];
-        let reversed = reversed.iter().take(REVERSED).flat_map(|sentence| wrap(sentence, columns));
-        rows.extend(reversed.map(|line| ("", line.to_owned(), theme.bad)));
-        for (row, (label, value, style)) in rows.iter().enumerate() {
-            ctx.line(layout::row(inside, row))
-                .skip(1)
-                .left(LABEL, label, theme.label)
-                .put(value, *style);
-        }
-        let lists = layout::top(inside, rows.len() as u16 + 1).1;
-        let (dropped, adopted) = layout::left(lists, lists.width / 2);
+        let lists = draw_facts(ctx, inside, reorg);
+
+        // The two branches stand side by side below their titles, and scroll together.
+        let (left, right) = layout::left(lists, lists.width / 2);
         let count = reorg.old.blocks.len().max(reorg.new.blocks.len());
         let visible = scroll.visible(usize::from(lists.height.saturating_sub(1)), count);
         ctx.mark_cut(&visible, count);
-        for (area, word, branch, name) in
-            [(dropped, "dropped", &reorg.old, old), (adopted, "adopted", &reorg.new, new)]
-        {
-            let style = branch.number.map_or(theme.text, |number| theme.branch(number).1);
-            draw_branch(ctx, area, branch, (word, name, style), visible.start);
-        }
+
+        let [old, new] = reorg.names();
+        let style =
+            |branch: &Branch| branch.number.map_or(theme.text, |number| theme.branch(number).1);
+        draw_branch(ctx, left, &reorg.old, ("dropped", old, style(&reorg.old)), visible.start);
+        draw_branch(ctx, right, &reorg.new, ("adopted", new, style(&reorg.new)), visible.start);
     }
+}
+
+/// Draws what a reorg changed, when and for whom, and what became of its payments. Returns the rest
+/// of the area, after a blank row.
+fn draw_facts(ctx: &mut RenderContext<'_>, area: Rect, reorg: &Reorg) -> Rect {
+    let theme = ctx.theme;
+    let snapshot = ctx.snapshot;
+    let columns = usize::from(area.width).saturating_sub(LABEL + 2);
+
+    let first = ctx.ui.moment(reorg.at.0);
+    let last = ctx.ui.moment(reorg.at.1);
+    let time = if first == last { first } else { format!("{first} to {last}") };
+    let (summary, reversed) = transactions(snapshot, reorg);
+    let mut rows = vec![
+        ("what", format!("{} {}", who(snapshot, reorg), reorg.change()), theme.title),
+        ("when", time, theme.text),
+        ("nodes", names(snapshot, &reorg.nodes, columns), theme.text),
+        ("payments", summary, theme.text),
+    ];
+    let reversed = reversed.iter().take(REVERSED).flat_map(|sentence| wrap(sentence, columns));
+    rows.extend(reversed.map(|line| ("", line.to_owned(), theme.bad)));
+
+    for (row, (label, value, style)) in rows.iter().enumerate() {
+        let mut writer = ctx.line(layout::row(area, row));
+        writer.skip(1).left(LABEL, label, theme.label).put(value, *style);
+    }
+    layout::top(area, rows.len() as u16 + 1).1
 }
 
 /// Names the nodes that had a reorg, as in `n3` or `9 nodes`.
@@ -205,47 +213,14 @@ fn draw_branch(
 /// Describes what became of the transactions in a reorg's dropped blocks. Returns a summary, and a
 /// sentence for each one that was reversed.
 fn transactions(snapshot: &Snapshot, reorg: &Reorg) -> (String, Vec<String>) {
-    let listed: u64 = reorg.old.blocks.iter().map(|block| u64::from(block.transactions)).sum();
-    let earlier = reorg.old.blocks.first().and_then(|lowest| lowest.earlier);
-    let Some(earlier) = earlier.map_or(Some(0), |earlier| earlier.transactions) else {
-        return (
-            format!("at least {} dropped; the oldest blocks are unknown", format::exact(listed)),
-            Vec::new(),
-        );
-    };
-    let count = listed.saturating_add(earlier);
     let dropped = transfers(reorg.old.blocks.iter());
-    let unknown = match count {
-        _ if reorg.old.blocks.is_empty() => Some("unknown, like the dropped blocks".to_owned()),
-        0 => Some("the dropped blocks had none".to_owned()),
-        _ if dropped.len() as u64 != count => {
-            Some(format!("{} dropped; what became of them is unknown", format::exact(count)))
-        }
-        _ => None,
-    };
-    if let Some(summary) = unknown {
+    if let Some(summary) = without_fates(reorg, dropped.len() as u64) {
         return (summary, Vec::new());
     }
+
     let adopted = transfers(reorg.new.blocks.iter());
-    // Of the nodes that switched, all have the same chain unless there is another fork.
-    let chain = reorg
-        .nodes
-        .iter()
-        .find_map(|node| snapshot.node(*node))
-        .map(|node| main_chain(snapshot, node))
-        .unwrap_or_default();
-    let later = transfers(
-        snapshot.chain.iter().zip(chain).filter(|(_, is_main)| *is_main).map(|(block, _)| block),
-    );
+    let later = transfers(current_chain(snapshot, reorg));
     let name = |account: &AccountId| snapshot.account_name(account).into_owned();
-    // A payment that is in none of the known blocks is only sure to wait if no block since the fork
-    // is missing.
-    let adopted_until = reorg.fork.saturating_add(reorg.new.blocks.len() as u64);
-    let has_gap = snapshot
-        .chain
-        .first()
-        .is_some_and(|lowest| lowest.height.saturating_sub(1) > adopted_until)
-        || reorg.new.blocks.iter().any(|block| block.earlier.is_some());
 
     let mut fates = Fates::default();
     let mut reversals = Vec::new();
@@ -257,6 +232,8 @@ fn transactions(snapshot: &Snapshot, reorg: &Reorg) -> (String, Vec<String>) {
             reversals.push(describe_payment(&payment.id, transfer, &payment.status, &name));
         }
 
+        // Look at the transfer that has the same payer and nonce on the new chain. A different one
+        // is a harmless replacement if it pays the same account at least as much.
         match adopted.get(slot).or(later.get(slot)) {
             Some(mined) if mined == transfer && adopted.contains_key(slot) => fates.adopted += 1,
             Some(mined) if mined == transfer => fates.mined_later += 1,
@@ -267,7 +244,54 @@ fn transactions(snapshot: &Snapshot, reorg: &Reorg) -> (String, Vec<String>) {
             _ => fates.reversed += 1,
         }
     }
-    (format!("{} dropped: {}", format::exact(count), fates.describe(has_gap)), reversals)
+
+    let count = format::exact(dropped.len() as u64);
+    (format!("{count} dropped: {}", fates.describe(has_gap(snapshot, reorg))), reversals)
+}
+
+/// Returns the summary of a reorg's dropped transactions if there are none, or if not all of them
+/// are among the `known` transfers, so that their fates can't be told.
+fn without_fates(reorg: &Reorg, known: u64) -> Option<String> {
+    let Some(lowest) = reorg.old.blocks.first() else {
+        return Some("unknown, like the dropped blocks".to_owned());
+    };
+
+    // The lowest listed block sums up any dropped blocks below it.
+    let in_listed: u64 = reorg.old.blocks.iter().map(|block| u64::from(block.transactions)).sum();
+    let Some(in_earlier) = lowest.earlier.map_or(Some(0), |earlier| earlier.transactions) else {
+        let count = format::exact(in_listed);
+        return Some(format!("at least {count} dropped; the oldest blocks are unknown"));
+    };
+
+    match in_listed.saturating_add(in_earlier) {
+        0 => Some("the dropped blocks had none".to_owned()),
+        count if count != known => {
+            Some(format!("{} dropped; what became of them is unknown", format::exact(count)))
+        }
+        _ => None,
+    }
+}
+
+/// Returns the snapshot's blocks that are on the main chain of the nodes that had a reorg. Any of
+/// those nodes will do, because they all have the same chain unless there is another fork.
+fn current_chain<'a>(
+    snapshot: &'a Snapshot,
+    reorg: &Reorg,
+) -> impl Iterator<Item = &'a ChainBlock> {
+    let node = reorg.nodes.iter().find_map(|node| snapshot.node(*node));
+    let is_main = node.map(|node| main_chain(snapshot, node)).unwrap_or_default();
+    snapshot.chain.iter().zip(is_main).filter(|(_, is_main)| *is_main).map(|(block, _)| block)
+}
+
+/// Returns whether some block since a reorg's fork is neither among its adopted blocks nor in the
+/// snapshot's chain.
+fn has_gap(snapshot: &Snapshot, reorg: &Reorg) -> bool {
+    let adopted_until = reorg.fork.saturating_add(reorg.new.blocks.len() as u64);
+    let chain_starts_later = snapshot
+        .chain
+        .first()
+        .is_some_and(|lowest| lowest.height.saturating_sub(1) > adopted_until);
+    chain_starts_later || reorg.new.blocks.iter().any(|block| block.earlier.is_some())
 }
 
 /// The transactions of a reorg's dropped blocks, counted by what became of them.

@@ -8,7 +8,6 @@ use crate::state::{RenderContext, UiState};
 use ratatui::layout::Rect;
 use ratatui::style::Style;
 use rumormill_node::proto::chat::OFFER_TIME;
-use rumormill_node::shared_sort::SharedSort;
 use rumormill_scenario::state::model::Relay;
 
 /// The maximum number of rumors in a cluster's short message list, however tall it is.
@@ -21,18 +20,21 @@ const GAP: usize = 2;
 /// latest is kept first, so that a flood doesn't hide the others.
 pub(super) fn thin_out(ui: &UiState, newest_first: &mut Vec<&Relay>, rows: usize) {
     let mut senders = Vec::new();
-    let mut ranked = Vec::new();
+    let mut kept = Vec::new();
+    let mut superseded = Vec::new();
     for relay in newest_first.iter() {
         let Some(sender) = ui.rumor_sender(relay) else { continue };
-        ranked.push((senders.contains(&sender), relay.key));
-        senders.push(sender);
+        if senders.contains(&sender) {
+            superseded.push(relay.key);
+        } else {
+            senders.push(sender);
+            kept.push(relay.key);
+        }
     }
 
-    ranked.shared_sort_by_key(|(is_superseded, _)| *is_superseded);
-    ranked.truncate((rows.saturating_sub(1) / 2).clamp(1, MAX_SHOWN));
-    newest_first.retain(|relay| {
-        ui.rumor_sender(relay).is_none() || ranked.iter().any(|(_, key)| *key == relay.key)
-    });
+    kept.extend(superseded);
+    kept.truncate((rows.saturating_sub(1) / 2).clamp(1, MAX_SHOWN));
+    newest_first.retain(|relay| ui.rumor_sender(relay).is_none() || kept.contains(&relay.key));
 }
 
 pub(super) fn quoted(relay: &Relay) -> String {
@@ -79,7 +81,7 @@ impl RumorRow {
         let (sentence, _) = feed::sentence_and_path(room.into(), true);
         let route_column = sentence.saturating_sub(indent);
 
-        // In a narrow panel, the text matters more.
+        // Drop a route that takes more than half of the width, because the text matters more.
         let mut route = route(ctx, relay, columns / 2);
         if feed::columns(&route) > columns / 2 {
             route.clear();

@@ -44,7 +44,8 @@ fn is_source(node: &Node, row: PeerRow<'_>) -> bool {
 }
 
 pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, node: &Node, table: &mut Peers) {
-    // The map beside it has one download, so the numbers would seem to contradict it.
+    // Say which period the numbers cover, or they would seem to contradict the map beside them,
+    // which shows only one download.
     let note = ctx.join([Some("since connected".to_owned())].into_iter().chain(table.choices(ctx)));
     let inside = ctx.frame(area, "Sources", &note);
     if node.peers.is_empty() {

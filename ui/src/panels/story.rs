@@ -17,7 +17,8 @@ const USUAL_NOTE: u16 = 200;
 /// The width of a time such as `1:02:03`.
 const TIME: usize = 8;
 
-/// Draws the last note at the lower edge of an area, and returns the rest.
+/// Draws the story's latest note at the lower edge of an area, and returns the rest. `is_past` says
+/// whether the screen is rewound.
 pub(crate) fn note(
     ctx: &mut RenderContext<'_>,
     area: Rect,
@@ -25,51 +26,63 @@ pub(crate) fn note(
     is_past: bool,
 ) -> Rect {
     let theme = ctx.theme;
-    let glyphs = ctx.glyphs;
     let snapshot = ctx.snapshot;
-    // The panels keep still while the notes change.
+    let bar = ctx.glyphs.set.choose("▌", "|");
+
+    // Always reserve the rows of a long note, so that the panels keep still while notes change.
     let reserved = if snapshot.story.is_empty() {
         0
     } else {
         USUAL_NOTE.div_ceil(area.width.max(1)).min(area.height / 6)
     };
     let Some((at, note)) = snapshot.note() else { return layout::bottom(area, reserved).0 };
-    let is_waiting = !is_past && snapshot.waits_for_reader();
-    // The user has chosen another view.
-    let view = snapshot
-        .story
-        .last()
-        .and_then(|moment| ViewId::find(moment.scene.view.as_deref()?))
-        .filter(|view| *view != current);
-    let (hint, action) = match view {
-        _ if is_waiting => (" press P to continue ".to_owned(), Some(Action::Pause)),
-        Some(view) => (format!("press {}", view.digit()), Some(Action::Show(view))),
-        None => (String::new(), None),
-    };
-    // A note tells of its moment, and stays while the run goes on.
+
+    // Show the note's time, because it stays on the screen while the run goes on.
     let time = format::minutes(at);
-    let columns = usize::from(area.width).saturating_sub(time.len() + 5);
-    let mut lines =
-        wrap(note, columns.saturating_sub(if hint.is_empty() { 0 } else { width(&hint) + 2 }));
+    let hint = hint(ctx, current, is_past);
+    let hint_columns = hint.as_ref().map_or(0, |hint| width(&hint.text) + 2);
+    let columns = usize::from(area.width).saturating_sub(time.len() + 5 + hint_columns);
+    let mut lines = wrap(note, columns);
     lines.truncate(NOTE_LINES.min(usize::from(area.height / 4)));
+
     let (rest, area) = layout::bottom(area, reserved.max(lines.len() as u16));
     let area = layout::bottom(area, lines.len() as u16).1;
     for (row, line) in lines.iter().enumerate() {
         let mut writer = ctx.line(layout::row(area, row));
-        writer
-            .skip(1)
-            .left(time.len() + 1, if row == 0 { &time } else { "" }, theme.label)
-            .put(glyphs.set.choose("▌", "|"), theme.accent)
-            .skip(1)
-            .put(line, theme.title);
-        if let Some(action) = action.filter(|_| row + 1 == lines.len()) {
-            // The run waits, so this must not be overlooked.
-            let style = if is_waiting { theme.tab } else { theme.accent };
-            let button = writer.end_at(width(&hint) + 1).area_of(|writer| writer.put(&hint, style));
-            ctx.hit(button, Hit::Action(action));
+        writer.skip(1).left(time.len() + 1, if row == 0 { &time } else { "" }, theme.label);
+        writer.put(bar, theme.accent).skip(1).put(line, theme.title);
+
+        let is_last = row + 1 == lines.len();
+        if is_last && let Some(Hint { text, style, action }) = &hint {
+            let button = writer.end_at(width(text) + 1).area_of(|writer| writer.put(text, *style));
+            ctx.hit(button, Hit::Action(*action));
         }
     }
     rest
+}
+
+/// A button at the end of a note, which names the key to press.
+struct Hint {
+    text: String,
+    style: Style,
+    action: Action,
+}
+
+/// Returns the hint for continuing a run that waits, or else for opening the story's view if the
+/// user has chosen another.
+fn hint(ctx: &RenderContext<'_>, current: ViewId, is_past: bool) -> Option<Hint> {
+    if !is_past && ctx.snapshot.waits_for_reader() {
+        // This hint is highlighted, because nothing happens until the user notices it.
+        let text = " press P to continue ".to_owned();
+        return Some(Hint { text, style: ctx.theme.tab, action: Action::Pause });
+    }
+
+    let view = ViewId::find(ctx.snapshot.story.last()?.scene.view.as_deref()?)?;
+    if view == current {
+        return None;
+    }
+    let text = format!("press {}", view.digit());
+    Some(Hint { text, style: ctx.theme.accent, action: Action::Show(view) })
 }
 
 /// Draws the headline of the preset at the upper edge of an area, and returns the rest.
@@ -87,37 +100,40 @@ pub(crate) fn description(ctx: &mut RenderContext<'_>, area: Rect, has_notes: bo
     let theme = ctx.theme;
     let snapshot = ctx.snapshot;
     let columns = usize::from(area.width).saturating_sub(4);
-    let about = Some(&snapshot.about).filter(|about| !about.is_empty());
-    let about = about
-        .into_iter()
-        .flat_map(|about| about.lines())
-        .filter(|line| !is_code(line) || ctx.glyphs.set != GlyphSet::Ascii);
-    let about = about.flat_map(|line| wrap(line, columns));
-    let mut lines: Vec<_> = about.map(|line| (String::new(), line)).collect();
-    for moment in snapshot.story.iter().filter(|_| has_notes) {
-        let Some(note) = &moment.scene.note else { continue };
-        for (row, line) in wrap(note, columns.saturating_sub(TIME + 1)).into_iter().enumerate() {
-            lines.push((if row == 0 { format::minutes(moment.at) } else { " ".to_owned() }, line));
+
+    // Each line of a note has a column for its time, which only the first one fills.
+    let mut lines: Vec<(Option<String>, &str)> = Vec::new();
+    let can_draw_code = ctx.glyphs.set != GlyphSet::Ascii;
+    for paragraph in snapshot.about.lines().filter(|line| can_draw_code || !is_code(line)) {
+        lines.extend(wrap(paragraph, columns).into_iter().map(|line| (None, line)));
+    }
+    if has_notes {
+        for moment in &snapshot.story {
+            let Some(note) = &moment.scene.note else { continue };
+            let note_lines = wrap(note, columns.saturating_sub(TIME + 1));
+            for (row, line) in note_lines.into_iter().enumerate() {
+                let time = if row == 0 { format::minutes(moment.at) } else { " ".to_owned() };
+                lines.push((Some(time), line));
+            }
         }
     }
     if lines.is_empty() {
         return;
     }
+
     let area = layout::bottom(area, lines.len() as u16 + 2).1;
     let inside = ctx.floating_frame(area, &snapshot.title, "", false);
-    // The last notes matter most.
+    // If not all lines fit, drop the first ones, because the latest notes matter most.
     let hidden = lines.len().saturating_sub(inside.height.into());
+    // A QR code is white on black whatever the theme is, so that cameras can read it.
+    let code_style = Style::new().fg(Color::White).bg(Color::Black);
     for (row, (time, line)) in lines.into_iter().skip(hidden).enumerate() {
         let mut writer = ctx.line(layout::row(inside, row));
         writer.skip(1);
-        if !time.is_empty() {
+        if let Some(time) = time {
             writer.right(TIME, &time, theme.label).skip(1);
         }
-        // Cameras need the colors of a QR code, whatever the theme is.
-        writer.put(
-            line,
-            if is_code(line) { Style::new().fg(Color::White).bg(Color::Black) } else { theme.text },
-        );
+        writer.put(line, if is_code(line) { code_style } else { theme.text });
     }
 }
 

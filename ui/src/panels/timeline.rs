@@ -15,6 +15,7 @@ const TIME: usize = 8;
 /// away from it.
 pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, offset: &mut isize) {
     let lines = &ctx.snapshot.timeline;
+    // A line can stand for several entries.
     let entries = |line: &TimelineLine| line.more.saturating_add(1);
     let done = lines.iter().filter(|line| line.done).map(entries).fold(0, usize::saturating_add);
     let all = lines.iter().map(entries).fold(0, usize::saturating_add);
@@ -24,29 +25,32 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, offset: &mut isize) 
     if lines.is_empty() {
         return ctx.placeholder(inside, "no planned faults");
     }
+
     // The row of the current time comes before the first entry that is not done, even if that entry
     // is overdue.
     let now_row = lines.iter().position(|line| !line.done).unwrap_or(lines.len());
     let count = lines.len() + 1;
-    let inside = ctx.column_titles(
-        inside,
-        count,
-        "       time fault",
-        if done < all { "starts" } else { "" },
-    );
-    let visible = usize::from(inside.height);
-    let last_first = count.saturating_sub(visible);
-    let centered = now_row.saturating_sub(visible / 2).min(last_first);
-    let first = centered.saturating_add_signed(*offset).min(last_first);
+    let countdown_title = if done < all { "starts" } else { "" };
+    let list = ctx.column_titles(inside, count, "       time fault", countdown_title);
+
+    // Center the current time, and scroll from there. Store the offset as it was clamped, so that
+    // scrolling past an end doesn't pile up.
+    let room = usize::from(list.height);
+    let max_first = count.saturating_sub(room);
+    let centered = now_row.saturating_sub(room / 2).min(max_first);
+    let first = centered.saturating_add_signed(*offset).min(max_first);
     *offset = first as isize - centered as isize;
-    let shown = first..count.min(first + visible);
-    ctx.mark_cut(&shown, count);
-    for row in shown {
-        let at = layout::row(inside, row - first);
+
+    let visible = first..count.min(first + room);
+    ctx.mark_cut(&visible, count);
+    for (at, row) in layout::rows(list, visible) {
         match row.cmp(&now_row) {
             Ordering::Less => draw_entry(ctx, at, &lines[row], false),
             Ordering::Equal => draw_now(ctx, at),
-            Ordering::Greater => draw_entry(ctx, at, &lines[row - 1], row - 1 == now_row),
+            Ordering::Greater => {
+                let is_next = row == now_row + 1;
+                draw_entry(ctx, at, &lines[row - 1], is_next);
+            }
         }
     }
 }

@@ -1,10 +1,13 @@
 //! The path of one message through the network: as a tree, and in the order of arrival.
+//!
+//! A hop is the message's arrival at one node. Its parent in the tree is the hop of the sender.
 
 use super::feed;
 use super::peer_details::drops;
 use crate::canvas::layout::{self, Size};
 use crate::canvas::line_writer::width;
 use crate::state::RenderContext;
+use crate::style::glyphs::GlyphSet;
 use crate::widgets::list::{self, Scroll};
 use ratatui::layout::Rect;
 use rumormill_node::shared_sort::SharedSort;
@@ -15,6 +18,13 @@ use std::time::Duration;
 
 /// The minimum width at which the order of arrival is shown beside a message's propagation tree.
 const TWO_PANELS: u16 = 100;
+/// The share of the width that the tree gets beside the order of arrival.
+const TREE_PERCENT: u16 = 56;
+/// The width by which each level of the tree is indented.
+const INDENT: usize = 3;
+/// The minimum width at which a bar is drawn.
+const MIN_BAR: usize = 5;
+/// The width of a column of times.
 const TIME: usize = format::MILLIS_WIDTH + 4;
 /// The maximum number of nodes that are named as not having received a message.
 const MAX_NAMES: usize = 12;
@@ -34,33 +44,70 @@ struct Branch {
     last: u64,
 }
 
+impl Branch {
+    /// Returns the row for a hop that this row's node has sent.
+    fn child(self, hop: Hop, is_last: bool) -> Self {
+        let depth = (self.depth + 1).min(MAX_DEPTH);
+        let bit = 1 << (depth - 1);
+        // The bit has to be cleared, because a child at `MAX_DEPTH` shares it with its parent.
+        let last = if is_last { self.last | bit } else { self.last & !bit };
+        Self { hop, depth, last }
+    }
+
+    /// Returns the lines to the left of the row's name, which connect it to its ancestors.
+    fn lines(&self, glyphs: GlyphSet) -> String {
+        let [tee, corner, vertical, blank] =
+            glyphs.choose(["├─ ", "└─ ", "│  ", "   "], ["|- ", "`- ", "|  ", "   "]);
+        let line_at = |level: usize| {
+            let is_last = self.last & (1 << (level - 1)) != 0;
+            if level == self.depth {
+                if is_last { corner } else { tee }
+            } else if is_last {
+                blank
+            } else {
+                vertical
+            }
+        };
+        (1..=self.depth).map(line_at).collect()
+    }
+
+    /// Returns how much later than its sender this row's node got the message, or `None` if the
+    /// sender isn't in `tree` or seems to have got it later.
+    fn hop_time(&self, tree: &[Self]) -> Option<Duration> {
+        let sender = tree.iter().find(|other| Some(other.hop.node) == self.hop.from)?;
+        self.hop.after.checked_sub(sender.hop.after)
+    }
+}
+
 /// Arranges hops as a tree: parents before their children, children in the order of arrival. Each
 /// hop appears once, even if hops refer to unknown nodes or to each other.
 fn tree(hops: &[Hop]) -> Vec<Branch> {
-    let mut order: Vec<usize> = (0..hops.len()).collect();
-    order.shared_sort_by_key(|&position| (hops[position].after, hops[position].node));
+    let mut by_arrival: Vec<usize> = (0..hops.len()).collect();
+    by_arrival.shared_sort_by_key(|&position| (hops[position].after, hops[position].node));
     let known: BTreeSet<u32> = hops.iter().map(|hop| hop.node).collect();
     let is_root =
         |hop: &Hop| hop.from.is_none_or(|from| from == hop.node || !known.contains(&from));
+    let roots = by_arrival.iter().filter(|position| is_root(&hops[**position]));
+
     let mut visited = vec![false; hops.len()];
     let mut tree = Vec::with_capacity(hops.len());
-    // After the roots come the hops of cycles, which no root reaches.
-    let roots = order.iter().filter(|position| is_root(&hops[**position])).chain(&order);
-    for &root in roots {
-        let mut stack = vec![(root, 0_usize, 0_u64)];
-        while let Some((position, depth, last)) = stack.pop() {
-            if std::mem::replace(&mut visited[position], true) {
+    // Start at the roots. Then try every other hop, to pick up cycles, which no root leads to.
+    for &start in roots.chain(&by_arrival) {
+        let mut stack = vec![(start, Branch { hop: hops[start], depth: 0, last: 0 })];
+        while let Some((position, branch)) = stack.pop() {
+            if visited[position] {
                 continue;
             }
-            let hop = hops[position];
-            tree.push(Branch { hop, depth, last });
+            visited[position] = true;
+            tree.push(branch);
+
             let is_child =
-                |child: &&usize| !visited[**child] && hops[**child].from == Some(hop.node);
-            let children: Vec<usize> = order.iter().filter(is_child).copied().collect();
-            let level = (depth + 1).min(MAX_DEPTH);
+                |child: &usize| !visited[*child] && hops[*child].from == Some(branch.hop.node);
+            let children: Vec<usize> = by_arrival.iter().copied().filter(is_child).collect();
+            // Push in reverse, so that the child that got the message first is popped first.
             for (index, &child) in children.iter().enumerate().rev() {
-                let is_last = u64::from(index + 1 == children.len()) << (level - 1);
-                stack.push((child, level, last & !(1 << (level - 1)) | is_last));
+                let is_last = index + 1 == children.len();
+                stack.push((child, branch.child(hops[child], is_last)));
             }
         }
     }
@@ -102,54 +149,68 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, relay: &Relay, scrol
     if ctx.ui.is_single() {
         return feed::draw_details(ctx, inside, relay);
     }
-    let (head, rest) = layout::top(inside, if inside.height > 4 { 2 } else { 1 });
+
+    let (head, body) = layout::top(inside, if inside.height > 4 { 2 } else { 1 });
     draw_summary(ctx, head, relay);
     if !relay.drops.is_empty() {
-        ctx.line(layout::row(head, 1))
-            .skip(1)
-            .put("dropped: ", theme.label)
-            .put(&drops(&relay.drops), theme.text);
+        let mut writer = ctx.line(layout::row(head, 1));
+        writer.skip(1).put("dropped: ", theme.label).put(&drops(&relay.drops), theme.text);
     }
+
     if relay.hops.is_empty() {
-        let path = relay.path.join(" to ");
-        ctx.line(rest)
-            .skip(1)
-            .put("from ", theme.label)
-            .put(&path, theme.text)
-            .skip(2)
-            .put(&relay.note, theme.text);
-        ctx.line(layout::row(rest, 1))
-            .skip(1)
-            .put("only blocks, payments and published messages are traced hop by hop", theme.label);
-        return;
-    }
-    let (left, right) = if rest.width >= TWO_PANELS {
-        layout::left(rest, layout::share(rest.width, 56))
+        draw_untraced(ctx, body, relay);
     } else {
-        (rest, Rect::ZERO)
+        draw_hops(ctx, body, relay, scroll);
+    }
+}
+
+/// Draws what is known about the path of a message whose hops aren't recorded.
+fn draw_untraced(ctx: &mut RenderContext<'_>, area: Rect, relay: &Relay) {
+    let theme = ctx.theme;
+    let path = relay.path.join(" to ");
+    let mut writer = ctx.line(area);
+    writer.skip(1).put("from ", theme.label).put(&path, theme.text);
+    writer.skip(2).put(&relay.note, theme.text);
+
+    let reason = "only blocks, payments and published messages are traced hop by hop";
+    ctx.line(layout::row(area, 1)).skip(1).put(reason, theme.label);
+}
+
+/// Draws a message's propagation tree, a note about the nodes that aren't in it, and, in a wide
+/// area, the order of arrival. Both lists scroll together.
+fn draw_hops(ctx: &mut RenderContext<'_>, area: Rect, relay: &Relay, scroll: &mut Scroll) {
+    let theme = ctx.theme;
+    let (left, right) = if area.width >= TWO_PANELS {
+        layout::left(area, layout::share(area.width, TREE_PERCENT))
+    } else {
+        (area, Rect::ZERO)
     };
     let branches = tree(&relay.hops);
-    let missing = missing(ctx.snapshot, relay);
-    // In large networks, only the first hops are recorded.
-    let (label, label_style, nodes) = match (relay.seen.0 as usize).saturating_sub(relay.hops.len())
-    {
-        0 => ("has not reached ", theme.warn, missing),
-        count => ("the first hops; ", theme.label, format!("{count} more nodes got it later")),
+
+    // In large networks, only the first hops are recorded, so the nodes that lack the message
+    // cannot be named.
+    let unrecorded = (relay.seen.0 as usize).saturating_sub(relay.hops.len());
+    let has_all_hops = unrecorded == 0;
+    let (note_label, note_style, note) = if has_all_hops {
+        ("has not reached ", theme.warn, missing(ctx.snapshot, relay))
+    } else {
+        ("the first hops; ", theme.label, format!("{unrecorded} more nodes got it later"))
     };
-    // Below the tree, with a gap if there is room.
-    let note_height = u16::from(!nodes.is_empty() && left.height > 3);
-    let height = u16::try_from(branches.len()).unwrap_or(u16::MAX).saturating_add(2);
-    let (left, below) = layout::top(left, height.min(left.height - note_height));
-    let visible = usize::from(left.height.saturating_sub(1));
-    let visible = scroll.visible(visible, branches.len());
+    let has_note = !note.is_empty() && left.height > 3;
+
+    // The tree takes a row for its titles and, if there is room, a blank one above the note.
+    let wanted_rows = u16::try_from(branches.len()).unwrap_or(u16::MAX).saturating_add(2);
+    let tree_rows = wanted_rows.min(left.height - u16::from(has_note));
+    let (tree_area, note_area) = layout::top(left, tree_rows);
+    let visible = scroll.visible(tree_area.height.saturating_sub(1).into(), branches.len());
     ctx.mark_cut(&visible, branches.len());
-    let first = visible.start;
-    draw_tree(ctx, left, &branches, first, relay.hops.len() >= relay.seen.0 as usize);
-    if note_height > 0 {
-        ctx.line(below).skip(1).put(label, label_style).put(&nodes, theme.text);
+
+    draw_tree(ctx, tree_area, &branches, visible.start, has_all_hops);
+    if has_note {
+        ctx.line(note_area).skip(1).put(note_label, note_style).put(&note, theme.text);
     }
     if !right.is_empty() {
-        draw_arrivals(ctx, right, relay, first);
+        draw_arrivals(ctx, right, relay, visible.start);
     }
 }
 
@@ -214,62 +275,54 @@ fn draw_tree(
     has_all_hops: bool,
 ) {
     let theme = ctx.theme;
-    let snapshot = ctx.snapshot;
-    let [branch_line, last_line, continued, blank] =
-        ctx.glyphs.set.choose(["├─ ", "└─ ", "│  ", "   "], ["|- ", "`- ", "|  ", "   "]);
-    let name = |branch: &Branch| snapshot.node_name(branch.hop.node);
-    let longest =
-        branches.iter().map(|branch| branch.depth * 3 + width(&name(branch))).max().unwrap_or(4);
-    let columns =
-        (longest + 2).clamp(12, usize::from(area.width).saturating_sub(2 * TIME + 2).max(12));
+    let path_columns = path_columns(ctx.snapshot, branches, area);
     let mut writer = ctx.line(area);
-    writer.skip(1).left(columns, "path", theme.label).right(TIME, "after", theme.label).right(
-        TIME,
-        "this hop",
-        theme.label,
-    );
+    writer.skip(1).left(path_columns, "path", theme.label);
+    writer.right(TIME, "after", theme.label).right(TIME, "this hop", theme.label);
+
     let latest = branches.iter().map(|branch| branch.hop.after).max().unwrap_or_default();
-    let hop_time = |branch: &Branch| {
-        let sender = branches.iter().find(|other| Some(other.hop.node) == branch.hop.from)?;
-        branch.hop.after.checked_sub(sender.hop.after)
-    };
-    let slowest = branches.iter().filter_map(hop_time).max();
+    let slowest = branches.iter().filter_map(|branch| branch.hop_time(branches)).max();
     let list = layout::top(area, 1).1;
     for (row, branch) in branches.iter().skip(first).take(usize::from(list.height)).enumerate() {
-        let lines: String = (1..=branch.depth)
-            .map(|level| match (level == branch.depth, branch.last >> (level - 1) & 1 == 1) {
-                (true, true) => last_line,
-                (true, false) => branch_line,
-                (false, true) => blank,
-                (false, false) => continued,
-            })
-            .collect();
-        let line_columns = width(&lines).min(columns);
-        let after = branch.hop.after;
-        let (text, style) = match after.is_zero() {
-            true if branch.depth == 0 => ("first".to_owned(), theme.label),
-            _ => (measured(after), theme.text),
-        };
-        let color = ctx.name_style(&name(branch));
+        let lines = branch.lines(ctx.glyphs.set);
+        let line_columns = width(&lines).min(path_columns);
+        let name = ctx.snapshot.node_name(branch.hop.node);
+        let name_style = ctx.name_style(&name).bold();
         let mut writer = ctx.line(layout::row(list, row));
-        writer.skip(1).left(line_columns, &lines, theme.link).left(
-            columns - line_columns,
-            &name(branch),
-            color.bold(),
-        );
-        writer.right(TIME, &text, style);
-        let time = hop_time(branch);
-        let is_slowest = has_all_hops && time.is_some() && time == slowest;
+        writer.skip(1).left(line_columns, &lines, theme.link);
+        writer.left(path_columns - line_columns, &name, name_style);
+
+        let after = branch.hop.after;
+        if branch.depth == 0 && after.is_zero() {
+            writer.right(TIME, "first", theme.label);
+        } else {
+            writer.right(TIME, &measured(after), theme.text);
+        }
+
+        let hop_time = branch.hop_time(branches);
+        let is_slowest = has_all_hops && hop_time.is_some() && hop_time == slowest;
         let style = if is_slowest { theme.title } else { theme.label };
-        writer.right(TIME, &time.map_or_else(|| "--".to_owned(), measured), style).skip(2);
+        writer.right(TIME, &hop_time.map_or_else(|| "--".to_owned(), measured), style).skip(2);
+
         let bar = writer.room().saturating_sub(SLOWEST.len() + 1).min(24);
-        if bar >= 5 {
+        if bar >= MIN_BAR {
             writer.bar(bar, after.as_secs_f64(), latest.as_secs_f64(), theme.busy, theme.border);
             if is_slowest {
                 writer.put(SLOWEST, theme.text);
             }
         }
     }
+}
+
+/// Returns the width of the tree's first column: enough for each row's lines and name, as far as
+/// that leaves room for the two times.
+fn path_columns(snapshot: &Snapshot, branches: &[Branch], area: Rect) -> usize {
+    const MIN_COLUMNS: usize = 12;
+    let row_width =
+        |branch: &Branch| branch.depth * INDENT + width(&snapshot.node_name(branch.hop.node));
+    let longest = branches.iter().map(row_width).max().unwrap_or(4);
+    let room = usize::from(area.width).saturating_sub(2 * TIME + 2);
+    (longest + 2).min(room).max(MIN_COLUMNS)
 }
 
 /// Draws the nodes in the order in which a message reached them, with the time and the running
@@ -279,32 +332,34 @@ fn draw_arrivals(ctx: &mut RenderContext<'_>, area: Rect, relay: &Relay, first: 
     let snapshot = ctx.snapshot;
     let mut hops = relay.hops.clone();
     hops.shared_sort_by_key(|hop| (hop.after, hop.node));
-    let names =
-        hops.iter().map(|hop| width(&snapshot.node_name(hop.node))).max().unwrap_or(2).clamp(4, 12)
-            + 2;
+
+    let longest_name = hops.iter().map(|hop| width(&snapshot.node_name(hop.node))).max();
+    let name_columns = longest_name.unwrap_or(2).clamp(4, 12) + 2;
     let mut writer = ctx.line(area);
-    writer.skip(2).left(names, "node", theme.label).right(TIME + 4, "first seen", theme.label);
-    writer.skip(2).put("have it", theme.label);
+    writer.skip(2).left(name_columns, "node", theme.label);
+    writer.right(TIME + 4, "first seen", theme.label).skip(2).put("have it", theme.label);
+
     let list = layout::top(area, 1).1;
     let running = (relay.seen.1 as usize).max(hops.len());
-    for (row, (position, hop)) in
-        hops.iter().enumerate().skip(first).take(usize::from(list.height)).enumerate()
-    {
+    let visible = (first..hops.len()).take(list.height.into());
+    for (row, position) in layout::rows(list, visible) {
+        let hop = &hops[position];
         let at = relay.at.saturating_add(hop.after);
-        let seconds = match snapshot.clock.origin {
+        let time = match snapshot.clock.origin {
             Some(origin) => format!("{}.{:03}", ctx.ui.time(at), (origin + at).as_millis() % 1_000),
             None => format!("{:.3} s", at.as_secs_f64()),
         };
-        let count = position + 1;
         let name = snapshot.node_name(hop.node);
         let color = ctx.name_style(&name);
-        let mut writer = ctx.line(layout::row(list, row));
-        writer.skip(2).left(names, &name, color).right(TIME + 4, &seconds, theme.text).skip(2);
+        let mut writer = ctx.line(row);
+        writer.skip(2).left(name_columns, &name, color).right(TIME + 4, &time, theme.text).skip(2);
+
+        let reached = position + 1;
         let bar = writer.room().saturating_sub(9).min(20);
-        if bar >= 5 {
-            writer.bar(bar, count as f64, running as f64, theme.ok, theme.border);
+        if bar >= MIN_BAR {
+            writer.bar(bar, reached as f64, running as f64, theme.ok, theme.border);
         }
-        writer.skip(1).put(&format!("{count}/{running}"), theme.label);
+        writer.skip(1).put(&format!("{reached}/{running}"), theme.label);
     }
 }
 

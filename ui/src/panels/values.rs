@@ -34,17 +34,17 @@ pub(crate) struct Columns<'a>(Vec<(&'a str, usize)>);
 
 impl<'a> Columns<'a> {
     pub(crate) fn new(snapshot: &'a Snapshot, mut room: usize) -> Self {
-        let column = |name: &'a str| {
-            let values = snapshot
-                .nodes
-                .iter()
-                .filter_map(|node| node.values.get(name))
-                .map(|value| width(&value.to_string()));
-            let columns = values.fold(name.len(), usize::max).min(MAX_WIDTH) + 2;
-            room = room.checked_sub(columns)?;
-            Some((name, columns))
-        };
-        Self(names(snapshot).into_iter().filter_map(column).collect())
+        let mut fitting = Vec::new();
+        for name in names(snapshot) {
+            let values = snapshot.nodes.iter().filter_map(|node| node.values.get(name));
+            let widest = values.map(|value| width(&value.to_string())).fold(name.len(), usize::max);
+            let columns = widest.min(MAX_WIDTH) + 2;
+            if columns <= room {
+                room -= columns;
+                fitting.push((name, columns));
+            }
+        }
+        Self(fitting)
     }
 
     pub(crate) fn width(&self) -> usize {
@@ -116,27 +116,30 @@ impl<'a> Colors<'a> {
     pub(crate) fn draw_legend(&self, ctx: &mut RenderContext<'_>, area: Rect) {
         let theme = ctx.theme;
         let symbol = ctx.glyphs.ok;
-        let text = |(lowest, highest, _): &(_, _, usize)| {
+        let range_text = |lowest: &ProtocolValue, highest: &ProtocolValue| {
             if lowest == highest { format!(" {lowest}") } else { format!(" {lowest}..{highest}") }
         };
-        // The frame has the name too, and the picture the numbers.
-        let needed = self
+        let entries: Vec<(String, usize)> = self
             .classes
             .iter()
-            .map(|class| width(&text(class)) + class.2.to_string().len() + 6)
-            .sum::<usize>();
+            .map(|(lowest, highest, nodes)| (range_text(lowest, highest), *nodes))
+            .collect();
+
+        // A narrow legend omits the value's name and the numbers of nodes, which the frame and the
+        // picture also show.
+        let needed: usize =
+            entries.iter().map(|(range, nodes)| width(range) + nodes.to_string().len() + 6).sum();
         let has_room = self.name.len() + needed < area.width.into();
+
         let mut writer = ctx.line(area);
         if has_room {
             writer.skip(1).put(self.name, theme.label).skip(1);
         }
-        for (number, class) in self.classes.iter().enumerate() {
-            let nodes = if has_room { format!(" ({}) ", class.2) } else { String::new() };
-            writer
-                .skip(1)
-                .put(symbol, self.class_style(theme, number))
-                .put(&text(class), theme.text)
-                .put(&nodes, theme.label);
+        for (class, (range, nodes)) in entries.iter().enumerate() {
+            writer.skip(1).put(symbol, self.class_style(theme, class)).put(range, theme.text);
+            if has_room {
+                writer.put(&format!(" ({nodes}) "), theme.label);
+            }
         }
     }
 }

@@ -27,15 +27,23 @@ fn rank(block: &ChainBlock) -> Rank {
 /// Returns the lane (the row of cards) of each block. On a chain with several streams, each stream
 /// has a lane, and blocks off the main chain have none.
 pub(super) fn lanes(blocks: &[ChainBlock]) -> Vec<Option<usize>> {
-    if blocks.iter().any(|block| block.stream > 0) {
-        let mut taken = None;
-        let lane = |block: &ChainBlock| {
-            (block.place != BlockPlace::Stale && taken.replace(block.height) != Some(block.height))
-                .then_some(block.stream.into())
-        };
-        return blocks.iter().map(lane).collect();
+    let has_streams = blocks.iter().any(|block| block.stream > 0);
+    if !has_streams {
+        return of_branches(blocks).into_iter().map(Some).collect();
     }
-    of_branches(blocks).into_iter().map(Some).collect()
+
+    // Only the first block at each height that isn't stale gets a lane.
+    let mut lanes = Vec::new();
+    let mut last_height = None;
+    for block in blocks {
+        if block.place == BlockPlace::Stale || last_height == Some(block.height) {
+            lanes.push(None);
+        } else {
+            last_height = Some(block.height);
+            lanes.push(Some(block.stream.into()));
+        }
+    }
+    lanes
 }
 
 /// Returns the lane (the row of cards) of each block by its branch alone, ignoring streams.
@@ -49,7 +57,8 @@ pub(crate) fn of_branches(blocks: &[ChainBlock]) -> Vec<usize> {
         };
         let is_free =
             |lane: &usize| taken.iter().all(|(other, used)| other != lane || !overlaps(used));
-        // The first lane is for what the honest nodes follow.
+        // Keep secret and stale blocks out of the first lane, which is for what honest nodes
+        // follow.
         let lane = (usize::from(rank >= Rank::Secret)..).find(is_free).unwrap_or_default();
         for position in run {
             lanes[position] = lane;
@@ -75,8 +84,8 @@ fn runs(blocks: &[ChainBlock]) -> Vec<(Rank, Vec<usize>)> {
             next = blocks[position].parent.filter(|parent| *parent < position);
         }
         if !run.is_empty() {
-            // A branch whose newest block is secret is that of an adversary, also where it is
-            // published.
+            // Rank a whole run as secret if its newest block is, because even its published blocks
+            // are an adversary's.
             let is_secret = blocks[top].is_secret && blocks[top].place != BlockPlace::Stale;
             runs.push((if is_secret { Rank::Secret } else { rank(&blocks[top]) }, run));
         }

@@ -1,5 +1,5 @@
-//! The newest blocks as cards, from left to right by height, with a row for each branch. The
-//! waiting payments are the last card.
+//! The newest blocks as cards, from left to right by height. Each branch has a lane, which is a row
+//! of cards. The last card is the next block, with the payments that wait for it.
 
 pub(crate) mod lanes;
 
@@ -13,7 +13,7 @@ use ratatui::layout::Rect;
 use ratatui::style::Style;
 use rumormill_node::small_map::SmallMap;
 use rumormill_scenario::state::diagnosis::block_time;
-use rumormill_scenario::state::model::{BlockPlace, ChainBlock, Node};
+use rumormill_scenario::state::model::{BlockPlace, ChainBlock, Node, Snapshot};
 use rumormill_scenario::values::format;
 
 /// The width of a block's card, in columns.
@@ -34,7 +34,7 @@ struct Window<'a> {
 
 impl<'a> Window<'a> {
     fn new(blocks: &'a [ChainBlock], width: u16) -> Self {
-        // The last column is for the next block.
+        // Leave one column of cards free for the next block.
         let columns = u64::from(width.saturating_sub(2) / (CARD + GAP)).saturating_sub(1).max(1);
         let lowest = blocks.first().map_or(1, |block| block.height);
         let top = blocks.last().map_or(0, |block| block.height);
@@ -92,7 +92,7 @@ impl<'a> Window<'a> {
 
     /// Returns the note for a lane that has no visible block, such as
     /// `this branch ends at block 7`, with its style.
-    fn behind(&self, ctx: &RenderContext<'_>, lane: usize) -> Option<(String, Style)> {
+    fn empty_lane_note(&self, ctx: &RenderContext<'_>, lane: usize) -> Option<(String, Style)> {
         let blocks = || self.placed().filter(move |(_, its)| *its == lane).map(|(block, _)| block);
         let text = match blocks().last() {
             Some(last) if last.height >= self.first => return None,
@@ -125,7 +125,7 @@ pub(crate) fn height(ctx: &RenderContext<'_>, page: Rect) -> u16 {
         _ if page.height < 11 || ctx.snapshot.is_chainless => return 0,
         ..30 => 2,
         30..36 => 4,
-        // A single node sees only the stale blocks of forks.
+        // A single node needs no extra rows for forks, because it sees only their stale blocks.
         _ if is_single || size != Size::Full => 4,
         _ => 6,
     };
@@ -168,7 +168,8 @@ impl Grid {
 /// Returns the height of each card in a panel with `room` rows inside its frame.
 fn card_rows(window: &Window<'_>, room: u16) -> u16 {
     let lanes = window.lane_count();
-    // A third branch is left out rather than the frames of all cards, but no stream is.
+    // In a low panel, leave out a third branch, so that the other cards keep their frames. Every
+    // stream gets its lane, however low that makes the cards.
     let required = if window.has_streams() || room >= 6 { lanes } else { lanes.min(2) };
     (room / required).clamp(1, ROWS)
 }
@@ -204,7 +205,7 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect) {
     joints.draw(ctx, inside);
 
     for lane in 0..usize::from(lanes) {
-        if let Some((text, style)) = window.behind(ctx, lane) {
+        if let Some((text, style)) = window.empty_lane_note(ctx, lane) {
             let row = layout::row(inside, grid.middle_row(lane).into());
             let arrow = ctx.glyphs.set.choose("◂", "<");
             ctx.line(row).skip(1).put(&format!("{arrow} {text}"), style);
@@ -218,12 +219,13 @@ fn draw_block_card(ctx: &mut RenderContext<'_>, card: Rect, block: &ChainBlock, 
     let title = card_title(ctx, block, is_final, usize::from(CARD).saturating_sub(beside_title));
     let content = match block.place {
         BlockPlace::Stale => ctx.ui.stale_or_invalid(block).to_owned(),
-        // Its content is unknown.
+        // A size of 0 means that the block's content is unknown.
         _ if block.size == 0 => String::new(),
         _ => payments(ctx, block.transactions.into()),
     };
 
-    // A low card has room for one text, and its color alone must not tell that it is stale.
+    // A low card has room for only one text. If the block is stale, say that instead of its miner,
+    // so that color isn't the only sign of it.
     let miner = ctx.short_name(&block.miner, usize::from(CARD) - 4).0;
     let is_low_and_stale = block.place == BlockPlace::Stale && card.height <= 2;
     let text: &str = if is_low_and_stale { &content } else { &miner };
@@ -255,15 +257,15 @@ fn card_title(ctx: &RenderContext<'_>, block: &ChainBlock, is_final: bool, room:
 /// Draws the dashed card for the block that a node would mine next.
 fn draw_next_card(ctx: &mut RenderContext<'_>, card: Rect, node: &Node) {
     let waiting = node.mempool.0.saturating_sub(node.left_mempool);
-    let selected = node.next_block.map_or(waiting, |count| count.min(waiting));
-    let content = if selected > 0 { payments(ctx, selected) } else { String::new() };
-    let of_all = if selected < waiting && selected > 0 {
+    let included = node.next_block.map_or(waiting, |count| count.min(waiting));
+    let content = if included > 0 { payments(ctx, included) } else { String::new() };
+    let of_all = if included < waiting && included > 0 {
         format!("of {}", format::count(waiting))
     } else {
         String::new()
     };
 
-    let texts = if card.height > 2 && selected == waiting && waiting > 0 {
+    let texts = if card.height > 2 && included == waiting && waiting > 0 {
         ["next", "pending", &content]
     } else {
         ["next", &content, &of_all]
@@ -300,45 +302,53 @@ fn payments(ctx: &RenderContext<'_>, count: u64) -> String {
 }
 
 /// Returns the legend for the frame of the chain cards, with as many parts as fit into `columns`.
+/// `rows` is the height of a card.
 fn note(ctx: &RenderContext<'_>, rows: u16, columns: u16) -> String {
     let snapshot = ctx.snapshot;
-    let mark = if rows > 1 { "dashed" } else { "in parentheses" };
-    let secret = snapshot
-        .chain
-        .iter()
-        .filter(|block| block.is_secret && block.place != BlockPlace::Stale)
-        .count() as u64;
-    let has_earlier = snapshot.chain.iter().any(|block| block.is_secret && block.earlier.is_some());
-    let at_least = if has_earlier { "at least " } else { "" };
-    let heaviest = heaviest_branch(snapshot)
-        .map(|branch| format!("{} has more work", ctx.theme.branch(branch).0));
+
+    // The notes are in order of importance, because the last ones are dropped first.
     let adjustment = ctx.ui.changes.retarget.describe();
-    let is_steady = adjustment.is_none();
-    let notes = [
-        adjustment,
-        (secret > 0).then(|| {
-            format!("{mark}: {at_least}{}", format::plural(secret, "secret block", "secret blocks"))
-        }),
-        ctx.ui.selected_node().and_then(|node| Some((node, node.final_height?))).map(
-            |(node, height)| {
-                let whose =
-                    if ctx.ui.is_single() { String::new() } else { format!(" for {}", node.name) };
-                format!("{} final{whose} up to {height}", final_mark(ctx))
-            },
-        ),
-        heaviest.filter(|_| ctx.ui.summary.has_fork),
-        snapshot
-            .chain
-            .iter()
-            .any(|block| block.stream > 0)
-            .then(|| "a row for each stream".to_owned()),
-        (rows > 2).then(|| format!("{} is a payment", ctx.glyphs.in_block)),
-        block_time(snapshot, ctx.ui.selected_node().and_then(|node| node.branch))
-            .filter(|_| is_steady)
-            .map(|time| format!("a block every {}", format::millis(time))),
-    ];
+    let is_adjusting = adjustment.is_some();
+    let mut notes = vec![adjustment, secret_note(snapshot, rows), finality_note(ctx)];
+    if ctx.ui.summary.has_fork
+        && let Some(branch) = heaviest_branch(snapshot)
+    {
+        notes.push(Some(format!("{} has more work", ctx.theme.branch(branch).0)));
+    }
+    if snapshot.chain.iter().any(|block| block.stream > 0) {
+        notes.push(Some("a row for each stream".to_owned()));
+    }
+    if rows > 2 {
+        notes.push(Some(format!("{} is a payment", ctx.glyphs.in_block)));
+    }
+    if !is_adjusting {
+        let time = block_time(snapshot, ctx.ui.selected_node().and_then(|node| node.branch));
+        notes.push(time.map(|time| format!("a block every {}", format::millis(time))));
+    }
+
     let mut texts = (0..=notes.len()).rev().map(|count| ctx.join(notes[..count].iter().cloned()));
     texts.find(|text| width(text) + " Chain ".len() + 8 <= columns.into()).unwrap_or_default()
+}
+
+/// Says how many secret blocks there are, and how cards that are `rows` high mark them.
+fn secret_note(snapshot: &Snapshot, rows: u16) -> Option<String> {
+    let secret = || snapshot.chain.iter().filter(|block| block.is_secret);
+    let count = secret().filter(|block| block.place != BlockPlace::Stale).count() as u64;
+    if count == 0 {
+        return None;
+    }
+
+    let mark = if rows > 1 { "dashed" } else { "in parentheses" };
+    let at_least = if secret().any(|block| block.earlier.is_some()) { "at least " } else { "" };
+    Some(format!("{mark}: {at_least}{}", format::plural(count, "secret block", "secret blocks")))
+}
+
+/// Explains the mark of final blocks, if the selected node has any.
+fn finality_note(ctx: &RenderContext<'_>) -> Option<String> {
+    let node = ctx.ui.selected_node()?;
+    let height = node.final_height?;
+    let whose = if ctx.ui.is_single() { String::new() } else { format!(" for {}", node.name) };
+    Some(format!("{} final{whose} up to {height}", final_mark(ctx)))
 }
 
 /// Returns the color of a block's card, which is usually that of its miner. If nodes share colors,
@@ -346,8 +356,8 @@ fn note(ctx: &RenderContext<'_>, rows: u16, columns: u16) -> String {
 fn block_style(ctx: &RenderContext<'_>, block: &ChainBlock) -> Style {
     let theme = ctx.theme;
     let tint = ctx.ui.tints.get(&block.miner);
-    let has_own_color =
-        tint == Tint::Adversary || theme.has_palette && ctx.ui.planned <= NODE_COLORS;
+    let has_color_per_node = theme.has_palette && ctx.ui.planned <= NODE_COLORS;
+    let has_own_color = tint == Tint::Adversary || has_color_per_node;
     match block.place {
         BlockPlace::Stale => theme.border,
         BlockPlace::Branch(number) if ctx.ui.summary.has_fork && !has_own_color => {
@@ -368,33 +378,31 @@ fn draw_card(
 ) {
     let theme = ctx.theme;
     let is_faint = style == theme.border || style == theme.label;
-    let (bold, plain) =
-        if is_faint { (theme.label, theme.label) } else { (style.bold(), style.not_bold()) };
-    let content_style = if content.starts_with(ctx.glyphs.in_block) { plain } else { theme.label };
-    let style = if style == theme.text { theme.label } else { style.not_bold() };
+    let title_style = if is_faint { theme.label } else { style.bold() };
+    let text_style = if is_faint { theme.label } else { style.not_bold() };
+    let shows_payments = content.starts_with(ctx.glyphs.in_block);
+    let content_style = if shows_payments { text_style } else { theme.label };
+    let outline_style = if style == theme.text { theme.label } else { style.not_bold() };
     let inner = usize::from(CARD) - 2;
+
+    // A card of one row has brackets in place of an outline.
     if area.height == 1 {
         let [left, right] = if is_dashed { ["(", ")"] } else { ["[", "]"] };
+        let text_columns = inner.saturating_sub(width(title) + 1);
         let mut writer = ctx.line(area);
-        writer
-            .put(left, style)
-            .put(title, bold)
-            .skip(1)
-            .left(inner.saturating_sub(width(title) + 1), text, plain)
-            .put(right, style);
+        writer.put(left, outline_style).put(title, title_style).skip(1);
+        writer.left(text_columns, text, text_style).put(right, outline_style);
         return;
     }
-    draw_outline(ctx, area, style, is_dashed);
-    for (row, (text, text_style)) in
-        [(title, bold), (text, plain), (content, content_style)].into_iter().enumerate()
-    {
-        if !text.is_empty() {
-            let columns = width(text).min(inner - 2);
-            ctx.line(layout::row(area, row))
-                .skip(1)
-                .put(" ", style)
-                .left(columns, text, text_style)
-                .put(" ", style);
+
+    draw_outline(ctx, area, outline_style, is_dashed);
+    let lines = [(title, title_style), (text, text_style), (content, content_style)];
+    for (row, (line, style)) in lines.into_iter().enumerate() {
+        if !line.is_empty() {
+            let columns = width(line).min(inner - 2);
+            let mut writer = ctx.line(layout::row(area, row));
+            writer.skip(1).put(" ", outline_style);
+            writer.left(columns, line, style).put(" ", outline_style);
         }
     }
 }

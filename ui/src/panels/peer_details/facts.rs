@@ -53,7 +53,7 @@ pub(super) fn draw(
 fn facts(ctx: &RenderContext<'_>, node: &Node, row: PeerRow<'_>) -> Vec<Fact> {
     match row.connected() {
         Some(peer) => [identity(ctx, row), of_connected(ctx, node, peer)].concat(),
-        // Why it is missing matters more than who it is.
+        // For an absent peer, why it is missing comes before who it is.
         None => [of_absent(ctx, node, row), identity(ctx, row)].concat(),
     }
 }

@@ -45,7 +45,8 @@ pub(super) fn sum_rows(peer: &Peer) -> usize {
 
 fn describe(ctx: &RenderContext<'_>, cause: &ReputationCause) -> String {
     match cause {
-        // The count would stop at the limit, although the peer goes on.
+        // Omit the count of a conduct with an hourly limit, because it stops at the limit although
+        // the peer goes on.
         ReputationCause::Conduct { reason, .. } if cause.hourly_limit().is_some() => reason.clone(),
         ReputationCause::Conduct { reason, count } => {
             format!(

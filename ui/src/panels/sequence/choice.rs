@@ -91,20 +91,21 @@ impl Choice {
         capacity: usize,
         snapshot: &Snapshot,
     ) -> Vec<String> {
-        let chosen: Vec<_> = all
-            .iter()
-            .copied()
-            .filter(|name| self.nodes.as_ref().is_none_or(|(_, names)| names.contains(name)))
-            .collect();
+        let is_chosen =
+            |name: &&String| self.nodes.as_ref().is_none_or(|(_, names)| names.contains(name));
+        let chosen: Vec<_> = all.iter().copied().filter(is_chosen).collect();
+        self.offset = self.offset.min(chosen.len().saturating_sub(capacity));
+
+        // The nodes of a failure always have a column. Only the others scroll.
         let marks = snapshot.failures.iter().flat_map(|failure| &failure.marks);
         let failed: Vec<_> = marks.map(|mark| snapshot.node_name(mark.node)).collect();
-        let (mut kept, others): (Vec<_>, Vec<_>) =
+        let (mut shown, others): (Vec<_>, Vec<_>) =
             (0..chosen.len()).partition(|index| failed.iter().any(|name| name == chosen[*index]));
-        self.offset = self.offset.min(chosen.len().saturating_sub(capacity));
-        kept.extend(others.into_iter().skip(self.offset));
-        kept.truncate(capacity);
-        kept.shared_sort();
-        kept.into_iter().map(|index| chosen[index].clone()).collect()
+        shown.extend(others.into_iter().skip(self.offset));
+        shown.truncate(capacity);
+
+        shown.shared_sort();
+        shown.into_iter().map(|index| chosen[index].clone()).collect()
     }
 
     /// Returns up to `most` message kinds for the pop-up, each with whether it is shown: the hidden
@@ -182,6 +183,8 @@ impl Choice {
         }
         self.nodes = (!names.is_empty()).then(|| (text.to_owned(), names));
         self.offset = 0;
+
+        // Two of the pop-up's toggles aren't kinds of messages, so take them out again.
         self.hidden_kinds = popup.hidden().map(str::to_owned).collect();
         self.shows_repeats = !self.hidden_kinds.remove(REPEATS);
         self.hides_discovery = self.hidden_kinds.remove(DISCOVERY);

@@ -103,10 +103,13 @@ impl ConversationDiagram {
     /// Expands the selected run of repeated messages into a row for each. Returns false if the
     /// selected row is not such a run.
     pub(crate) fn unfold(&mut self) -> bool {
-        let run = self
-            .selected()
-            .filter(|row| row.entry.message().is_some_and(|message| message.frames.len() > 1));
-        run.map(|row| row.number).is_some_and(|number| self.unfolded.insert(number))
+        let Some(row) = self.selected() else { return false };
+        let is_run = row.entry.message().is_some_and(|message| message.frames.len() > 1);
+        if !is_run {
+            return false;
+        }
+        let number = row.number;
+        self.unfolded.insert(number)
     }
 
     pub(crate) fn draw(&mut self, ctx: &mut RenderContext<'_>, area: Rect, link: &ObservedLink) {

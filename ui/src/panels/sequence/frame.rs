@@ -36,32 +36,38 @@ enum Line {
     Field(FieldLine, Style),
 }
 
+/// Draws one part of the captured message in a diagram's row. A row without one is a note, which
+/// has a text but no bytes.
 pub(super) fn draw(
     ctx: &mut RenderContext<'_>,
     area: Rect,
     row: Option<(&Glossary<'_>, &SequenceRow)>,
     part: Part<'_>,
 ) {
-    let message = row.and_then(|(_, row)| row.entry.message());
-    let first = message.and_then(|message| message.frames.first());
-    match (row, message.zip(first), part) {
-        (Some((glossary, _)), Some((message, line)), Part::Fields(scroll)) => {
+    let Some((glossary, row)) = row else {
+        let title = match part {
+            Part::Fields(_) => "Message",
+            Part::Bytes(_) => "Bytes",
+        };
+        ctx.frame(area, title, "");
+        return;
+    };
+
+    let captured = row.entry.message().and_then(|message| Some((message, message.frames.first()?)));
+    match (captured, part) {
+        (Some((message, line)), Part::Fields(scroll)) => {
             draw_fields(ctx, area, glossary, message, line, scroll)
         }
-        (Some((glossary, _)), Some((_, line)), Part::Bytes(scroll)) => {
-            draw_bytes(ctx, area, glossary, line, scroll)
-        }
-        (Some((_, row)), None, Part::Fields(scroll)) => {
+        (Some((_, line)), Part::Bytes(scroll)) => draw_bytes(ctx, area, glossary, line, scroll),
+        (None, Part::Fields(scroll)) => {
             let inside = ctx.frame(area, "Note", "");
             let lines = paragraph(&row.entry.label().0, inside, ctx.theme.text);
             draw_lines(ctx, inside, &lines, scroll);
         }
-        (Some(_), None, Part::Bytes(_)) => {
+        (None, Part::Bytes(_)) => {
             let inside = ctx.frame(area, "Bytes", "");
             ctx.placeholder(inside, "a note has none: select an arrow");
         }
-        (.., Part::Fields(_)) => _ = ctx.frame(area, "Message", ""),
-        (.., Part::Bytes(_)) => _ = ctx.frame(area, "Bytes", ""),
     }
 }
 

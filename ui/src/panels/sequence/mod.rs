@@ -4,6 +4,9 @@
 //! `details` opens a row of a custom protocol. `conversation` shows the captured messages on one
 //! link in the same diagram, and `frame` opens one of those. On a stage, `news` marks the rows of
 //! the current step.
+//!
+//! A row's *position* is its place in the whole [`Sequence`], and its *index* is its place among
+//! the rows that pass the filters. The sequence of a link is the one that has `ends`.
 
 mod choice;
 pub(crate) mod conversation;
@@ -73,24 +76,40 @@ struct Shown {
 }
 
 impl Shown {
+    /// Writes into each empty line between the `visible` rows how many repeats are hidden there, so
+    /// that it doesn't look like silence.
+    fn draw_repeat_counts(&self, ctx: &mut RenderContext<'_>, visible: &[(Rect, usize)]) {
+        let style = ctx.theme.border;
+        for pair in visible.windows(2) {
+            let (upper_area, upper) = pair[0];
+            let (lower_area, lower) = pair[1];
+            let has_empty_line = upper_area.bottom() < lower_area.y;
+            let repeats = self.repeats_before[lower] - self.repeats_before[upper];
+            if has_empty_line && repeats > 0 {
+                let text = format::plural(repeats, "repeat", "repeats");
+                ctx.line(Rect { y: upper_area.bottom(), ..upper_area }).skip(1).put(&text, style);
+            }
+        }
+    }
+
     /// Returns the index of a row among the shown ones. If the row is hidden, returns that of the
-    /// next shown row, or else of the last.
+    /// next shown row. If there is none, or no row is given, returns that of the last.
     fn index(&self, sequence: &Sequence, row: Option<RowKey>) -> usize {
-        let find = |is_wanted: &dyn Fn(&SequenceRow) -> bool| {
-            self.positions.iter().position(|position| is_wanted(&sequence.rows[*position]))
-        };
-        // A conversation begins with a note about the dial, but its handshake says more.
+        let last = self.positions.len().saturating_sub(1);
+        let Some((number, at)) = row else { return last };
+        let rows = || self.positions.iter().map(|position| &sequence.rows[*position]);
+
+        // A link's diagram starts at its handshake, which says more than the note about the dial
+        // that comes before it.
         if row == Some(FIRST_ROW)
             && sequence.ends.is_some()
-            && let Some(first_message) = find(&|row| row.entry.message().is_some())
+            && let Some(first_message) = rows().position(|row| row.entry.message().is_some())
         {
             return first_message;
         }
 
-        let found = row.and_then(|(number, at)| {
-            find(&|row| row.number == number).or_else(|| find(&|row| row.at >= at))
-        });
-        found.unwrap_or(self.positions.len().saturating_sub(1))
+        let same = rows().position(|row| row.number == number);
+        same.or_else(|| rows().position(|row| row.at >= at)).unwrap_or(last)
     }
 }
 
@@ -152,9 +171,9 @@ impl Diagram {
 
     /// Returns whether an entry is of a shown kind and matches the filter text.
     fn passes_filters(&self, sequence: &Sequence, entry: &SequenceEntry) -> bool {
-        // Marks stay, because they say what the messages are about.
+        // Only messages are filtered. Marks stay, because they say what the messages are about.
         let Some(message) = entry.message() else { return true };
-        // The sequence of a link is built without the hidden kinds.
+        // Hidden kinds need no check for a link, whose sequence is built without them.
         if sequence.ends.is_none() && self.choice.hides(&message.kind) {
             return false;
         }
@@ -180,7 +199,8 @@ impl Diagram {
     /// Moves the selection by `by` rows. Moving past the last row makes it follow the newest row.
     pub(crate) fn step(&mut self, by: isize, sequence: Option<&Sequence>) {
         let Some(sequence) = sequence.filter(|sequence| !sequence.rows.is_empty()) else {
-            // The key may be faster than the node that is asked for the rows.
+            // Remember a move upwards, because the key may be pressed before the node has sent the
+            // rows.
             self.selected = (by < 0).then_some(FIRST_ROW);
             return;
         };
@@ -288,69 +308,57 @@ impl Diagram {
         title: &str,
         remark: Option<String>,
     ) {
-        let theme = ctx.theme;
-        let time =
-            width(&ctx.ui.exact_time(ctx.snapshot.clock.elapsed)).max("59.999".len()) as u16 + 2;
-        let nodes =
-            self.choose_columns(ctx.snapshot, sequence, area.width.saturating_sub(time + 3));
+        let latest_time = ctx.ui.exact_time(ctx.snapshot.clock.elapsed);
+        let time_columns = width(&latest_time).max("59.999".len()) as u16;
+
+        // The columns are chosen first, because they decide which rows are shown.
+        let room_for_lanes = area.width.saturating_sub(time_columns + 5);
+        let nodes_note = self.choose_columns(ctx.snapshot, sequence, room_for_lanes);
         let shown = self.shown(sequence);
         let note = remark.unwrap_or_else(|| {
-            ctx.join([filter_note(&self.filter), nodes, self.hidden_note(sequence, &shown)])
+            ctx.join([filter_note(&self.filter), nodes_note, self.hidden_note(sequence, &shown)])
         });
-
         let inside = ctx.frame(area, title, &note);
         let (head, list) = layout::top(inside, 1);
+
+        let is_link = sequence.ends.is_some();
         let visible = self.visible(sequence, &shown, list);
-        let beside_times = layout::left(layout::inset(inside), time - 1).1;
-        let lanes = match sequence.ends {
-            Some(_) => Lanes::at_edges(
-                &self.columns,
-                layout::left(beside_times, beside_times.width.saturating_sub(SIZE)).0,
-            ),
-            None => Lanes::new(&self.columns, beside_times),
-        };
-        if sequence.ends.is_some()
-            && let Some(((_, first), (_, last))) = visible.first().zip(visible.last())
-        {
+        if is_link && let Some(((_, first), (_, last))) = visible.first().zip(visible.last()) {
             ctx.mark_cut(&(*first..last + 1), shown.positions.len());
         }
+
+        // A link's diagram has the sizes of its messages at the right.
+        let (_, beside_times) = layout::left(layout::inset(inside), time_columns + 1);
+        let lanes = if is_link {
+            let (before_sizes, _) =
+                layout::left(beside_times, beside_times.width.saturating_sub(SIZE));
+            Lanes::at_edges(&self.columns, before_sizes)
+        } else {
+            Lanes::new(&self.columns, beside_times)
+        };
         lanes.draw_names(ctx, head);
         for row in 0..list.height {
             lanes.draw_lifelines(ctx, layout::row(list, row.into()));
         }
+        shown.draw_repeat_counts(ctx, &visible);
 
         let selected = shown.index(sequence, self.selected);
-        for pair in visible.windows(2).filter(|pair| pair[0].0.bottom() < pair[1].0.y) {
-            // A gap with hidden repeats must not look like silence.
-            let repeats = shown.repeats_before[pair[1].1] - shown.repeats_before[pair[0].1];
-            if repeats > 0 {
-                let text = format::plural(repeats, "repeat", "repeats");
-                ctx.line(Rect { y: pair[0].0.bottom(), ..pair[0].0 })
-                    .skip(1)
-                    .put(&text, theme.border);
-            }
-        }
+        let shows_selection = ctx.active || self.selected.is_some();
+        let label = ctx.theme.label;
         for (at, index) in visible {
             let position = shown.positions[index];
-            let row = &sequence.rows[shown.positions[index]];
-            let when = ctx.ui.exact_time(row.at);
-            ctx.line(at).skip(1).right(usize::from(time) - 2, &when, theme.label);
+            let row = &sequence.rows[position];
+            let time = ctx.ui.exact_time(row.at);
+            ctx.line(at).skip(1).right(time_columns.into(), &time, label);
             lanes.draw_entry(ctx, at, &row.entry);
             if let Some(size) = size(&row.entry) {
-                ctx.line(at).end_at(SIZE.into()).right(
-                    usize::from(SIZE) - 1,
-                    &format::bytes(size),
-                    theme.label,
-                );
+                let size = format::bytes(size);
+                ctx.line(at).end_at(SIZE.into()).right(usize::from(SIZE) - 1, &size, label);
             }
             if let Some(news) = self.news {
                 news.mark(ctx, at, row);
             }
-            ctx.finish_row(
-                at,
-                index == selected && (ctx.active || self.selected.is_some()),
-                Hit::Row(position),
-            );
+            ctx.finish_row(at, shows_selection && index == selected, Hit::Row(position));
         }
     }
 

@@ -60,7 +60,7 @@ fn spellings(ctx: &RenderContext<'_>, subject: &Subject) -> Vec<String> {
         Subject::Block(height) => {
             ["height", "block"].map(|word| format!("{word} {}", format::exact(*height))).into()
         }
-        // It may also be the number of headers or blocks from the first one on.
+        // A value may also be a number of headers or blocks, counted from the first one.
         Subject::Value(text) => vec![format!("blocks 1 to {text}")],
         _ => Vec::new(),
     }
@@ -68,7 +68,7 @@ fn spellings(ctx: &RenderContext<'_>, subject: &Subject) -> Vec<String> {
 
 /// Finds these whole words in a row on the screen, and returns their cells.
 fn find(ctx: &RenderContext<'_>, row: Rect, words: &str) -> Option<Rect> {
-    // One byte for each cell, so that a position in the text is a column.
+    // Build a text with one byte for each cell, so that a position in it is a column.
     let mut text = String::new();
     for position in row.positions() {
         text.push(ctx.buf[position].symbol().chars().next().filter(char::is_ascii).unwrap_or(' '));

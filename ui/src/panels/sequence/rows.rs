@@ -161,7 +161,7 @@ impl<'a> Lanes<'a> {
                 (format!("{} {label}", ctx.glyphs.down), theme.bad.bold())
             }
         };
-        // With few colors there is no background that sets it apart.
+        // Without a palette there is no background to set a mark apart, so it gets brackets.
         let text = match mark {
             Mark::Report(_) => format!(" \"{text}\" "),
             _ if theme.has_palette => format!(" {text} "),
