@@ -104,31 +104,43 @@ impl<'a> Arguments<'a> {
         kind: Kind,
         parse: impl Fn(&str, &UiState) -> Option<T>,
     ) -> Option<T> {
-        let found = self
-            .words
-            .iter()
-            .enumerate()
-            .find_map(|(position, word)| Some((position, parse(word, self.ui)?)));
-        self.missing.extend(found.is_none().then_some(kind));
-        let (position, value) = found?;
-        self.words.remove(position);
-        Some(value)
+        for (position, word) in self.words.iter().enumerate() {
+            if let Some(value) = parse(word, self.ui) {
+                self.words.remove(position);
+                return Some(value);
+            }
+        }
+        self.missing.push(kind);
+        None
     }
 
     /// Returns the leftover word that is probably a mistyped argument, and the kind of argument
     /// that was expected. A word that begins with a digit was probably meant as a value, and any
     /// other as a name.
     pub(super) fn mistake(&self) -> Option<(Kind, &'a str)> {
-        let [name, value] = [true, false]
-            .map(|is_name| self.missing.iter().copied().find(|kind| kind.is_name() == is_name));
-        let numeric = value.zip(self.words.iter().copied().find(|word| is_numeric(word)));
-        numeric.or(name.zip(self.words.first().copied())).or(value.zip(self.words.last().copied()))
+        let missing_name = self.missing.iter().copied().find(|kind| kind.is_name());
+        let missing_value = self.missing.iter().copied().find(|kind| !kind.is_name());
+
+        if let Some(kind) = missing_value
+            && let Some(number) = self.words.iter().copied().find(|word| is_numeric(word))
+        {
+            return Some((kind, number));
+        }
+
+        // Otherwise go by position: a command's names usually come first, and its values last.
+        match missing_name {
+            Some(kind) => Some((kind, *self.words.first()?)),
+            None => Some((missing_value?, *self.words.last()?)),
+        }
     }
 
     /// Removes `word` from the arguments. Returns whether it was there.
     pub(super) fn take_word(&mut self, word: &str) -> bool {
-        let position = self.words.iter().position(|typed| *typed == word);
-        position.map(|position| self.words.remove(position)).is_some()
+        let Some(position) = self.words.iter().position(|typed| *typed == word) else {
+            return false;
+        };
+        self.words.remove(position);
+        true
     }
 
     pub(super) fn node(&mut self) -> u32 {
@@ -138,10 +150,10 @@ impl<'a> Arguments<'a> {
     /// Takes two nodes from the arguments. If only one is named, pairs the selected node with it.
     pub(super) fn pair(&mut self) -> Option<(u32, u32)> {
         let first = self.take(Kind::Node, find_node)?;
-        Some(
-            self.take(Kind::Node, find_node)
-                .map_or((self.ui.node, first), |second| (first, second)),
-        )
+        match self.take(Kind::Node, find_node) {
+            Some(second) => Some((first, second)),
+            None => Some((self.ui.node, first)),
+        }
     }
 
     pub(super) fn nodes(&mut self) -> Vec<u32> {
@@ -151,17 +163,16 @@ impl<'a> Arguments<'a> {
     /// Takes the last argument of `command` as an address, which can also be a port or the name of
     /// a node.
     pub(super) fn address(&mut self, command: &str) -> Result<String, String> {
-        match self.words.pop() {
-            Some(text)
-                if text.contains(':') || text.starts_with('n') || text.parse::<u16>().is_ok() =>
-            {
-                Ok(text.to_owned())
-            }
-            Some(text) if find_address(text, self.ui).is_some() => Ok(text.to_owned()),
-            Some(text) => {
-                Err(format!("{text} has no port: write an address such as 127.0.0.1:8081"))
-            }
-            None => Err(format!("{command} needs an address, as in {command} 127.0.0.1:8081")),
+        let Some(text) = self.words.pop() else {
+            return Err(format!("{command} needs an address, as in {command} 127.0.0.1:8081"));
+        };
+
+        let has_port = text.contains(':') || text.parse::<u16>().is_ok();
+        let may_be_cluster_node = text.starts_with('n');
+        if has_port || may_be_cluster_node || find_address(text, self.ui).is_some() {
+            Ok(text.to_owned())
+        } else {
+            Err(format!("{text} has no port: write an address such as 127.0.0.1:8081"))
         }
     }
 
@@ -233,10 +244,18 @@ pub(super) fn parse_percent(text: &str, ui: &UiState) -> Option<u32> {
 /// Parses a data rate into bytes per second. `/s` is optional, and `50k` and `50kb` are short for
 /// `50kB`.
 pub(super) fn parse_rate(text: &str, _: &UiState) -> Option<u64> {
-    let size = Some(text.strip_suffix("/s").unwrap_or(text))
-        .filter(|size| size.ends_with(char::is_alphabetic))?;
-    let in_bytes = || values::parse_size(&format!("{}B", size.strip_suffix('b').unwrap_or(size)));
-    values::parse_size(size).or_else(in_bytes).filter(|rate| *rate > 0)
+    let size = text.strip_suffix("/s").unwrap_or(text);
+    let has_unit = size.ends_with(char::is_alphabetic);
+    if !has_unit {
+        return None;
+    }
+
+    let rate = values::parse_size(size).or_else(|| {
+        // Read `50k` and `50kb` as `50kB`.
+        let without_b = size.strip_suffix('b').unwrap_or(size);
+        values::parse_size(&format!("{without_b}B"))
+    })?;
+    (rate > 0).then_some(rate)
 }
 
 /// Returns whether a text is a prefix of an id. Leading zeros are ignored, and at least four other
@@ -259,24 +278,27 @@ fn is_address(text: &str, address: &str) -> bool {
     text == address || address.parse().is_ok_and(is_port)
 }
 
+/// Finds the node that a text names by name, by an address that no other node has, or by the start
+/// of its id, in that order.
 pub(super) fn find_node(text: &str, ui: &UiState) -> Option<u32> {
     let nodes = &ui.snapshot.nodes;
     let is_single = ui.is_single();
-    let named = nodes.iter().find(|node| is_name(text, &node.name) || is_single && text == "you");
 
-    // Nodes behind tunnels can all have the same address. On a single node's dashboard, a bare port
-    // means a peer.
-    let addressed: Vec<_> = nodes
-        .iter()
-        .filter(
-            |node| if is_single { node.address == text } else { is_address(text, &node.address) },
-        )
-        .collect();
-    let addressed = if let [only] = addressed[..] { Some(only) } else { None };
-    named
-        .or(addressed)
-        .or_else(|| nodes.iter().find(|node| starts_id(text, &node.id)))
-        .map(|node| node.index)
+    let means_own_node = is_single && text == "you";
+    if let Some(node) = nodes.iter().find(|node| means_own_node || is_name(text, &node.name)) {
+        return Some(node.index);
+    }
+
+    // A single node matches only its full address, because a bare port means one of its peers.
+    let matches_address =
+        |address: &str| if is_single { address == text } else { is_address(text, address) };
+    let addressed: Vec<_> = nodes.iter().filter(|node| matches_address(&node.address)).collect();
+    // The match has to be unique, because nodes behind tunnels can all have the same address.
+    if let [only] = addressed[..] {
+        return Some(only.index);
+    }
+
+    nodes.iter().find(|node| starts_id(text, &node.id)).map(|node| node.index)
 }
 
 /// Resolves the name of a node, or of one of the selected node's present or former peers, to an

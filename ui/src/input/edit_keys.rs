@@ -39,21 +39,17 @@ const MIN_BANDWIDTH: u64 = 1_000;
 pub(crate) fn outcome(action: Action, ui: &UiState) -> Outcome {
     let snapshot = &*ui.snapshot;
     let node = ui.node;
-    let name = |node| snapshot.node_name(node);
-    let marked = || {
-        ui.here()
-            .marked
-            .iter()
-            .copied()
-            .filter(|other| *other != node && snapshot.node(*other).is_some())
-    };
-    let other = ui.here().link_to.or_else(|| marked().next());
-    let send = |fault| Outcome::Send(HostCommand::inject(fault, None));
+    let name = snapshot.node_name(node);
+    let mut marked: Vec<u32> = ui.here().marked.iter().copied().collect();
+    marked.retain(|other| *other != node && snapshot.node(*other).is_some());
+    let other = ui.here().link_to.or(marked.first().copied());
     let prompt =
         |title, fault| Outcome::Prompt(PopUp::new(title, HostCommand::inject(fault, None)));
-    match (action, other) {
-        (Action::AddNode, _) => {
-            let peers: Vec<u32> = marked().chain([node]).collect();
+
+    match action {
+        Action::AddNode => {
+            let mut peers = marked;
+            peers.push(node);
             let bandwidth = download_rate(snapshot, peers.len() as u64);
             Outcome::Send(HostCommand::Fault(FaultRequest::Add {
                 node: None,
@@ -61,23 +57,25 @@ pub(crate) fn outcome(action: Action, ui: &UiState) -> Outcome {
                 bandwidth: Some(bandwidth),
             }))
         }
-        (Action::RemoveNode, _) => {
-            prompt(format!("Remove {}", name(node)), Fault::Remove(node.into()))
+        Action::RemoveNode => prompt(format!("Remove {name}"), Fault::Remove(node.into())),
+        Action::HashPower => {
+            prompt(format!("Hash power of {name}"), Fault::HashPower { share: HASH_POWER, node })
         }
-        (Action::HashPower, _) => prompt(
-            format!("Hash power of {}", name(node)),
-            Fault::HashPower { share: HASH_POWER, node },
-        ),
-        (Action::ToggleLink, None) => {
-            Outcome::Rejected("mark one node with v, and then select the other".to_owned())
+        Action::ToggleLink => {
+            let Some(to) = other else {
+                return Outcome::rejected("mark one node with v, and then select the other");
+            };
+            let fault = if snapshot.linked_nodes(node).contains(&to) {
+                Fault::Unlink { from: node, to }
+            } else {
+                Fault::Connect { from: node, to }
+            };
+            Outcome::Send(HostCommand::inject(fault, None))
         }
-        (Action::ToggleLink, Some(to)) if snapshot.linked_nodes(node).contains(&to) => {
-            send(Fault::Unlink { from: node, to })
-        }
-        (Action::ToggleLink, Some(to)) => send(Fault::Connect { from: node, to }),
+        // The remaining action is a double spend, whose victim defaults to the first linked node.
         _ => match other.or_else(|| snapshot.linked_nodes(node).first().copied()) {
             Some(victim) => double_spend(ui, victim),
-            None => Outcome::Rejected("mark the victim with v first".to_owned()),
+            None => Outcome::rejected("mark the victim with v first"),
         },
     }
 }
@@ -92,7 +90,7 @@ fn download_rate(snapshot: &Snapshot, peers: u64) -> u64 {
 
     // Each header comes once by itself, and once in its block.
     let chain = height.saturating_mul(block_size.max(HEADER_SIZE) + HEADER_SIZE);
-    // The chain grows in the meantime.
+    // Allow for the blocks that will be mined during the download.
     let growth = block_size.saturating_mul(recent_blocks(snapshot));
     let rate = chain.saturating_add(growth) / DOWNLOAD_SECONDS / peers + OTHER_TRAFFIC;
     rate.max(MIN_BANDWIDTH)
@@ -123,6 +121,7 @@ fn double_spend(ui: &UiState, victim: u32) -> Outcome {
         attempt,
         share: Some(ATTACK_POWER),
     });
+    // A host that takes only the commands of earlier releases gets a plain double spend.
     if !ui.host.takes(&command) {
         command = HostCommand::Fault(FaultRequest::DoubleSpend {
             attacker: attacker.index,

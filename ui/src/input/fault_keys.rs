@@ -21,6 +21,15 @@ pub(crate) const NODE_FAULT: Option<Duration> = Some(Duration::from_secs(30));
 /// The default duration of a fault that affects links.
 pub(crate) const LINK_FAULT: Option<Duration> = Some(Duration::from_secs(60));
 
+/// The default latency of a link fault.
+const LATENCY: Duration = Duration::from_millis(200);
+
+/// The default packet loss of a link fault, in parts per million.
+const LOSS: u32 = 200_000;
+
+/// The default bandwidth limit of a link fault, in bytes per second.
+const BANDWIDTH: u64 = 50_000;
+
 /// The default latency that a single node adds to its own links. It is enough to lose some mining
 /// races, although it applies in only one direction.
 const OWN_LATENCY: Duration = Duration::from_millis(500);
@@ -37,86 +46,85 @@ pub(crate) fn outcome(action: Action, ui: &UiState, link: Result<Option<u32>, St
     let Some(node) = ui.selected_node() else { return Outcome::Nothing };
     let index = node.index;
     let name = &node.name;
-    let prompt = |title: String, command: HostCommand| Outcome::Prompt(PopUp::new(title, command));
-    let change_link = |what: &str, change: LinkChange| match link {
-        Err(reason) => Outcome::Rejected(reason),
-        Ok(to) => {
-            let links = match to {
-                Some(other) => format!("link {name}-{}", snapshot.node_name(other)),
-                None => format!("all links of {name}"),
-            };
-            prompt(
-                format!("{what} {links}"),
-                HostCommand::inject(Fault::link(index, to, change), LINK_FAULT),
-            )
-        }
-    };
+    let is_own_node = ui.host.can(Capability::OwnFaults);
+    let pause = || HostCommand::inject(Fault::Pause(index.into()), NODE_FAULT);
+
     match action {
-        Action::Partition if ui.host.can(Capability::OwnFaults) => {
+        Action::Partition if is_own_node => {
             let command = HostCommand::inject(Fault::separate([index]), NODE_FAULT);
-            Outcome::Prompt(PopUp::for_own_node(
-                "Go offline",
-                "Your node leaves its peers, and carries on alone",
-                command,
-            ))
+            let help = "Your node leaves its peers, and carries on alone";
+            Outcome::Prompt(PopUp::for_own_node("Go offline", help, command))
         }
-        Action::Latency if ui.host.can(Capability::OwnFaults) => {
-            let command = HostCommand::inject(
-                Fault::link(index, None, LinkChange::latency(OWN_LATENCY)),
-                LINK_FAULT,
-            );
-            Outcome::Prompt(PopUp::for_own_node(
-                "Slow your links",
-                "The delay of all that your node sends",
-                command,
-            ))
+        Action::Latency if is_own_node => {
+            let fault = Fault::link(index, None, LinkChange::latency(OWN_LATENCY));
+            let command = HostCommand::inject(fault, LINK_FAULT);
+            let help = "The delay of all that your node sends";
+            Outcome::Prompt(PopUp::for_own_node("Slow your links", help, command))
         }
         Action::AddNode => Outcome::Send(HostCommand::Fault(FaultRequest::Add {
             node: None,
             to: index.into(),
             bandwidth: None,
         })),
-        Action::Kill => prompt(
-            format!("Kill {name}"),
-            HostCommand::inject(Fault::Kill(index.into()), NODE_FAULT),
-        ),
+
+        Action::Kill => {
+            let command = HostCommand::inject(Fault::Kill(index.into()), NODE_FAULT);
+            Outcome::Prompt(PopUp::new(format!("Kill {name}"), command))
+        }
         Action::Restart => Outcome::Send(HostCommand::inject(Fault::Restart(index.into()), None)),
         Action::PauseNode if active_pause(ui, index) => {
             Outcome::Send(HostCommand::undo(UndoTarget::Pause(index)))
         }
         Action::PauseNode if ui.host.kind == HostKind::Class => {
-            let mut popup = PopUp::new(
-                format!("Pause mining of {name}"),
-                HostCommand::inject(Fault::Pause(index.into()), NODE_FAULT),
-            );
+            let mut popup = PopUp::new(format!("Pause mining of {name}"), pause());
             popup.help = "The member mines no blocks, and does everything else";
             Outcome::Prompt(popup)
         }
-        Action::PauseNode => prompt(
-            format!("Pause {name}"),
-            HostCommand::inject(Fault::Pause(index.into()), NODE_FAULT),
-        ),
+        Action::PauseNode => Outcome::Prompt(PopUp::new(format!("Pause {name}"), pause())),
+
         Action::Partition => partition(ui, index),
-        Action::Cut => change_link("Cut", LinkChange::cut()),
-        Action::Latency => {
-            change_link("Latency on", LinkChange::latency(Duration::from_millis(200)))
+        Action::Cut => change_link(ui, link, "Cut", LinkChange::cut()),
+        Action::Latency => change_link(ui, link, "Latency on", LinkChange::latency(LATENCY)),
+        Action::Loss => change_link(ui, link, "Loss on", LinkChange::loss(LOSS)),
+        Action::Bandwidth => {
+            change_link(ui, link, "Bandwidth of", LinkChange::bandwidth(BANDWIDTH))
         }
-        Action::Loss => change_link("Loss on", LinkChange::loss(200_000)),
-        Action::Bandwidth => change_link("Bandwidth of", LinkChange::bandwidth(50_000)),
+
         Action::Undo => Outcome::Send(ui.undo_command()),
         Action::UndoSelected | Action::ClearFaults if snapshot.faults.is_empty() => {
-            Outcome::Rejected("there is no fault to undo".to_owned())
+            Outcome::rejected("there is no fault to undo")
         }
         Action::ClearFaults => {
             let title = match snapshot.faults.len() {
                 1 => "Undo the only fault".to_owned(),
                 count => format!("Undo all {count} faults"),
             };
-            prompt(title, HostCommand::undo(UndoTarget::AllFaults))
+            Outcome::Prompt(PopUp::new(title, HostCommand::undo(UndoTarget::AllFaults)))
         }
         Action::SavePreset => Outcome::Send(HostCommand::Run(RunRequest::SavePreset(None))),
         _ => Outcome::Nothing,
     }
+}
+
+/// Opens the pop-up for a change to the selected node's `link`, which is as for [`outcome`]. Its
+/// title begins with `what`.
+fn change_link(
+    ui: &UiState,
+    link: Result<Option<u32>, String>,
+    what: &str,
+    change: LinkChange,
+) -> Outcome {
+    let Some(node) = ui.selected_node() else { return Outcome::Nothing };
+    let to = match link {
+        Ok(to) => to,
+        Err(reason) => return Outcome::Rejected(reason),
+    };
+    let title = match to {
+        Some(other) => format!("{what} link {}-{}", node.name, ui.snapshot.node_name(other)),
+        None => format!("{what} all links of {}", node.name),
+    };
+    let command = HostCommand::inject(Fault::link(node.index, to, change), LINK_FAULT);
+    Outcome::Prompt(PopUp::new(title, command))
 }
 
 /// Opens the pop-up for a partition that separates the marked nodes, or else the selected one, from

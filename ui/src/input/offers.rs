@@ -31,7 +31,7 @@ pub(crate) fn works_now(action: Action, ui: &UiState) -> bool {
 
         Kill | PauseNode | Ban | Unban => node.is_running(),
         Partition | Latency if ui.host.can(Capability::OwnFaults) => !snapshot.is_offline(),
-        // The selected link may have been removed since.
+        // Check that the selected link still exists, because it may have been removed since.
         Cut | Latency | Loss | Bandwidth if let Some(other) = ui.here().link_to => {
             snapshot.linked_nodes(node.index).contains(&other)
         }

@@ -21,19 +21,21 @@ struct Receiver {
     account: String,
     /// Whether the user has to confirm the receiver, because it was matched by a name that a peer
     /// claims for itself, or by digits that could also be a port.
-    is_claim: bool,
+    needs_confirmation: bool,
 }
 
 /// Reads the arguments of `:pay`, in which an amount can come before or after the receiver.
 pub(super) fn parse(arguments: &mut Arguments<'_>) -> Result<Outcome, String> {
     let ui = arguments.ui;
+
+    // A port looks like an amount too. Leave it for the receiver if no other word can be that.
     let has_name = arguments.words.iter().any(|word| is_name(word, ui));
-    // A port looks like an amount too. It is the receiver if no other word can be.
     let parse_number = if has_name { parse_amount } else { parse_amount_unless_port };
     let amount = arguments.take(Kind::Coins, parse_number);
     let fee = arguments.take(Kind::Coins, parse_number).unwrap_or(DEFAULT_FEE);
 
-    // A single word that is left can be an unknown port or id.
+    // A number after the receiver is a mistyped fee. If it is the only word left, it is taken as
+    // the receiver instead, because it may be an unknown port or id.
     let has_wrong_fee = match arguments.words[..] {
         [_, .., last] => is_numeric(last) && find_receiver(last, ui).is_none(),
         _ => false,
@@ -45,7 +47,7 @@ pub(super) fn parse(arguments: &mut Arguments<'_>) -> Result<Outcome, String> {
             pay(ui, arguments.node(), receiver, amount, fee)
         }
         _ => {
-            // The names are not the mistake.
+            // Remove the valid names, so that none of them is reported as the mistyped word.
             arguments.words.retain(|word| find_receiver(word, ui).is_none());
             Err("pay needs an amount, as in pay n3 12.50".to_owned())
         }
@@ -85,7 +87,8 @@ fn find_receiver(text: &str, ui: &UiState) -> Option<Receiver> {
     if text.parse::<u16>().is_err() {
         return find_account(text, ui);
     }
-    find_by_port(text, ui).or_else(|| Some(Receiver { is_claim: true, ..find_account(text, ui)? }))
+    find_by_port(text, ui)
+        .or_else(|| Some(Receiver { needs_confirmation: true, ..find_account(text, ui)? }))
 }
 
 fn find_by_port(port: &str, ui: &UiState) -> Option<Receiver> {
@@ -97,17 +100,17 @@ fn find_by_port(port: &str, ui: &UiState) -> Option<Receiver> {
 fn find_account(text: &str, ui: &UiState) -> Option<Receiver> {
     let is_account = text.len() == 64 && text.bytes().all(|digit| digit.is_ascii_hexdigit());
     if is_account {
-        return Some(Receiver { account: text.to_owned(), is_claim: false });
+        return Some(Receiver { account: text.to_owned(), needs_confirmation: false });
     }
     if let Some(node) = find_node(text, ui).and_then(|node| ui.snapshot.node(node)) {
-        return Some(Receiver { account: node.id.clone(), is_claim: false });
+        return Some(Receiver { account: node.id.clone(), needs_confirmation: false });
     }
     if let Some((_, id)) = ui.snapshot.others.iter().find(|(name, _)| name == text) {
-        return Some(Receiver { account: id.clone(), is_claim: false });
+        return Some(Receiver { account: id.clone(), needs_confirmation: false });
     }
 
     let peer = find_among(text, &payable_peers(ui))?;
-    Some(Receiver { account: peer.id.clone(), is_claim: !starts_id(text, &peer.id) })
+    Some(Receiver { account: peer.id.clone(), needs_confirmation: !starts_id(text, &peer.id) })
 }
 
 /// Returns the peers that the selected node can pay: the connected ones, and then those that have
@@ -119,12 +122,11 @@ pub(super) fn payable_peers(ui: &UiState) -> Vec<&Peer> {
 
 /// Returns the command for a payment, or a confirmation pop-up if the payment may be a mistake.
 fn pay(ui: &UiState, node: u32, name: &str, amount: u64, fee: u64) -> Result<Outcome, String> {
-    let Receiver { account, is_claim } =
+    let Receiver { account, needs_confirmation } =
         find_receiver(name, ui).ok_or_else(|| unknown_receiver(ui, name))?;
-    if let Some(payer) = ui
-        .snapshot
-        .node(node)
-        .filter(|payer| payer.is_running() && payer.balance < amount.saturating_add(fee))
+    if let Some(payer) = ui.snapshot.node(node)
+        && payer.is_running()
+        && payer.balance < amount.saturating_add(fee)
     {
         let [balance, amount, fee] = [payer.balance, amount, fee].map(format::coins);
         return Err(format!(
@@ -132,16 +134,17 @@ fn pay(ui: &UiState, node: u32, name: &str, amount: u64, fee: u64) -> Result<Out
             payer.name
         ));
     }
+
+    let mut warnings = warnings(&ui.snapshot, node, amount, Some(fee));
+    if needs_confirmation {
+        let warning = "Any peer can claim a name. Compare the id with its `rumormill status`";
+        warnings.push(warning.to_owned());
+    }
+
     let digits = account.get(..CONFIRMED_DIGITS).unwrap_or(&account);
     let title = format!("Pay {} to {name}, id {digits}?", format::coins(amount));
-    let command = HostCommand::Node(
-        node,
-        NodeRequest::Pay { to: account, name: name.to_owned(), amount, fee },
-    );
-    let mut warnings = warnings(&ui.snapshot, node, amount, Some(fee));
-    warnings.extend(is_claim.then(|| {
-        "Any peer can claim a name. Compare the id with its `rumormill status`".to_owned()
-    }));
+    let request = NodeRequest::Pay { to: account, name: name.to_owned(), amount, fee };
+    let command = HostCommand::Node(node, request);
     Ok(if warnings.is_empty() { Outcome::Send(command) } else { ask(title, command, warnings) })
 }
 
@@ -149,17 +152,22 @@ fn pay(ui: &UiState, node: u32, name: &str, amount: u64, fee: u64) -> Result<Out
 /// chosen it.
 fn warnings(snapshot: &Snapshot, node: u32, amount: u64, fee: Option<u64>) -> Vec<String> {
     let Some(node) = snapshot.node(node) else { return Vec::new() };
-    let others = snapshot.payments.iter().filter(|payment| {
-        payment.status.is_waiting() && payment.transfer.from.to_string() != node.id
-    });
-    let of_fee = fee.and_then(|fee| {
-        fee_warning(amount, fee, others.map(|payment| payment.transfer.fee).collect())
-    });
+    let mut warnings = Vec::new();
+
+    // A node that is in sync gets no warning, because its target is only what a peer claims.
+    if node.sync.phase != SyncPhase::Synced {
+        warnings.extend(lag_warning(node.height, node.sync.target));
+    }
+    if let Some(fee) = fee {
+        let of_others = snapshot.payments.iter().filter(|payment| {
+            payment.status.is_waiting() && payment.transfer.from.to_string() != node.id
+        });
+        let competing_fees = of_others.map(|payment| payment.transfer.fee).collect();
+        warnings.extend(fee_warning(amount, fee, competing_fees));
+    }
+
     let capitalize = |text: String| text[..1].to_uppercase() + &text[1..];
-    // For a node that is in sync, the target height is only what a peer claims.
-    let of_lag =
-        lag_warning(node.height, node.sync.target).filter(|_| node.sync.phase != SyncPhase::Synced);
-    of_lag.into_iter().chain(of_fee).map(capitalize).collect()
+    warnings.into_iter().map(capitalize).collect()
 }
 
 fn ask(title: String, command: HostCommand, warnings: Vec<String>) -> Outcome {
@@ -246,12 +254,10 @@ fn describe(snapshot: &Snapshot, Payment { id, transfer, .. }: &Payment) -> Stri
 /// Returns the payment that a cancellation cancels, if it is known. Any other payment is returned
 /// as it is.
 pub(crate) fn original<'a>(snapshot: &'a Snapshot, payment: &'a Payment) -> &'a Payment {
-    snapshot
-        .versions(payment)
-        .first()
-        .copied()
-        .filter(|_| payment.transfer.is_cancellation())
-        .unwrap_or(payment)
+    if !payment.transfer.is_cancellation() {
+        return payment;
+    }
+    snapshot.versions(payment).first().copied().unwrap_or(payment)
 }
 
 fn open_version<'a>(snapshot: &'a Snapshot, payment: &Payment) -> Option<&'a Payment> {
@@ -290,33 +296,51 @@ fn replacement(
 
 /// Carries out what was typed into the [`form`] for a payment or for a [`bump`].
 pub(crate) fn submit(form: &PopUp, ui: &UiState) -> Result<Outcome, ValidationError> {
-    let mistake = |field, text| ValidationError { field: Some(field), text };
-    let coins = |name| {
-        parse_coins(form.text(name))
-            .ok_or_else(|| mistake(name, format!("the {name} is a number of coins, such as 12.50")))
-    };
-
-    let Some(HostCommand::Node(node, NodeRequest::Replace { transfer: lowest })) = form.command()
-    else {
-        let receiver = form.text("receiver");
-        if find_receiver(receiver, ui).is_none() {
-            return Err(mistake("receiver", unknown_receiver(ui, receiver)));
+    match form.command() {
+        Some(HostCommand::Node(node, NodeRequest::Replace { transfer })) => {
+            submit_bump(form, ui, node, transfer)
         }
-        return pay(ui, ui.node, receiver, coins("amount")?, coins("fee")?)
-            .map_err(|text| mistake("amount", text));
-    };
-
-    let fee = coins("fee")?;
-    if fee < lowest.fee {
-        return Err(mistake(
-            "fee",
-            format!("the lowest fee that replaces the payment is {}", format::coins(lowest.fee)),
-        ));
+        _ => submit_payment(form, ui),
     }
+}
+
+fn submit_payment(form: &PopUp, ui: &UiState) -> Result<Outcome, ValidationError> {
+    let receiver = form.text("receiver");
+    if find_receiver(receiver, ui).is_none() {
+        return Err(field_error("receiver", unknown_receiver(ui, receiver)));
+    }
+    let amount = coins_in_field(form, "amount")?;
+    let fee = coins_in_field(form, "fee")?;
+    pay(ui, ui.node, receiver, amount, fee).map_err(|text| field_error("amount", text))
+}
+
+/// Submits the form for a higher fee. `lowest` is the transfer with the lowest fee that would do.
+fn submit_bump(
+    form: &PopUp,
+    ui: &UiState,
+    node: u32,
+    lowest: Transfer,
+) -> Result<Outcome, ValidationError> {
+    let fee = coins_in_field(form, "fee")?;
+    if fee < lowest.fee {
+        let coins = format::coins(lowest.fee);
+        let text = format!("the lowest fee that replaces the payment is {coins}");
+        return Err(field_error("fee", text));
+    }
+
+    let chosen_fee = (fee > lowest.fee).then_some(fee);
+    let warnings = warnings(&ui.snapshot, node, lowest.amount, chosen_fee);
+    let title = format!("Offer a fee of {}?", format::coins(fee));
     let command =
         HostCommand::Node(node, NodeRequest::Replace { transfer: Transfer { fee, ..lowest } });
-    let warnings =
-        warnings(&ui.snapshot, node, lowest.amount, Some(fee).filter(|fee| *fee > lowest.fee));
-    let title = format!("Offer a fee of {}?", format::coins(fee));
     Ok(if warnings.is_empty() { Outcome::Send(command) } else { ask(title, command, warnings) })
+}
+
+fn coins_in_field(form: &PopUp, name: &'static str) -> Result<u64, ValidationError> {
+    parse_coins(form.text(name))
+        .ok_or_else(|| field_error(name, format!("the {name} is a number of coins, such as 12.50")))
+}
+
+const fn field_error(name: &'static str, text: String) -> ValidationError {
+    ValidationError { field: Some(name), text }
 }

@@ -24,7 +24,7 @@ enum Unit {
     /// A text field that also accepts spaces.
     Sentence,
     /// A visibility toggle: 1 if the item is shown, and 0 if it is hidden.
-    Column,
+    Toggle,
 }
 
 /// The durations that the arrow keys step through in a pop-up, in seconds.
@@ -44,7 +44,7 @@ impl Unit {
             Self::Kilobytes => (&[1, 2, 5, 10, 20, 50, 100, 200, 500, 1_000, 10_000], 1_000_000),
             Self::Seconds(Some(_)) => (DURATIONS, 86_400),
             Self::Seconds(None) => (DURATIONS, MAX_MISCONDUCT.as_secs()),
-            Self::Column => (&[0, 1], 1),
+            Self::Toggle => (&[0, 1], 1),
             Self::Text | Self::Sentence => (&[], 0),
         }
     }
@@ -100,7 +100,7 @@ impl Field {
         match (self.unit, self.value) {
             (Unit::Seconds(Some(unlimited)), None) => unlimited.to_owned(),
             (_, None) => self.line.text().to_owned(),
-            (Unit::Column, Some(value)) => if value == 0 { "hidden" } else { "shown" }.to_owned(),
+            (Unit::Toggle, Some(value)) => if value == 0 { "hidden" } else { "shown" }.to_owned(),
             (_, Some(0)) => format!("{}: {} applies", self.format(0), self.format(1)),
             (_, Some(value)) => self.format(value),
         }
@@ -115,25 +115,32 @@ impl Field {
             Unit::Kilobytes => format::rate(value.saturating_mul(1000)),
             Unit::Seconds(_) if !self.typed && value >= 3_600 => format!("{} h", value / 3_600),
             Unit::Seconds(_) if !self.typed && value >= 120 => format!("{} min", value / 60),
-            Unit::Seconds(_) | Unit::Text | Unit::Sentence | Unit::Column => format!("{value} s"),
+            Unit::Seconds(_) | Unit::Text | Unit::Sentence | Unit::Toggle => format!("{value} s"),
         }
     }
 
     /// Steps to the next or previous choice. After the longest duration comes an unlimited one.
     fn step(&mut self, up: bool) {
-        let (choices, _) = self.unit.values();
+        let choices = self.unit.values().0;
         self.typed = false;
-        self.value = match (self.value, up) {
-            (Some(now), true) => match choices.iter().find(|choice| **choice > now) {
-                None if matches!(self.unit, Unit::Seconds(Some(_))) => None,
-                next => Some(next.copied().unwrap_or(now)),
-            },
-            (Some(now), false) => {
-                choices.iter().rev().find(|choice| **choice < now).copied().or(Some(now))
+        let Some(now) = self.value else {
+            if !up {
+                self.value = choices.last().copied();
             }
-            (None, true) => None,
-            (None, false) => choices.last().copied(),
+            return;
         };
+
+        let next = if up {
+            choices.iter().find(|choice| **choice > now)
+        } else {
+            choices.iter().rfind(|choice| **choice < now)
+        };
+        let can_be_unlimited = matches!(self.unit, Unit::Seconds(Some(_)));
+        match next {
+            Some(next) => self.value = Some(*next),
+            None if up && can_be_unlimited => self.value = None,
+            None => {}
+        }
     }
 
     fn type_char(&mut self, character: char) {
@@ -143,7 +150,7 @@ impl Field {
                 self.insert(character.encode_utf8(&mut [0; 4]));
             }
         } else if let Some(digit) = character.to_digit(10) {
-            let before = self.value.filter(|_| self.typed).unwrap_or(0);
+            let before = if self.typed { self.value.unwrap_or(0) } else { 0 };
             self.value = Some((before * 10 + u64::from(digit)).min(self.unit.values().1));
             self.typed = true;
         }
@@ -346,7 +353,7 @@ impl PopUp {
         choices: impl Iterator<Item = (String, bool)>,
     ) -> Self {
         let fields = choices
-            .map(|(name, is_shown)| Field::new(name, Unit::Column, Some(is_shown.into())))
+            .map(|(name, is_shown)| Field::new(name, Unit::Toggle, Some(is_shown.into())))
             .collect();
         Self { title: title.to_owned(), help, fields, ..Self::default() }
     }
@@ -409,7 +416,7 @@ impl PopUp {
     pub(crate) fn takes_number(&self) -> bool {
         self.fields
             .get(self.selected)
-            .is_some_and(|field| !matches!(field.unit, Unit::Text | Unit::Sentence | Unit::Column))
+            .is_some_and(|field| !matches!(field.unit, Unit::Text | Unit::Sentence | Unit::Toggle))
     }
 
     pub(crate) fn type_char(&mut self, character: char) {
@@ -476,14 +483,14 @@ impl PopUp {
             })) => {
                 let number = |name| self.number(name);
                 change.latency = number("delay").map(Duration::from_millis).or(change.latency);
-                // At most 100%, so it fits.
+                // The cast is safe, because the field allows at most 100%.
                 change.loss = number("loss")
                     .map(|percent| percent as u32 * PARTS_PER_PERCENT)
                     .or(change.loss);
                 change.bandwidth =
                     number("limit").map(|kilobytes| kilobytes * 1000).or(change.bandwidth);
             }
-            // The units of the fields keep both values small.
+            // The casts here and below are safe, because the fields' units limit their values.
             HostCommand::Fault(FaultRequest::Inject(TimedFault {
                 kind: Fault::HashPower { share, .. },
                 ..

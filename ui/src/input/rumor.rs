@@ -88,7 +88,8 @@ pub(super) fn parse(arguments: &mut Arguments<'_>) -> Result<Outcome, String> {
 fn take_sender(arguments: &mut Arguments<'_>) -> Result<u32, String> {
     let ui = arguments.ui;
     let Some(&first) = arguments.words.first() else { return Ok(ui.node) };
-    // A single node is called "you".
+    // A single node needs no sender, so keep the first word of a longer text even if it names the
+    // node, as "you" does.
     if ui.is_single() && arguments.words.len() > 1 {
         return Ok(ui.node);
     }

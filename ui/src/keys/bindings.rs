@@ -677,7 +677,7 @@ static TABLE: &[KeyBinding] = &[
     bind(Action::NextView, "next view", &[key(KeyCode::Tab)]).help("Goes to the next view"),
     bind(Action::PreviousView, "previous view", &[key(KeyCode::BackTab)])
         .help("Goes to the previous view"),
-    // Stands for all views.
+    // This entry is expanded into a binding for each view.
     bind(Action::Show(ViewId::Cluster), "", &[]),
     bind(Action::Stage, "stage", &[ch('V')])
         .requires(Requires::Stage)

@@ -315,6 +315,11 @@ impl KeyBinding {
         self.scope == Scope::Stage && other.scope != Scope::Stage && !other.is_custom
     }
 
+    /// Returns whether a key that this binding shares with `other` would be ambiguous.
+    fn clashes_with(&self, other: &Self) -> bool {
+        self.action != other.action && !self.overrides(other) && !other.overrides(self)
+    }
+
     /// Returns the key that the footer shows for this binding, which must have one. While an
     /// overlay covers the view, only Ctrl-C quits.
     pub(crate) fn main_key(&self, is_covered: bool) -> Key {
@@ -352,15 +357,18 @@ impl KeyMap {
         &self.0
     }
 
-    /// Returns the action that a key triggers in this mode, if any.
+    /// Returns the action that a key triggers in this mode, if any. Of several bindings the first
+    /// wins, except that a stage's keys override default ones, and the user's keys override a
+    /// stage's defaults.
     pub(crate) fn lookup(&self, key: Key, mode: InputMode, context: KeyContext) -> Option<Action> {
         let bound = self
             .0
             .iter()
             .filter(|binding| binding.keys.contains(&key) && binding.is_enabled(mode, context));
         let winner = bound.reduce(|first, later| {
-            let is_users = first.scope == Scope::Stage && !first.is_custom && later.is_custom;
-            if later.overrides(first) || is_users { later } else { first }
+            let is_stage_default = first.scope == Scope::Stage && !first.is_custom;
+            let later_wins = later.overrides(first) || (is_stage_default && later.is_custom);
+            if later_wins { later } else { first }
         });
         Some(winner?.action)
     }
@@ -395,20 +403,31 @@ impl KeyMap {
         mode: InputMode,
         context: KeyContext,
     ) -> Option<String> {
-        // On a stage, the first view's reasons apply, and elsewhere the stage's keys aren't missed.
+        // A stage has the keys of the Cluster view, so it gives the same reasons. A stage's own
+        // keys are never explained, because nobody misses them elsewhere.
         let mode = if mode == InputMode::Stage { InputMode::View(ViewId::Cluster) } else { mode };
+
+        // Prefer a binding for this mode, which can only have an unmet requirement, to one of
+        // another view.
         let mut bindings = self.0.iter().filter(|binding| binding.keys.contains(&key));
-        let is_elsewhere = |binding: &&KeyBinding| {
-            matches!((binding.scope, mode), (Scope::Views(_), InputMode::View(_)))
-        };
         let here = bindings.clone().find(|binding| binding.works_in(mode));
-        let binding = here.or_else(|| bindings.find(is_elsewhere))?;
-        let reason = match binding.scope {
-            _ if !binding.requires.is_met(context) => binding.requires.reason(context).to_owned(),
-            Scope::Views(views) if here.is_none() => format!("only in {}", view_names(views)),
-            _ => return None,
+        let binding = match here {
+            Some(binding) => binding,
+            None if matches!(mode, InputMode::View(_)) => {
+                bindings.find(|binding| matches!(binding.scope, Scope::Views(_)))?
+            }
+            None => return None,
         };
-        Some(format!("{}: {reason}", binding.name))
+
+        if !binding.requires.is_met(context) {
+            return Some(format!("{}: {}", binding.name, binding.requires.reason(context)));
+        }
+        match binding.scope {
+            Scope::Views(views) if here.is_none() => {
+                Some(format!("{}: only in {}", binding.name, view_names(views)))
+            }
+            _ => None,
+        }
     }
 
     /// Returns the bindings that the user can rebind. The keys of text inputs and pop-ups are
@@ -431,7 +450,7 @@ impl KeyMap {
         if action == Action::Quit.name() && !keys.contains(&CONTROL_C) {
             keys.push(CONTROL_C);
         }
-        // Key bindings live as long as the program.
+        // Leaking the keys is fine, because key bindings live as long as the program.
         let keys: &'static [Key] = keys.leak();
         let mut bindings: Vec<_> =
             self.changeable().filter(|binding| binding.action.name() == action).collect();
@@ -473,8 +492,9 @@ impl KeyMap {
             return None;
         }
         let default = bindings.into_iter().find(|index| !self.0[*index].is_custom);
-        // An action can gain bindings in other views after the user has chosen its key. They must
-        // not invalidate that choice.
+        // If the user has configured both, a binding that its action has in addition to its first
+        // one gives way. An action can gain those in other views after the user has chosen its key,
+        // and they must not invalidate that choice.
         default.or_else(|| bindings.into_iter().find(|index| self.is_additional(*index)))
     }
 
@@ -486,6 +506,7 @@ impl KeyMap {
     /// Finds a key that triggers two actions in the same place, and returns it with the indices of
     /// both bindings.
     fn ambiguous_key(&self) -> Option<(Key, [usize; 2])> {
+        // Which keys are enabled depends on the host, so try one of each kind.
         let cluster = Host::cluster(EngineKind::Simulation, false);
         let staged = |host| KeyContext { host, has_stage: true, has_copied_blocks: false };
         let plain = |host| KeyContext { host, ..KeyContext::default() };
@@ -496,7 +517,7 @@ impl KeyMap {
             plain(Host::new(HostKind::Node, cluster.abilities)),
             plain(Host::new(HostKind::Watch, Abilities { faults: false, ..cluster.abilities })),
         ];
-        let modes = ViewId::ALL.iter().copied().map(InputMode::View).chain([
+        let mut modes = ViewId::ALL.iter().copied().map(InputMode::View).chain([
             InputMode::Stage,
             InputMode::Help,
             InputMode::Filter,
@@ -504,29 +525,32 @@ impl KeyMap {
             InputMode::PopUp,
             InputMode::Form,
         ]);
-        for (mode, context) in modes.flat_map(|mode| contexts.map(|context| (mode, context))) {
-            // Whether a stage shows a copy of blocks changes from step to step.
-            let is_enabled = |binding: &KeyBinding| match binding.scope {
+        modes.find_map(|mode| {
+            contexts.iter().find_map(|context| self.ambiguous_key_in(mode, *context))
+        })
+    }
+
+    /// Finds a key that triggers two actions in this mode and context, and returns it with the
+    /// indices of both bindings.
+    fn ambiguous_key_in(&self, mode: InputMode, context: KeyContext) -> Option<(Key, [usize; 2])> {
+        let mut seen: Vec<(Key, usize)> = Vec::new();
+        for (index, binding) in self.0.iter().enumerate() {
+            // Count all of a stage's keys, because its requirements change from step to step.
+            let is_enabled = match binding.scope {
                 Scope::Stage => mode == InputMode::Stage && context.has_stage,
                 _ => binding.is_enabled(mode, context),
             };
-            let mut seen: Vec<(Key, usize)> = Vec::new();
-            for (index, binding) in
-                self.0.iter().enumerate().filter(|(_, binding)| is_enabled(binding))
-            {
-                let clashes = |other: &KeyBinding| {
-                    other.action != binding.action
-                        && !other.overrides(binding)
-                        && !binding.overrides(other)
-                };
-                for key in binding.keys {
-                    if let Some((_, other)) =
-                        seen.iter().find(|(known, other)| known == key && clashes(&self.0[*other]))
-                    {
-                        return Some((*key, [*other, index]));
+            if !is_enabled {
+                continue;
+            }
+
+            for &key in binding.keys {
+                for &(earlier_key, earlier) in &seen {
+                    if earlier_key == key && binding.clashes_with(&self.0[earlier]) {
+                        return Some((key, [earlier, index]));
                     }
-                    seen.push((*key, index));
                 }
+                seen.push((key, index));
             }
         }
         None

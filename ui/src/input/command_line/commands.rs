@@ -151,9 +151,10 @@ pub(super) const COMMANDS: &[Command] = &[
         Can(Capability::AddNodes),
         "adds a node with links to these nodes, or a practice peer",
         |arguments| {
-            let peers = Some(arguments.nodes())
-                .filter(|peers| !peers.is_empty())
-                .unwrap_or_else(|| vec![arguments.ui.node]);
+            let mut peers = arguments.nodes();
+            if peers.is_empty() {
+                peers.push(arguments.ui.node);
+            }
             send(HostCommand::Fault(FaultRequest::Add {
                 node: None,
                 to: Selection::of_nodes(peers),
@@ -246,9 +247,11 @@ pub(super) const COMMANDS: &[Command] = &[
         Can(Capability::Mining),
         "starts or stops mining, as in mining all off",
         |arguments| {
-            let is_on = arguments
-                .take(Kind::Word, |text, _| ["off", "on"].iter().position(|word| *word == text))
-                .map(|on| on == 1);
+            let is_on = arguments.take(Kind::Word, |text, _| match text {
+                "on" => Some(true),
+                "off" => Some(false),
+                _ => None,
+            });
             let node = if arguments.take_word("all") { None } else { Some(arguments.node()) };
             let is_on = is_on.ok_or("mining needs on or off, as in mining n3 off")?;
             send(match node {

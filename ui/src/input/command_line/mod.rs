@@ -80,7 +80,7 @@ fn run_command(command: &Command, words: Vec<&str>, ui: &UiState) -> Result<Outc
     let result = (command.parse)(&mut arguments);
     if let Some((kind, word)) = arguments.mistake() {
         return Err(match result {
-            // The word may have been meant as another argument that is missing.
+            // Add the command's own error where it says what else the word may have been meant as.
             Err(error) if !words_of(name).is_empty() => {
                 format!("{}; {error}", Kind::Word.explain(word, ui))
             }
@@ -218,7 +218,7 @@ impl Completer<'_> {
             .chain(meant_command(self.word, self.ui))
             .map(|command| match command.arguments {
                 "" => (command.name.to_owned(), command.help.to_owned()),
-                // With a space, so that the arguments can be typed.
+                // Complete the name with a space after it, ready for the arguments.
                 arguments => {
                     (format!("{} ", command.name), format!("{arguments}: {}", command.help))
                 }
@@ -350,23 +350,24 @@ impl CommandLine {
 
     /// Draws the list of completions at the lower edge of the page.
     pub(crate) fn draw(&self, ctx: &mut RenderContext<'_>, area: Rect) {
+        let theme = ctx.theme;
         let candidates = candidates(self.typed(), ctx.ui);
         let rows = (candidates.len() as u16 + 2).min(area.height);
         if candidates.is_empty() || rows < 3 {
             return;
         }
-        let theme = ctx.theme;
-        let names = candidates.iter().map(|(text, _)| width(text)).max().unwrap_or(0) + 2;
         let inside = ctx.floating_frame(layout::bottom(area, rows).1, "Go to, or run", "", true);
+
+        // Scroll just far enough to show the chosen completion.
+        let room = usize::from(inside.height);
         let selected = self.candidate.as_ref().map(|(_, position)| *position);
-        let first =
-            selected.map_or(0, |selected| (selected + 1).saturating_sub(inside.height.into()));
-        ctx.mark_cut(&(first..first + usize::from(inside.height)), candidates.len());
-        for (row, (position, (text, help))) in
-            candidates.iter().enumerate().skip(first).take(inside.height.into()).enumerate()
-        {
-            let at = layout::row(inside, row);
-            ctx.line(at).skip(1).left(names, text, theme.accent).put(help, theme.label);
+        let first = selected.map_or(0, |selected| (selected + 1).saturating_sub(room));
+        ctx.mark_cut(&(first..first + room), candidates.len());
+
+        let text_columns = candidates.iter().map(|(text, _)| width(text)).max().unwrap_or(0) + 2;
+        for (at, position) in layout::rows(inside, (first..candidates.len()).take(room)) {
+            let (text, help) = &candidates[position];
+            ctx.line(at).skip(1).left(text_columns, text, theme.accent).put(help, theme.label);
             if selected == Some(position) {
                 ctx.highlight_row(at);
             }
