@@ -24,7 +24,8 @@ pub(crate) struct Density {
 
 impl Density {
     pub(crate) fn update(&mut self, snapshot: &Snapshot, host: HostKind) {
-        // All members of a class report to its dashboard, n0. Those links aren't drawn.
+        // Don't count a class's links to its dashboard's node, n0. Every member has one, and they
+        // aren't drawn.
         let has_reports = host == HostKind::Class;
         let between_nodes =
             snapshot.links.iter().filter(|link| matches!(link.to, LinkEnd::Node(_)));
@@ -36,7 +37,7 @@ impl Density {
         let most = FEW_LINKS.max(LINKS_PER_NODE * nodes + SPARE_LINKS);
         match self.dense_at {
             None if links <= most => {}
-            // A replay can also jump backwards.
+            // Use the absolute difference, because a replay can also jump backwards.
             Some(at) if links <= most * 2 / 3 => {
                 self.dense_at = (now.abs_diff(at) < SPARSE_AFTER).then_some(at)
             }

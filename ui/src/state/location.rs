@@ -103,7 +103,7 @@ pub(crate) struct Visit {
 
 impl Visit {
     const fn new(number: u64, screen: Screen) -> Self {
-        // The other views show all nodes until the user asks for one.
+        // Only these views begin with one node. The others show all until the user asks for one.
         let one_node = matches!(screen.view(), ViewId::Node | ViewId::Peers);
         Self {
             number,
@@ -194,7 +194,8 @@ impl Location {
                 // Within a view, the user's choices carry over.
                 self.push(Visit { screen, focus: 0, ..self.here.clone() });
             }
-            // The messages on a link only borrow the tab of their view.
+            // The messages on a link only borrow the tab of their view, so opening that view leaves
+            // them.
             (Screen::Conversation(_), _) => self.switch(screen),
             (_, Screen::View(_)) => return false,
             _ => self.switch(screen),

@@ -126,7 +126,7 @@ pub(crate) struct UserChanges {
 pub(crate) type RelayKey = (Duration, RelayKind, String, Vec<String>, String);
 
 pub(crate) fn relay_key(relay: &Relay) -> RelayKey {
-    // The path of a message with an id grows.
+    // A message with an id is identified without its path, which grows as it spreads.
     let (path, note) = if relay.id.is_empty() {
         (relay.path.clone(), relay.note.clone())
     } else {
@@ -157,34 +157,36 @@ fn assessment(network: &Snapshot, pasts: &[Past]) -> Arc<Assessment> {
         .unwrap_or_else(|| Arc::new(Assessment::new(network)))
 }
 
+/// Returns the mean reputation that each node has among its peers, or `None` if it has no peer.
+fn mean_reputations(snapshot: &Snapshot) -> Vec<Option<f64>> {
+    let mut totals = vec![(0.0, 0_u32); snapshot.nodes.len()];
+    for peer in snapshot.nodes.iter().flat_map(|node| &node.peers) {
+        if let Some(position) = peer.node.and_then(|index| snapshot.position(index)) {
+            let (sum, count) = &mut totals[position];
+            *sum += peer.reputation;
+            *count += 1;
+        }
+    }
+
+    // While a fault makes a node misbehave, count its former peers too: its reputation is of most
+    // interest once they have dropped it.
+    for (node, total) in snapshot.nodes.iter().zip(&mut totals) {
+        if snapshot.active_fault(FaultKind::Other, node.index).is_some() {
+            let views = snapshot.nodes.iter().filter_map(|judge| latest_view(judge, node));
+            *total = views.fold((0.0, 0), |(sum, count), peer| (sum + peer.reputation, count + 1));
+        }
+    }
+
+    totals.into_iter().map(|(sum, count)| (count > 0).then(|| sum / f64::from(count))).collect()
+}
+
 impl Summary {
     fn new(snapshot: &Snapshot, pasts: &[Past]) -> Self {
-        let mut sums = vec![(0.0, 0_u32); snapshot.nodes.len()];
-        for peer in snapshot.nodes.iter().flat_map(|node| &node.peers) {
-            if let Some(position) = peer.node.and_then(|index| snapshot.position(index)) {
-                sums[position].0 += peer.reputation;
-                sums[position].1 += 1;
-            }
-        }
-        // An adversary's reputation is of most interest when its peers have dropped it.
-        for (node, sum) in snapshot.nodes.iter().zip(&mut sums) {
-            if snapshot.active_fault(FaultKind::Other, node.index).is_some() {
-                let views = snapshot.nodes.iter().filter_map(|judge| latest_view(judge, node));
-                *sum =
-                    views.fold((0.0, 0), |(sum, count), peer| (sum + peer.reputation, count + 1));
-            }
-        }
+        let payments = snapshot.payments.iter().map(|payment| (payment.key(), Arc::clone(payment)));
         Self {
-            reputation: sums
-                .into_iter()
-                .map(|(sum, count)| (count > 0).then(|| sum / f64::from(count)))
-                .collect(),
+            reputation: mean_reputations(snapshot),
             assessment: assessment(snapshot, pasts),
-            payments: snapshot
-                .payments
-                .iter()
-                .map(|payment| (payment.key(), Arc::clone(payment)))
-                .collect(),
+            payments: payments.collect(),
             has_fork: snapshot.fork().is_some(),
             sides: snapshot.nodes_of_parts(),
         }
@@ -222,20 +224,27 @@ impl UiState {
             subtract_counters(Arc::make_mut(&mut snapshot), totals, messages);
         }
         self.summary = Summary::new(&snapshot, &self.pasts);
-        // Nobody plans the nodes that a watcher finds.
-        if self.planned == 0 || snapshot.kind == RunKind::Watch {
-            self.planned = snapshot.nodes.len();
-        }
-        self.density.update(&snapshot, self.host.kind);
+        let now = snapshot.clock.elapsed;
+
+        // Follow the effects of the user's changes, and choose what to animate.
         self.changes.tracker.follow(&snapshot, self.host, &self.summary.assessment);
         self.changes.retarget.update(&snapshot);
         self.changes.impairments.update(&snapshot);
         self.spread.catch_up_with_note(&snapshot);
-        self.spread.prefer(self.changes.tracker.yours(snapshot.clock.elapsed).next_back());
+        self.spread.prefer(self.changes.tracker.yours(now).next_back());
+
+        // Update what keeps the layout and the colors steady. Watched nodes follow no plan, so all
+        // that have been found count as planned.
+        if self.planned == 0 || snapshot.kind == RunKind::Watch {
+            self.planned = snapshot.nodes.len();
+        }
+        self.density.update(&snapshot, self.host.kind);
         let most_peers = snapshot.nodes.iter().map(listed_peers).max().unwrap_or(0);
-        self.node_room.update(snapshot.nodes.len(), snapshot.clock.elapsed);
-        self.peer_room.update(most_peers, snapshot.clock.elapsed);
+        self.node_room.update(snapshot.nodes.len(), now);
+        self.peer_room.update(most_peers, now);
         self.tints.update(&snapshot, self.host, self.planned);
+
+        // Move the selection off anything that is gone.
         self.location.follow(&snapshot);
         self.snapshot = snapshot;
         if self.snapshot.node(self.node).is_none() {
@@ -268,7 +277,7 @@ impl UiState {
     /// Records that a command has been sent, so that its effect on the network can be tracked.
     pub(crate) fn await_outcome(&mut self, command: &HostCommand) {
         if command.changes_network() {
-            // Only a cluster knows all miners.
+            // Track the difficulty only in a cluster, because no other host knows all miners.
             if self.host.kind == HostKind::Cluster {
                 self.changes.retarget.prepare(&self.snapshot);
             }
@@ -433,11 +442,13 @@ impl UiState {
     /// Handles the keys that choose a view's node: shows all nodes, narrows the view to the
     /// selected one, or steps to the previous or next.
     pub(crate) fn choose_node(&mut self, action: Action) {
-        let shows_one_node =
-            std::mem::replace(&mut self.here_mut().one_node, action != Action::AllNodes);
-        if shows_one_node && self.here().one_node {
+        if action == Action::AllNodes {
+            self.here_mut().one_node = false;
+        } else if self.here().one_node {
             let nodes: Vec<u32> = self.snapshot.nodes.iter().map(|node| node.index).collect();
             self.step_node(&nodes, if action == Action::Left { -1 } else { 1 });
+        } else {
+            self.here_mut().one_node = true;
         }
     }
 

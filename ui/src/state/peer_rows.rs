@@ -48,7 +48,8 @@ impl<'a> PeerRow<'a> {
         rows.extend(node.absent_peers.iter().map(|peer| Self::Absent(peer)));
         rows.extend(node.bans.iter().map(Self::Banned));
 
-        // A peer has two connections for a moment if both ends have dialed.
+        // Keep only the first row for each peer. It can have two connections for a moment, if both
+        // ends have dialed.
         let mut keys = BTreeSet::new();
         rows.retain(|row| keys.insert(row.key()));
         rows

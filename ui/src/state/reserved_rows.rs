@@ -18,7 +18,7 @@ pub(crate) struct ReservedRows {
 impl ReservedRows {
     pub(crate) fn update(&mut self, rows: usize, now: Duration) {
         let step = STEPS.into_iter().find(|step| *step >= rows).unwrap_or(STEPS[STEPS.len() - 1]);
-        // A replay can also jump backwards.
+        // Use the absolute difference, because a replay can also jump backwards.
         if step >= self.rows || now.abs_diff(self.needed_at) >= SHRINK_AFTER {
             *self = Self { rows: step, needed_at: now };
         }

@@ -32,6 +32,8 @@ impl Retarget {
         }
     }
 
+    /// Updates [`factor`](Self::factor). An adjustment begins when the block rate is unusual soon
+    /// after a change of hash power, and lasts for as long as it stays unusual.
     pub(super) fn update(&mut self, snapshot: &Snapshot) {
         let Some(usual) = self.usual_pace else { return };
         let now = snapshot.clock.elapsed;
@@ -40,18 +42,15 @@ impl Retarget {
             self.changed_at = Some(now);
         }
 
-        let is_cause = self.factor.is_some()
+        let follows_change = self.factor.is_some()
             || self.changed_at.is_some_and(|at| (at..at + AFTERMATH).contains(&now));
-        self.factor = match pace(snapshot) {
-            Some(pace)
-                if is_cause
-                    && !is_constant(snapshot)
-                    && (pace / usual).max(usual / pace) >= NOTABLE =>
-            {
-                Some(pace / usual)
-            }
-            _ => None,
-        };
+        if !follows_change || is_constant(snapshot) {
+            self.factor = None;
+            return;
+        }
+
+        let is_unusual = |pace: &f64| (pace / usual).max(usual / pace) >= NOTABLE;
+        self.factor = pace(snapshot).filter(is_unusual).map(|pace| pace / usual);
     }
 
     /// Describes an ongoing adjustment, as in

@@ -69,7 +69,8 @@ impl RenderContext<'_> {
     pub(crate) fn put_spotted(&mut self, area: Rect, label: &str, style: Style) {
         self.line(area).put(label, style);
         for mention in self.spotlight.mentions {
-            // A bare height or figure could be any number.
+            // Skip heights and figures, because their bare digits could match any number in the
+            // label.
             if !matches!(mention.subject, Subject::Node(_) | Subject::Value(_)) {
                 continue;
             }

@@ -1,5 +1,9 @@
-//! The spread of an item over the network, in slow motion: a block, a published message, a rumor,
-//! or what the user has sent. Everything in it follows from the arrivals that the nodes reported.
+//! The animation of an item's spread over the network, in slow motion. An item is a block, a
+//! published message, a rumor, or whatever the user has sent. The animation follows entirely from
+//! the arrivals that the nodes reported.
+//!
+//! One item is animated at a time. Between animations, the picture rests on the final state of the
+//! last one.
 
 use super::action_tracker::is_same;
 use rumormill_scenario::state::limits::BLOCK_HOPS;
@@ -29,7 +33,7 @@ pub(crate) struct Spread {
     /// For each node, the delay after which it got the block or message, and the number of hops.
     arrivals: BTreeMap<u32, (Duration, u8)>,
     /// The time for which the current animation has been playing.
-    shown: Duration,
+    played: Duration,
     /// The last block or message that was animated, or skipped.
     last: Option<Arc<Relay>>,
     /// The last of the user's own messages that was animated, or skipped.
@@ -41,48 +45,65 @@ impl Spread {
     /// shown next, and older ones are skipped. Returns whether the picture changes.
     pub(crate) fn advance(&mut self, snapshot: &Snapshot, by: Duration) -> bool {
         self.catch_up_with_note(snapshot);
+        if self.is_running() {
+            self.play(snapshot, by);
+            true
+        } else {
+            self.turn_to_newest(snapshot)
+        }
+    }
 
+    /// Advances the running animation by `by`, and ends it once it is over.
+    fn play(&mut self, snapshot: &Snapshot, by: Duration) {
         let is_yours = self.is_yours();
         let length = self.length();
-        if let Some(item) = &mut self.moving {
-            self.shown += by;
-            // It may still be spreading.
-            if let Some(newer) = snapshot
-                .relays
-                .iter()
-                .find(|relay| relay.key == item.key && relay.kind == item.kind)
-            {
-                item.clone_from(newer);
-            }
-            self.arrivals = arrivals(item);
-            let is_awaited = is_yours && item.seen.0 < item.seen.1 && self.shown < YOUR_WAIT;
-            if self.shown < length + PAUSE || is_awaited {
-                return true;
-            }
+        let Some(item) = &mut self.moving else { return };
+        self.played += by;
 
-            if is_yours {
-                self.skip(snapshot);
-            } else {
-                self.last = self.moving.take();
-            }
-            return true;
+        // Take over the latest record of the item, because it may still be spreading.
+        let newer =
+            snapshot.relays.iter().find(|relay| relay.key == item.key && relay.kind == item.kind);
+        if let Some(newer) = newer {
+            item.clone_from(newer);
         }
+        self.arrivals = arrivals(item);
+
+        let (reached, running) = item.seen;
+        let waits_for_nodes = is_yours && reached < running && self.played < YOUR_WAIT;
+        if self.played < length + PAUSE || waits_for_nodes {
+            return;
+        }
+
+        if is_yours {
+            self.skip(snapshot);
+        } else {
+            self.last = self.moving.take();
+        }
+    }
+
+    /// Starts animating the newest item if it hasn't been shown yet, or else updates the resting
+    /// picture. Returns whether the picture changes.
+    fn turn_to_newest(&mut self, snapshot: &Snapshot) -> bool {
         let Some(newest) = snapshot.relays.iter().find(has_spread) else { return false };
         let is_new = self.last.as_ref().is_none_or(|last| last.key != newest.key);
         if is_new && newest.is_timed() {
-            self.shown = Duration::ZERO;
-            self.moving = Some(Arc::clone(newest));
-            self.arrivals = arrivals(newest);
+            self.start(newest);
             return true;
         }
 
-        // A rumor can take longer to spread than to show, and over links without latency there is
-        // nothing to animate.
+        // Two cases change the picture without an animation: a new item has spread instantly, over
+        // links without latency, or a rumor has reached more nodes since its animation ended.
         let has_changed = is_new || self.arrivals.len() + self.untraced() != newest.seen.0 as usize;
         if has_changed {
             self.rest_on(newest);
         }
         has_changed
+    }
+
+    fn start(&mut self, item: &Arc<Relay>) {
+        self.moving = Some(Arc::clone(item));
+        self.arrivals = arrivals(item);
+        self.played = Duration::ZERO;
     }
 
     /// Ends the animation, and shows the final state of a block's or message's propagation.
@@ -95,17 +116,14 @@ impl Spread {
     /// Interrupts the current animation to show the user's latest message, once that has left its
     /// node.
     pub(super) fn prefer(&mut self, yours: Option<&Arc<Relay>>) {
-        let Some(relay) = yours.filter(|relay| has_paths(relay) && relay.is_timed()) else {
-            return;
-        };
-        if self.yours.as_ref().is_some_and(|known| is_same(known, relay) || known.at > relay.at) {
-            return;
+        let Some(relay) = yours else { return };
+        let can_be_animated = has_paths(relay) && relay.is_timed();
+        let is_old_news =
+            self.yours.as_ref().is_some_and(|known| is_same(known, relay) || known.at > relay.at);
+        if can_be_animated && !is_old_news {
+            self.yours = Some(Arc::clone(relay));
+            self.start(relay);
         }
-
-        self.yours = Some(Arc::clone(relay));
-        self.moving = Some(Arc::clone(relay));
-        self.arrivals = arrivals(relay);
-        self.shown = Duration::ZERO;
     }
 
     /// Returns whether the animation shows a message that the user has sent.
@@ -122,9 +140,11 @@ impl Spread {
 
     /// Returns the noun for what is being animated, such as `block` or `your rumor`.
     pub(crate) fn subject(&self) -> &'static str {
-        match self.moving.as_ref().map(|shown| shown.kind) {
-            Some(RelayKind::Message) if !self.is_yours() => "message",
-            _ if !self.is_yours() => "block",
+        let kind = self.moving.as_ref().map(|item| item.kind);
+        if !self.is_yours() {
+            return if kind == Some(RelayKind::Message) { "message" } else { "block" };
+        }
+        match kind {
             Some(RelayKind::Block) => "your block",
             Some(RelayKind::Transaction) => "your payment",
             _ => "your rumor",
@@ -134,15 +154,16 @@ impl Spread {
     /// Skips the animation of anything older than the story's current note to its final state. A
     /// note is about its own moment, which replaying an earlier message would contradict.
     pub(crate) fn catch_up_with_note(&mut self, snapshot: &Snapshot) {
-        let Some((told, _)) = snapshot.note() else { return };
-        // The run stops a little after the note.
-        let told = if snapshot.waits_for_reader() { snapshot.clock.elapsed } else { told };
-        self.moving.take_if(|item| item.at <= told);
+        let Some((note_time, _)) = snapshot.note() else { return };
+        // A run that waits at a note has stopped a little after it, so count that time too.
+        let note_time =
+            if snapshot.waits_for_reader() { snapshot.clock.elapsed } else { note_time };
+        self.moving.take_if(|item| item.at <= note_time);
 
         let Some(newest) = snapshot.relays.iter().find(has_spread) else { return };
         let is_known = self.last.as_ref().is_some_and(|last| Arc::ptr_eq(last, newest))
             && !self.arrivals.is_empty();
-        if newest.at <= told && !is_known {
+        if newest.at <= note_time && !is_known {
             self.rest_on(newest);
         }
     }
@@ -159,7 +180,10 @@ impl Spread {
     /// Returns the block or message that is being animated, or else the last one. [`Self::hops`]
     /// refers to it.
     pub(crate) fn latest(&self) -> Option<&Relay> {
-        self.moving.as_deref().or(self.last.as_deref()).filter(|_| !self.arrivals.is_empty())
+        if self.arrivals.is_empty() {
+            return None;
+        }
+        self.moving.as_deref().or(self.last.as_deref())
     }
 
     /// Returns the number of nodes that got the latest block or message after its trace was full.
@@ -175,7 +199,7 @@ impl Spread {
     /// Returns the point that the animation has reached, as the time since the item's first
     /// arrival.
     fn now(&self, item: &Relay) -> Duration {
-        item.took.mul_f64((self.shown.as_secs_f64() / self.length().as_secs_f64()).min(1.0))
+        item.took.mul_f64((self.played.as_secs_f64() / self.length().as_secs_f64()).min(1.0))
     }
 
     /// Returns whether the animated block or message has reached a node yet. Returns `None` if no
@@ -208,10 +232,11 @@ impl Spread {
     /// Returns the number of hops from the origin to a node that the latest block or message has
     /// reached. It stays valid until the next one spreads.
     pub(crate) fn hops(&self, node: u32) -> Option<u8> {
-        self.arrivals
-            .get(&node)
-            .filter(|_| self.has_arrived(node) != Some(false))
-            .map(|(_, hops)| *hops)
+        let is_on_its_way = self.has_arrived(node) == Some(false);
+        if is_on_its_way {
+            return None;
+        }
+        self.arrivals.get(&node).map(|(_, hops)| *hops)
     }
 
     /// Returns the copies that are in transit in the animation: the sender, the receiver, and the
@@ -221,7 +246,7 @@ impl Spread {
         let now = self.now(item);
         let copy = |hop: &Hop| {
             let from = hop.from?;
-            // A node relays an item as soon as it has it.
+            // Assume that the sender relayed the item as soon as it had it.
             let (sent, _) = *self.arrivals.get(&from)?;
             let way = hop.after.saturating_sub(sent).as_secs_f64();
             (sent <= now && now < hop.after)
@@ -250,10 +275,12 @@ impl Spread {
     }
 }
 
+/// Returns whether an item is animated even if it isn't the user's own.
 fn has_spread(relay: &&Arc<Relay>) -> bool {
     matches!(relay.kind, RelayKind::Block | RelayKind::Message) && has_paths(relay)
 }
 
+/// Returns whether enough of an item's hops are known to draw its paths.
 fn has_paths(relay: &Relay) -> bool {
     // In very large networks, only the first arrivals are traced. Those of a payment are too few
     // for a picture.
@@ -261,9 +288,10 @@ fn has_paths(relay: &Relay) -> bool {
     relay.hops.len() > 1 && !relay.has_unknown_start && has_enough
 }
 
+/// Returns the delay after which each node got an item, and the number of hops that this took.
 fn arrivals(item: &Relay) -> BTreeMap<u32, (Duration, u8)> {
     let mut arrivals: BTreeMap<u32, (Duration, u8)> = BTreeMap::new();
-    // A sender has the item before its receivers.
+    // One pass is enough, because the hops list each sender before its receivers.
     for hop in &item.hops {
         let hops = hop
             .from

@@ -32,22 +32,26 @@ impl Race {
         Self { fault, attacker, attempt, since, is_reported: false, payment: None }
     }
 
+    /// Updates the attacker's payment to the victim, or looks for it if no snapshot has listed it
+    /// yet.
     fn update_payment(&mut self, snapshot: &Snapshot) {
         let Some(victim) = snapshot.node(self.attempt.victim) else { return };
-        let is_it = |payment: &Payment| match &self.payment {
-            Some(known) => known.id == payment.id,
-            None => {
-                let is_new = payment.sent_by == Some(self.attacker)
-                    && payment.at >= self.since
-                    && !payment.is_kept;
-                is_new
-                    && payment.transfer.amount == self.attempt.amount
-                    && payment.transfer.to.to_string() == victim.id
-            }
+        let found = match &self.payment {
+            Some(known) => snapshot.payments.iter().find(|payment| payment.id == known.id),
+            None => snapshot.payments.iter().find(|payment| self.pays_victim(payment, victim)),
         };
-        if let Some(payment) = snapshot.payments.iter().find(|payment| is_it(payment)) {
+        if let Some(payment) = found {
             self.payment = Some(Arc::clone(payment));
         }
+    }
+
+    /// Returns whether a payment is the one that the attacker has made for this double spend.
+    fn pays_victim(&self, payment: &Payment, victim: &Node) -> bool {
+        let is_new =
+            payment.sent_by == Some(self.attacker) && payment.at >= self.since && !payment.is_kept;
+        is_new
+            && payment.transfer.amount == self.attempt.amount
+            && payment.transfer.to.to_string() == victim.id
     }
 
     pub(super) fn progress(&mut self, snapshot: &Snapshot) -> Option<Progress> {

@@ -28,6 +28,13 @@ const NEWS_SNAPSHOTS: u8 = 24;
 /// The maximum number of the user's own messages, payments and blocks that are kept for the lists.
 pub(crate) const MAX_YOURS: usize = 16;
 
+/// A point in the course of the user's action that counts as news when it is reached.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Milestone {
+    Start,
+    Outcome,
+}
+
 struct Tracking {
     action: TrackedAction,
     /// The number of snapshots for which the action's outcome remains on the screen, or `None`
@@ -60,7 +67,8 @@ impl ActionTracker {
     pub(crate) fn on_answer(&mut self, answer: &Answer) {
         self.age_of_news = None;
         match answer.as_ref().map(|receipt| &receipt.effect) {
-            // The outcome of the tracked action may be what the user is waiting for.
+            // Keep tracking after a recovery command, because the user may be waiting for the
+            // outcome of the tracked action.
             Ok(CommandEffect::Recovery) => {}
             Ok(CommandEffect::Nothing | CommandEffect::Ban(_)) | Err(_) => {
                 if let Some(current) = &mut self.current {
@@ -105,6 +113,8 @@ impl ActionTracker {
         if self.progress.as_ref().is_some_and(|progress| progress.is_outcome) {
             current.snapshots_left.get_or_insert(OUTCOME_SNAPSHOTS);
         }
+
+        // Count down while the outcome is on the screen, and then stop tracking.
         match &mut current.snapshots_left {
             None => {}
             Some(1) => self.current = None,
@@ -131,13 +141,14 @@ impl ActionTracker {
         }
     }
 
-    /// Returns whether the user's latest action has reached its outcome, or `None` while there is
-    /// nothing to say about it.
-    fn milestone(&self) -> Option<bool> {
+    /// Returns how far the user's latest action has got, or `None` while there is nothing to say
+    /// about it.
+    fn milestone(&self) -> Option<Milestone> {
         if self.current.as_ref()?.is_superseded {
             return None;
         }
-        Some(self.progress.as_ref()?.is_outcome)
+        let is_outcome = self.progress.as_ref()?.is_outcome;
+        Some(if is_outcome { Milestone::Outcome } else { Milestone::Start })
     }
 
     /// Returns whether the last snapshot showed the start or the outcome of the user's latest

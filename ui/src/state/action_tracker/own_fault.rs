@@ -18,7 +18,7 @@ pub(super) fn during(node: &Node, assessment: &Assessment, fault: &FaultLine) ->
 fn during_misconduct(node: &Node, sanctions: &Sanctions, fault: &FaultLine) -> Progress {
     let activity = &fault.text;
     if let Some(bans) = bans(&sanctions.banned_by) {
-        // The time left would be taken for that of the ban.
+        // Leave out the fault's remaining time, which would be mistaken for that of the ban.
         return Progress::ongoing(Tone::Hostile, format!("You are {activity}, and {bans}"));
     }
 

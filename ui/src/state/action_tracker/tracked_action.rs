@@ -213,7 +213,7 @@ fn of_sent(snapshot: &Snapshot, host: Host, relay: &Relay) -> Progress {
         text.push_str(&format!(", and {status}"));
         is_outcome = !payment.status.is_open();
     } else if relay.is_timed() && relay.kind != RelayKind::Transaction {
-        // One step of the path may stand for many.
+        // Count the hops only if the path is complete, because a gap in it may stand for many.
         if !relay.path.iter().any(|step| step == Relay::GAP) && relay.path.len() > 1 {
             text.push_str(&format!(
                 ", the last after {}",
@@ -318,7 +318,7 @@ fn of_speed(snapshot: &Snapshot, host: Host, rates: &[(u32, u64)]) -> Option<Pro
     let name = &node.name;
     let (text, tag) = match speed(node) {
         0 => (format!("{name} isn't mining"), "not mining".to_owned()),
-        // Only a cluster knows all miners.
+        // Only a cluster knows all miners, so no other host can give a share.
         _ if host.kind != HostKind::Cluster => (format!("{name} is mining"), "mining".to_owned()),
         own => {
             let share = format!("{:.0}%", own as f64 * 100.0 / all as f64);
