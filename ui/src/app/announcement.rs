@@ -34,46 +34,69 @@ impl App {
     /// nothing new.
     pub fn announcement(&mut self, buf: &Buffer, after_key: bool) -> String {
         let buf = &self.transcribe(buf);
-        let last = &mut self.announced;
         let mut parts = Vec::new();
         if after_key {
-            if let Some(popup) = &self.popup {
-                parts.push(popup.line());
-                if !last.is_asking {
-                    parts.push(popup.help.to_owned());
-                    parts.extend(popup.warnings.iter().cloned());
-                }
-            } else if self.ui.location.shows(Overlay::Help)
-                || self.ui.stage().is_some() && last.view.take().is_some()
-            {
-                parts.push(plain_text(buf, last.page));
-            } else if self.ui.stage().is_some() {
-                parts.push(plain_text(buf, last.messages));
-            } else {
-                if last.view != Some(self.ui.view()) {
-                    parts.push(self.ui.view().name().to_owned());
-                }
-                parts.extend(last.selection.map(|row| plain_text(buf, row)));
-                parts.push(plain_text(buf, last.messages));
-                last.view = Some(self.ui.view());
-            }
-            last.is_asking = self.popup.is_some();
+            parts = self.announce_key_result(buf);
+            self.announced.is_asking = self.popup.is_some();
         }
+        parts.extend(self.announce_new_status());
+
+        parts.retain(|part| !part.is_empty());
+        parts.join(". ")
+    }
+
+    /// Returns the texts that say what a key press has opened or selected.
+    fn announce_key_result(&mut self, buf: &Buffer) -> Vec<String> {
+        let last = &mut self.announced;
+        if let Some(popup) = &self.popup {
+            let mut parts = vec![popup.line()];
+            let has_just_opened = !last.is_asking;
+            if has_just_opened {
+                parts.push(popup.help.to_owned());
+                parts.extend(popup.warnings.iter().cloned());
+            }
+            return parts;
+        }
+        if self.ui.location.shows(Overlay::Help) {
+            return vec![plain_text(buf, last.page)];
+        }
+        if self.ui.stage().is_some() {
+            // Read the whole stage once, on coming from a view, and after that only its messages.
+            let comes_from_view = last.view.take().is_some();
+            return vec![plain_text(buf, if comes_from_view { last.page } else { last.messages })];
+        }
+
+        let mut parts = Vec::new();
+        let view = self.ui.view();
+        if last.view != Some(view) {
+            parts.push(view.name().to_owned());
+        }
+        last.view = Some(view);
+        parts.extend(last.selection.map(|row| plain_text(buf, row)));
+        parts.push(plain_text(buf, last.messages));
+        parts
+    }
+
+    /// Returns the status and the worst problem, if either has changed since the last announcement.
+    fn announce_new_status(&mut self) -> Vec<String> {
         let assessment = &self.ui.summary.assessment;
         let status = assessment.status();
         let problem = assessment.problems().first().map(|group| &group.problem);
         let problem = problem.filter(|problem| problem.severity > Severity::Notice);
+
         // Ignore the numbers in the status, which change with each block.
-        let words = status
-            .text
-            .replace(|character: char| character.is_ascii_digit() || character == ',', "");
+        let is_in_number = |character: char| character.is_ascii_digit() || character == ',';
+        let words = status.text.replace(is_in_number, "");
         let topic = (words, problem.map(|problem| problem.kind.clone()));
-        if last.topic.replace(topic.clone()).is_some_and(|before| before != topic) {
-            parts.push(status.text.clone());
-            parts.extend(problem.map(|problem| problem.text.clone()));
+        let has_changed = self.announced.topic.as_ref().is_some_and(|before| *before != topic);
+        self.announced.topic = Some(topic);
+        if !has_changed {
+            return Vec::new();
         }
-        parts.retain(|part| !part.is_empty());
-        parts.join(". ")
+
+        let mut parts = vec![status.text.clone()];
+        parts.extend(problem.map(|problem| problem.text.clone()));
+        parts
     }
 
     /// Returns the screen that the dashboard was last drawn into, as text. Unlike [`plain_text`],
@@ -102,7 +125,7 @@ pub fn plain_text(buf: &Buffer, area: Rect) -> String {
         let symbols = (area.left()..area.right()).map(|x| buf[(x, y)].symbol());
         let text: String =
             symbols.map(|symbol| if is_drawing(symbol) { " " } else { symbol }).collect();
-        // The gaps between columns remain.
+        // Collapse each gap between columns to two spaces, which keeps the columns apart.
         text.split("  ")
             .map(str::trim)
             .filter(|column| !column.is_empty())

@@ -11,7 +11,7 @@ use std::sync::Arc;
 /// Converts a command to the released [`RunCommand`] type, given the snapshot on the screen.
 /// Returns `None` if it has no equivalent.
 pub(crate) fn to_run_command(command: HostCommand, shown: &Snapshot) -> Option<RunCommand> {
-    // A program that hosts a class has to pass a `UserCommand` on to it.
+    // A class gets only `UserCommand`s, because the program that hosts it has to pass them on.
     if Host::deduced_from(shown).kind == HostKind::Class {
         return command.into_user_command(shown.next_index()).map(RunCommand::User);
     }

@@ -71,20 +71,26 @@ impl App {
         self.ui.location.close(Overlay::Menu);
     }
 
+    /// Returns the actions that a control outside the dashboard can perform on the open screen.
     fn applicable(&self) -> impl Iterator<Item = Action> {
         let mode = self.page_mode();
         let is_on_stage = self.is_on_stage();
+        let enabled = self.keys.enabled(mode, self.ui.key_context());
 
-        // The buttons of a story are beside its note, whatever the dashboard shows.
-        let has_story = mode != InputMode::Stage && self.ui.has_steps();
-        let story = has_story.then_some([Action::PreviousStep, Action::NextStep, Action::Autoplay]);
-        self.keys.enabled(mode, self.ui.key_context()).chain(story.into_iter().flatten()).filter(
-            move |action| match *action {
-                Action::Show(view) => view.applies_to(&self.ui) && mode != InputMode::View(view),
-                Action::Stage | Action::Topology | Action::NextView => !is_on_stage,
-                Action::Undo | Action::Presets => has_use(&self.ui, *action),
-                _ => true,
-            },
-        )
+        // A story's actions have keys only on the stage, but a web page shows their buttons beside
+        // the note in every view.
+        let lacks_story_keys = mode != InputMode::Stage && self.ui.has_steps();
+        let story: &[Action] = if lacks_story_keys {
+            &[Action::PreviousStep, Action::NextStep, Action::Autoplay]
+        } else {
+            &[]
+        };
+
+        enabled.chain(story.iter().copied()).filter(move |action| match *action {
+            Action::Show(view) => view.applies_to(&self.ui) && mode != InputMode::View(view),
+            Action::Stage | Action::Topology | Action::NextView => !is_on_stage,
+            Action::Undo | Action::Presets => has_use(&self.ui, *action),
+            _ => true,
+        })
     }
 }

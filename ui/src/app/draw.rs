@@ -191,7 +191,7 @@ impl Frame<'_> {
             rest = story::headline(ctx, rest);
         }
 
-        // A browser page has its own slider beside its own notes.
+        // On a stage, a web page that shows the notes itself also has its own position slider.
         let has_slider = self.draws_notes || self.stage.is_none();
         if has_slider && let Some(recording) = &ctx.snapshot.recording {
             let (line, below) = layout::top(rest, 1);
@@ -237,7 +237,8 @@ impl Frame<'_> {
         }
 
         let explanation = self.explanation(ctx);
-        // The problems of a demo are its subject, and its note explains them.
+        // Don't report a problem on a stage: a demo's problems are its subject, and its note
+        // explains them.
         let shows_problem = !ctx.ui.location.shows(Overlay::Problems) && self.stage.is_none();
         let view = shows_problem.then_some(ctx.ui.view());
         footer::messages(ctx, line, notice, explanation.as_deref(), view);

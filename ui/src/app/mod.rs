@@ -165,7 +165,7 @@ impl App {
             self.ui.start_over();
         }
         self.ui.show(snapshot);
-        // The progress says more than the answer to the command.
+        // Hide the host's answer to the command, because the action's progress says more.
         if self.ui.changes.tracker.has_just_advanced() && self.ui.stage().is_none() {
             self.notices.withdraw_notice();
         }
@@ -243,7 +243,8 @@ impl App {
 
     /// Returns whether an animation is running on the screen.
     pub fn is_animated(&self) -> bool {
-        self.shows_movement() && self.ui.spread.is_running() || self.stage.is_animated(&self.ui)
+        let shows_spread = self.shows_movement() && self.ui.spread.is_running();
+        shows_spread || self.stage.is_animated(&self.ui)
     }
 
     /// Returns whether the animated topology is visible, which requires the Cluster view to be

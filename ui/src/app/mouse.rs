@@ -19,18 +19,21 @@ impl App {
         }
 
         self.focus_at(position);
-        match self.hit_at(position, |_| true)? {
-            // The frame can be older than a pop-up, as after the first half of a double click.
-            Hit::Action(action)
-                if self
-                    .keys
-                    .enabled(self.input_mode(), self.ui.key_context())
-                    .any(|enabled| enabled == action) =>
-            {
-                return self.act(action);
-            }
-            _ if self.popup.is_some() || self.typing.rumor_line().is_some() => {}
+        let hit = self.hit_at(position, |_| true)?;
+        // Check that the action is still enabled: a pop-up may have opened since the last frame, as
+        // after the first half of a double click.
+        if let Hit::Action(action) = hit
+            && self.is_enabled(action)
+        {
+            return self.act(action);
+        }
+        if self.popup.is_some() || self.typing.rumor_line().is_some() {
+            return None;
+        }
+
+        match hit {
             Hit::Tab(view) => return self.act(Action::Show(view)),
+            // A click on the page behind the list of problems only closes that list.
             Hit::Node(_) | Hit::Link(..) | Hit::Column(_) | Hit::Row(_)
                 if self.ui.location.shows(Overlay::Problems) =>
             {
@@ -61,6 +64,10 @@ impl App {
         None
     }
 
+    fn is_enabled(&self, action: Action) -> bool {
+        self.keys.enabled(self.input_mode(), self.ui.key_context()).any(|enabled| enabled == action)
+    }
+
     fn click_over_picker(&mut self, position: (u16, u16)) -> Option<HostCommand> {
         match self.hit_at(position, |_| true)? {
             Hit::Row(row) => self.picker.as_mut()?.select(row),
@@ -85,11 +92,7 @@ impl App {
 
     /// Selects the node, link or peer under the mouse, and opens its menu.
     pub(super) fn right_click(&mut self, position: (u16, u16)) -> Option<HostCommand> {
-        let has_menu = self
-            .keys
-            .enabled(self.input_mode(), self.ui.key_context())
-            .any(|action| action == Action::Menu);
-        if self.is_asking() || !has_menu {
+        if self.is_asking() || !self.is_enabled(Action::Menu) {
             return None;
         }
         self.ui.location.close(Overlay::Menu);

@@ -42,29 +42,39 @@ impl Notices {
     /// Counts down the display time of notices, and picks up new ones, as `next` is about to
     /// replace the snapshot in `ui`.
     pub(super) fn age(&mut self, ui: &UiState, next: &Snapshot) {
+        self.age_notice(ui, next);
+        self.age_description(ui, next);
+        self.explanation_left = self.explanation_left.saturating_sub(1);
+    }
+
+    fn age_notice(&mut self, ui: &UiState, next: &Snapshot) {
         if self.notice_left == 0 {
             self.answer = None;
         }
-        if next.notice == ui.snapshot.notice || self.answer.is_some() {
+        let has_new_notice = next.notice != ui.snapshot.notice;
+        if !has_new_notice || self.answer.is_some() {
             self.notice_left = self.notice_left.saturating_sub(1);
-        } else {
-            // The line isn't free on a stage, whose notes already describe the story's faults, nor
-            // while it shows the progress of the user's own action.
-            let is_free = ui.stage().is_none() && ui.changes.tracker.progress.is_none();
-            let is_wanted = std::mem::take(&mut self.awaits_notice) || is_free;
-            self.notice_left = if is_wanted { NOTICE_SNAPSHOTS } else { 0 };
+            return;
         }
 
-        if next.about == ui.snapshot.about {
-            // A requested description must not turn into an introduction, over which `q` quits.
-            let is_last_requested = self.description_left == INTRODUCTION_SNAPSHOTS + 1;
-            self.description_left =
-                if is_last_requested { 0 } else { self.description_left.saturating_sub(1) };
-        } else {
+        // Show a notice that the user isn't waiting for only if the line is free. It isn't free on
+        // a stage, whose notes already describe the story's faults, nor while it shows the progress
+        // of the user's own action.
+        let is_line_free = ui.stage().is_none() && ui.changes.tracker.progress.is_none();
+        self.notice_left = if self.awaits_notice || is_line_free { NOTICE_SNAPSHOTS } else { 0 };
+        self.awaits_notice = false;
+    }
+
+    fn age_description(&mut self, ui: &UiState, next: &Snapshot) {
+        if next.about != ui.snapshot.about {
             self.description_left = INTRODUCTION_SNAPSHOTS;
+        } else if self.description_left == INTRODUCTION_SNAPSHOTS + 1 {
+            // Only the countdown tells a requested description from the introduction. End it before
+            // it enters the introduction's range, where `q` would quit instead of closing it.
+            self.description_left = 0;
+        } else {
+            self.description_left = self.description_left.saturating_sub(1);
         }
-
-        self.explanation_left = self.explanation_left.saturating_sub(1);
     }
 
     /// Clears the message and hides the run's description, as any key press does.

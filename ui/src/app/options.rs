@@ -85,37 +85,39 @@ impl Options {
 
     fn from_variables(variable: impl Fn(&str) -> Option<String>) -> Self {
         let non_empty = |name: &str| variable(name).filter(|value| !value.is_empty());
-        // The first variable that is set counts, as in the C library. Windows has UTF-8 consoles,
-        // but no such variables.
-        let locale =
-            non_empty("LC_ALL").or_else(|| non_empty("LC_CTYPE")).or_else(|| non_empty("LANG"));
-        let locale = locale.unwrap_or_default().to_ascii_lowercase();
-        let unicode = cfg!(windows) || locale.contains("utf-8") || locale.contains("utf8");
-        let term = variable("TERM").unwrap_or_default();
+        let theme =
+            if non_empty("NO_COLOR").is_some() { ThemeName::Mono } else { ThemeName::Default };
+
         // Under GNU screen, the name of the terminal follows `screen.`.
+        let term = variable("TERM").unwrap_or_default();
         let is_console =
             CONSOLES.iter().any(|name| term.trim_start_matches("screen.").starts_with(name));
-        // Windows Terminal sets neither of the usual variables.
+
+        // The first variable that is set counts, as in the C library. Windows has UTF-8 consoles,
+        // but no such variables.
+        let locale = ["LC_ALL", "LC_CTYPE", "LANG"].into_iter().find_map(non_empty);
+        let locale = locale.unwrap_or_default().to_ascii_lowercase();
+        let has_utf8 = cfg!(windows) || locale.contains("utf-8") || locale.contains("utf8");
+        let glyphs = if has_utf8 && !is_console { GlyphSet::Unicode } else { GlyphSet::Ascii };
+
+        // Windows Terminal sets neither `COLORTERM` nor `TERM`.
+        let is_windows_terminal = term.is_empty() && variable("WT_SESSION").is_some();
         let has_rgb = matches!(variable("COLORTERM").as_deref(), Some("truecolor" | "24bit"))
-            || term.is_empty() && variable("WT_SESSION").is_some()
+            || is_windows_terminal
             || RGB_TERMINALS.iter().any(|name| term.contains(name));
-        let colors = match term.contains("256color") {
-            _ if is_console => ColorDepth::Sixteen,
-            // GNU screen inherits `COLORTERM`, but cannot pass such colors on.
-            _ if has_rgb && !term.starts_with("screen") => ColorDepth::Rgb,
-            true => ColorDepth::Indexed,
-            false => ColorDepth::Sixteen,
+        // GNU screen inherits `COLORTERM`, but cannot pass such colors on.
+        let is_gnu_screen = term.starts_with("screen");
+        let colors = if is_console {
+            ColorDepth::Sixteen
+        } else if has_rgb && !is_gnu_screen {
+            ColorDepth::Rgb
+        } else if term.contains("256color") {
+            ColorDepth::Indexed
+        } else {
+            ColorDepth::Sixteen
         };
-        Self {
-            colors,
-            theme: if non_empty("NO_COLOR").is_some() {
-                ThemeName::Mono
-            } else {
-                ThemeName::Default
-            },
-            glyphs: if unicode && !is_console { GlyphSet::Unicode } else { GlyphSet::Ascii },
-            ..Self::default()
-        }
+
+        Self { theme, glyphs, colors, ..Self::default() }
     }
 }
 

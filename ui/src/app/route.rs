@@ -79,7 +79,7 @@ impl App {
         let was_described = self.notices.description(&self.ui).is_some();
         self.notices.dismiss();
         match action {
-            // These only close the description.
+            // While the description is shown, these actions do nothing more than close it.
             Action::Back | Action::Describe if was_described => None,
             Action::Describe => {
                 self.notices.describe();
@@ -109,7 +109,7 @@ impl App {
         let mode = self.input_mode();
         let Self { ui, pages, stage, playback, typing, notices, story, .. } = self;
         if let Some(outcome) = stage.experiment(action, mode, ui) {
-            // Whoever experiments needs more time than the note takes to read.
+            // Stop autoplay, because an experiment takes longer than reading the note.
             playback.stop_autoplay();
             return outcome;
         }
@@ -138,7 +138,8 @@ impl App {
                 Outcome::Nothing
             }
             Handler::Menu => {
-                // The Faults view has no selected node.
+                // The menu is about the selected node, and the Faults view has none, so leave it
+                // first.
                 if ui.view() == ViewId::Faults {
                     pages.open(Screen::View(problems::home(ui)), ui);
                 }
@@ -257,7 +258,7 @@ impl App {
         let left = self.ui.view();
         let outcome = go(&mut self.pages, &mut self.ui);
         self.story.note_location(&self.ui);
-        // The topology doesn't play what has happened while it was out of sight.
+        // On returning to the topology, skip the animations of what happened while it was hidden.
         if left != ViewId::Cluster && self.ui.view() == ViewId::Cluster {
             self.ui.spread.skip(&self.ui.snapshot);
         }

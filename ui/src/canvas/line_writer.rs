@@ -53,7 +53,8 @@ pub(crate) fn fit_address<'a>(name: &'a str, columns: usize, ellipsis: &str) -> 
         return name.into();
     }
 
-    // If the last number and the port don't both fit, the host tells more.
+    // Keep the longest ending that fits and has at least two parts, such as the host's last number
+    // and the port. If there is none, drop the port, because the host tells more.
     let host = name
         .parse::<SocketAddr>()
         .map_or_else(|_| name.to_owned(), |address| address.ip().to_string());
@@ -94,28 +95,38 @@ pub(crate) fn wrap(text: &str, columns: usize) -> Vec<&str> {
     let mut lines = Vec::new();
     let mut rest = text.trim();
     while width(rest) > columns {
-        let mut used = 0;
-        let mut end = 0;
-        let mut last_space = None;
-        for (at, grapheme) in rest.grapheme_indices(true) {
-            used += width(grapheme);
-            // A space at the end of a line is not shown.
-            if used > columns + usize::from(grapheme == " ") {
-                break;
-            }
-            if grapheme == " " && !is_before_unit(rest, at) {
-                last_space = Some(at);
-            }
-            end = at + grapheme.len();
-        }
-        let end = last_space.unwrap_or(end).max(rest.graphemes(true).next().map_or(1, str::len));
-        lines.push(rest[..end].trim_end());
-        rest = rest[end..].trim_start();
+        let (line, after) = rest.split_at(first_line_end(rest, columns));
+        lines.push(line.trim_end());
+        rest = after.trim_start();
     }
     if !rest.is_empty() || lines.is_empty() {
         lines.push(rest);
     }
     lines
+}
+
+/// Returns the byte offset at which to break a text that is wider than `columns`: at the last space
+/// that doesn't part a number from its unit, or else after the last grapheme that fits.
+fn first_line_end(text: &str, columns: usize) -> usize {
+    let mut used = 0;
+    let mut last_fitting = 0;
+    let mut last_space = None;
+    for (at, grapheme) in text.grapheme_indices(true) {
+        let is_space = grapheme == " ";
+        used += width(grapheme);
+        // A space may overhang the end of a line, because it isn't shown there.
+        if used > columns + usize::from(is_space) {
+            break;
+        }
+        if is_space && !is_before_unit(text, at) {
+            last_space = Some(at);
+        }
+        last_fitting = at + grapheme.len();
+    }
+
+    // Take at least one grapheme, even one that is wider than the line, so that wrapping ends.
+    let first_grapheme = text.graphemes(true).next().map_or(1, str::len);
+    last_space.unwrap_or(last_fitting).max(first_grapheme)
 }
 
 /// The block characters that fill a cell from below, by one to eight eighths.
@@ -203,7 +214,8 @@ impl<'a> LineWriter<'a> {
         track: Style,
     ) -> &mut Self {
         let [start, end] = self.glyphs.set.choose(["", ""], ["[", "]"]);
-        // Empty, half full, full. They are thin, so that bars in adjacent rows stay apart.
+        // The symbols for an empty, a half-full and a full cell. They are thin, so that bars in
+        // adjacent rows stay apart.
         let symbols = self.glyphs.set.choose(["─", "╸", "━"], [" ", "|", "|"]);
         let cells = columns.saturating_sub(start.len() + end.len());
         if cells == 0 {
@@ -273,7 +285,7 @@ impl<'a> LineWriter<'a> {
         }
         let text = visible(text);
         let needed = width(&text);
-        // Removes the style of what was drawn here before.
+        // Reset the cells first, or they would keep the style of what was drawn there before.
         let area = Rect { x: self.x, y: self.y, width: needed.min(columns) as u16, height: 1 };
         self.buf.set_style(area, Style::reset());
         if needed <= columns {

@@ -64,11 +64,12 @@ impl RenderContext<'_> {
             width: area.right().saturating_sub(title.right() + 2),
             ..title
         };
+        // Without a lower border, the mark of a cut list goes into the same row.
         let room = usize::from(free.width).saturating_sub(if has_bottom { 0 } else { CUT_MARK });
         while columns(&parts) > room {
-            let least =
+            let least_important =
                 parts.iter().rposition(|(_, style)| *style == label).unwrap_or(parts.len() - 1);
-            parts.remove(least);
+            parts.remove(least_important);
         }
         if parts.is_empty() {
             return inside;
@@ -129,17 +130,17 @@ impl RenderContext<'_> {
             self.line(border).end_at(width(text)).put(text, style);
             return;
         }
-        if !note.is_empty() && usize::from(title.right()) + width(text) > usize::from(note.x) {
+
+        // If the mark would run into the note, erase the note, so that no piece of it remains.
+        let overlaps_note = usize::from(title.right()) + width(text) > usize::from(note.x);
+        if !note.is_empty() && overlaps_note {
             let line = self.glyphs.border.horizontal_top.repeat(note.width.into());
             let border = self.theme.border;
             self.line(note).put(&line, border);
         }
-        self.line(Rect {
-            x: title.right(),
-            width: area.right().saturating_sub(title.right()),
-            ..title
-        })
-        .put(text.trim_start(), style);
+
+        let columns = area.right().saturating_sub(title.right());
+        self.line(Rect { x: title.right(), width: columns, ..title }).put(text.trim_start(), style);
     }
 
     /// Joins notes for the frame of a panel.

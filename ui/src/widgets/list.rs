@@ -88,17 +88,18 @@ impl Hidden {
 
 impl Scroll {
     /// Chooses up to `room` rows of a table: the selected one, those in trouble, and a window of
-    /// the others in the rest.
+    /// the others in the rest. `is_trouble` has an entry for each row.
     pub(crate) fn fold(&mut self, selected: usize, room: usize, is_trouble: &[bool]) -> Folded {
+        let all = 0..is_trouble.len();
         let (troubled, healthy): (Vec<usize>, Vec<usize>) =
-            (0..is_trouble.len()).partition(|row| is_trouble[*row]);
+            all.clone().partition(|row| is_trouble[*row]);
+
+        // Pin the rows in trouble and scroll through the healthy ones. If the former fill the room
+        // alone, scroll through those instead, and show no healthy row but the selected one.
         let (mut shown, scrolling) = if troubled.len() < room {
             (troubled, healthy)
         } else {
-            (
-                Vec::new(),
-                (0..is_trouble.len()).filter(|row| is_trouble[*row] || *row == selected).collect(),
-            )
+            (Vec::new(), all.clone().filter(|row| is_trouble[*row] || *row == selected).collect())
         };
 
         let room = room - shown.len();
@@ -110,7 +111,7 @@ impl Scroll {
         shown.sort_unstable();
 
         let mut hidden = Hidden::default();
-        for row in (0..is_trouble.len()).filter(|row| shown.binary_search(row).is_err()) {
+        for row in all.filter(|row| shown.binary_search(row).is_err()) {
             hidden.above += usize::from(row < selected);
             hidden.below += usize::from(row >= selected);
             hidden.in_trouble += usize::from(is_trouble[row]);
@@ -133,13 +134,20 @@ pub(crate) struct Cursor<K> {
 
 /// In all methods, `key` returns the identity of an item.
 impl<K: PartialEq> Cursor<K> {
+    /// Returns the position of the selected item, or its last known position if it has disappeared.
     pub(crate) fn position<T>(&self, items: &[T], key: impl Fn(&T) -> K) -> usize {
         let Some(selected) = &self.selected else { return 0 };
         let is_selected = |item: &T| key(item) == *selected;
-        // Looks at the last position first, since several items can be alike.
-        let is_unchanged = items.get(self.position).is_some_and(is_selected);
-        let found = if is_unchanged { None } else { items.iter().position(is_selected) };
-        found.unwrap_or(self.position).min(items.len().saturating_sub(1))
+
+        // Look at the previous position first, because several items can have the same key.
+        if items.get(self.position).is_some_and(is_selected) {
+            return self.position;
+        }
+        items
+            .iter()
+            .position(is_selected)
+            .unwrap_or(self.position)
+            .min(items.len().saturating_sub(1))
     }
 
     pub(crate) fn select<T>(&mut self, position: usize, items: &[T], key: impl Fn(&T) -> K) {
@@ -179,7 +187,7 @@ impl<K: PartialEq> Cursor<K> {
         key: impl Fn(&T) -> K,
     ) -> (usize, Range<usize>) {
         let position = self.position(items, &key);
-        // The list follows a selected item that newer ones push down.
+        // Scroll along with a selected item that newer ones push down, so that it keeps its row.
         if self.selected.is_some() {
             self.scroll.step(position.saturating_sub(self.position).cast_signed());
             // If the item is gone, the one at its position is followed instead.

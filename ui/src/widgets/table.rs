@@ -174,91 +174,96 @@ pub(crate) fn header(
     columns: &[Column],
     sorted: Option<usize>,
 ) {
-    let theme = ctx.theme;
+    let label = ctx.theme.label;
     let mut x = area.x.saturating_add(indent as u16);
-    let mut titled = 0;
+    let mut last_titled = 0;
     for (position, column) in columns.iter().enumerate().filter(|(_, column)| column.width > 0) {
-        // A bar without a title belongs to the column before.
-        titled = if column.title.is_empty() { titled } else { position };
-        let title = Rect { x, width: column.width as u16, height: area.height.min(1), ..area }
-            .intersection(area);
-        ctx.hit(title, Hit::Column(titled));
-        x = x.saturating_add(column.width as u16);
-        let mut writer = ctx.line(title);
-        let underlined = sorted == Some(position);
-        let style =
-            if underlined { theme.label.add_modifier(Modifier::UNDERLINED) } else { theme.label };
+        let width_in_cells = column.width as u16;
+        let cell = Rect { x, width: width_in_cells, height: area.height.min(1), ..area };
+        let cell = cell.intersection(area);
+        x = x.saturating_add(width_in_cells);
+
+        // A column without a title is a bar, and a click on it sorts by the column before it.
+        if !column.title.is_empty() {
+            last_titled = position;
+        }
+        ctx.hit(cell, Hit::Column(last_titled));
+
+        // Skip the padding instead of writing it, so that it isn't underlined.
         let text = if column.has_title { column.title.trim_start() } else { "" };
-        // The padding is not underlined.
-        writer
-            .skip(
-                if column.is_number { column.width } else { column.title.len() }
-                    .saturating_sub(width(text)),
-            )
-            .put(text, style);
+        let text_end = if column.is_number { column.width } else { column.title.len() };
+        let is_sorted = sorted == Some(position);
+        let style = if is_sorted { label.add_modifier(Modifier::UNDERLINED) } else { label };
+        ctx.line(cell).skip(text_end.saturating_sub(width(text))).put(text, style);
     }
 }
 
+/// Writes a row's cells into `columns`, which [`fit`] has returned for the table.
 pub(crate) fn row<const N: usize>(
     writer: &mut LineWriter<'_>,
     theme: &Theme,
     columns: &[Column; N],
     cells: [Cell<'_>; N],
 ) {
-    // A text ends with a gap, so the number after it can fill its column.
+    // Each cell leaves a gap: after a text, and before a number. A number that follows a text needs
+    // no gap of its own.
     let mut is_after_text = false;
     for (column, cell) in columns.iter().zip(cells).filter(|(column, _)| column.width > 0) {
         let room = column.width - 1;
         match cell.content {
             Content::Text(text, style) if column.is_number && is_after_text => {
-                writer.right(column.width, &text, style)
+                writer.right(column.width, &text, style);
             }
             Content::Text(text, style) if column.is_number => {
-                writer.skip(1).right(room, &text, style)
+                writer.skip(1).right(room, &text, style);
             }
-            Content::Text(text, style) => writer.left(room, &text, style).skip(1),
+            Content::Text(text, style) => {
+                writer.left(room, &text, style).skip(1);
+            }
             Content::Bar(value, max, style) => {
-                writer.skip(1).bar(room, value, max, style, theme.border)
+                writer.skip(1).bar(room, value, max, style, theme.border);
             }
             Content::Marked { symbol: (symbol, symbol_style), text, style, tag } => {
                 let tag = tag.unwrap_or_default();
                 let text_room = room.saturating_sub(2 + tag.len());
-                writer
-                    .left(2, symbol, symbol_style)
-                    .left(text_room, &text, style)
-                    .put(tag, theme.label)
-                    .skip(1)
+                writer.left(2, symbol, symbol_style).left(text_room, &text, style);
+                writer.put(tag, theme.label).skip(1);
             }
             Content::Centered(value, style) => {
-                // With an odd width, zero has a column of its own.
-                let bar = room.saturating_sub(CENTERED_NUMBER + 2) | 1;
-                let rounded = value.round();
-                let number = if rounded == 0.0 { "0".to_owned() } else { format!("{rounded:+}") };
-                if bar >= MIN_CENTERED_BAR {
-                    writer.skip(column.width - CENTERED_NUMBER - bar).centered_bar(
-                        bar,
-                        rounded / 100.0,
-                        style,
-                        theme.border,
-                    );
-                }
-                writer.right(
-                    if bar >= MIN_CENTERED_BAR { CENTERED_NUMBER } else { column.width },
-                    &number,
-                    style,
-                )
+                write_centered(writer, theme, column.width, value, style);
             }
             Content::Sparkline(values, max, style) => {
+                // The sparkline is indented like the column's title.
                 let indent = column.title.len() - column.title.trim_start().len();
                 let columns = SPARKLINE.min(room);
-                writer
-                    .skip(indent)
-                    .sparkline(columns, &values, max, style)
-                    .skip(column.width.saturating_sub(indent + columns))
+                writer.skip(indent).sparkline(columns, &values, max, style);
+                writer.skip(column.width.saturating_sub(indent + columns));
             }
-        };
+        }
         is_after_text = !column.is_number;
     }
+}
+
+/// Writes a signed number at the right of `columns`, after a bar centered on zero if that fits.
+fn write_centered(
+    writer: &mut LineWriter<'_>,
+    theme: &Theme,
+    columns: usize,
+    value: f64,
+    style: Style,
+) {
+    let rounded = value.round();
+    let number = if rounded == 0.0 { "0".to_owned() } else { format!("{rounded:+}") };
+
+    // Make the bar's width odd, so that zero has a column of its own.
+    let bar = columns.saturating_sub(CENTERED_NUMBER + 3) | 1;
+    if bar < MIN_CENTERED_BAR {
+        writer.right(columns, &number, style);
+        return;
+    }
+    writer.skip(columns - CENTERED_NUMBER - bar);
+    writer.centered_bar(bar, rounded / 100.0, style, theme.border);
+    writer.right(CENTERED_NUMBER, &number, style);
 }
 
 /// A way to sort a table: the position of the column, its title, and a function for the value of a

@@ -27,7 +27,7 @@ pub(crate) fn perform(
         Menu | Back => return Effect::Close,
         Enter => return menu.selected(entries).map_or(Effect::Close, Effect::Perform),
         Pause | Step | Faster | Slower | Freeze | Redraw => return Effect::Elsewhere,
-        // The arrows have other names in each view.
+        // The left and right arrows are bound to different actions, depending on the view.
         Left | PreviousPanel | PreviousStep => menu.step_sideways(-1, entries),
         Right | NextPanel | NextStep => menu.step_sideways(1, entries),
         _ => match row_step(action, page_rows) {

@@ -103,9 +103,9 @@ impl Handler {
             Menu => Self::Menu,
             Presets => Self::Picker,
 
-            // The terminal carries out the first two, and `App::act` the third.
+            // The terminal carries out `Suspend` and `Redraw`, and `App::act` handles `Describe`.
             Suspend | Redraw | Describe => Self::Nobody,
-            // The stage takes its own keys first.
+            // `App::route` offers these actions to the stage before it looks for a handler.
             Stage | EditPayment | Remine => Self::Nobody,
         }
     }

@@ -85,12 +85,17 @@ impl Pages {
             Action::PreviousView => {
                 return Outcome::Switch(Screen::View(view.step(ViewId::ALL.len() - 1, ui)));
             }
-            Action::NextPanel if self.view(ui).step_sideways(ui, 1) => {}
-            Action::PreviousPanel if self.view(ui).step_sideways(ui, -1) => {}
-            Action::NextPanel => self.move_focus(1, ui),
-            Action::PreviousPanel => self.move_focus(view.panels() - 1, ui),
+            Action::NextPanel | Action::PreviousPanel => {
+                // Some views use these keys themselves. Stepping by all panels but one moves back.
+                let (by, panels) =
+                    if action == Action::NextPanel { (1, 1) } else { (-1, view.panels() - 1) };
+                let is_handled = self.view(ui).step_sideways(ui, by);
+                if !is_handled {
+                    self.move_focus(panels, ui);
+                }
+            }
             Action::Enlarge => ui.here_mut().enlarged = !ui.here().enlarged,
-            // These have a single panel, and so nothing to undo first.
+            // These screens have a single panel, so there is nothing to undo before leaving them.
             Action::Back
                 if matches!(
                     ui.screen(),

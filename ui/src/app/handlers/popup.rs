@@ -17,14 +17,19 @@ pub(crate) fn perform(
     let Some(popup) = open else { return Outcome::Nothing };
     match action {
         Action::Cancel => *open = None,
-        Action::Confirm if popup.go_to_empty_field() => {}
-        Action::Confirm => match submit(popup, view, ui) {
-            Ok(outcome) => {
-                *open = None;
-                return outcome;
+        Action::Confirm => {
+            let has_empty_field = popup.go_to_empty_field();
+            if has_empty_field {
+                return Outcome::Nothing;
             }
-            Err(mistake) => popup.reject(mistake),
-        },
+            match submit(popup, view, ui) {
+                Ok(outcome) => {
+                    *open = None;
+                    return outcome;
+                }
+                Err(mistake) => popup.reject(mistake),
+            }
+        }
         _ => popup.perform(action),
     }
     Outcome::Nothing

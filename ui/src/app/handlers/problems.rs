@@ -82,7 +82,8 @@ pub(crate) fn select_subject(
             ui.select_connection(connection);
             ViewId::Peers
         }
-        // Enter on its row opens its last log lines.
+        // Leave Enter as it is: on the row of a watched node that is down, it opens the node's last
+        // log lines.
         Some((_, Subject::Node(_))) if ui.selected_node().is_some_and(is_watched_and_down) => {
             return action;
         }

@@ -66,7 +66,7 @@ pub(crate) struct Listener {
 impl Listener {
     pub(crate) fn update(&mut self, ui: &UiState) -> Option<HostCommand> {
         let link = ui.observed_link().map(|link| (link.node, link.peer.clone()));
-        // A recording has all that it will ever have.
+        // A replay isn't told, because it cannot capture more messages than were recorded.
         if link == self.link || ui.snapshot.recording.is_some() {
             return None;
         }

@@ -7,7 +7,7 @@ use crate::keys::Action;
 use crate::state::UiState;
 
 pub(crate) fn perform(action: Action, pages: &mut Pages, ui: &mut UiState) -> Outcome {
-    // The columns of a diagram are its nodes, which it chooses itself.
+    // A diagram handles these actions itself, because its columns are nodes and it has no table.
     if ui.shows_diagram() {
         return pages.view(ui).perform(action, ui);
     }

@@ -101,7 +101,7 @@ impl Playback {
 
     pub(crate) fn perform(&mut self, action: Action, ui: &mut UiState) -> Outcome {
         if matches!(action, Action::NextStep | Action::PreviousStep | Action::Pause) {
-            // The presenter has taken over.
+            // Stepping or pausing by hand ends autoplay.
             self.stop_autoplay();
         }
 
@@ -117,10 +117,10 @@ impl Playback {
             Action::SeekBack if self.slides.is_in_past() => self.previous_slide(ui),
 
             Action::Freeze => self.toggle_freeze(),
-            // Stops what is on the screen, not the run, which goes on unseen.
+            // While rewound, pausing only freezes the screen. The run goes on unseen.
             Action::Pause if self.is_rewound() => self.toggle_freeze(),
             Action::Pause => {
-                // The run then forgets that the next slide was asked for.
+                // Pausing makes the run forget a request for the next slide, so forget it here too.
                 self.leaving = None;
                 Outcome::Send(HostCommand::Playback(PlaybackRequest::TogglePause))
             }
@@ -220,7 +220,8 @@ impl Playback {
         }
 
         self.autoplay = Some(Autoplay::default());
-        // A note without `pause` waits only if it is asked for.
+        // If the run is playing, ask for the next slide: the run stops at a note without `pause`
+        // only on request.
         if self.waits_on_slide(&ui.snapshot) { Outcome::Nothing } else { self.next_slide(ui) }
     }
 
@@ -257,7 +258,7 @@ impl Playback {
 
     /// Returns whether the presentation is paused at a note, waiting for the user to continue.
     pub(crate) fn waits_on_slide(&self, shown: &Snapshot) -> bool {
-        self.slides.is_in_past() || !self.is_rewound() && shown.waits_for_reader()
+        self.slides.is_in_past() || (!self.is_rewound() && shown.waits_for_reader())
     }
 
     /// Returns whether the run is playing or skipping to the slide that the presenter asked for, or

@@ -44,7 +44,7 @@ impl RewindBuffer {
     /// older one while the user has rewound.
     pub(super) fn add(&mut self, snapshot: RunSnapshot) -> RunSnapshot {
         if snapshot.recording.is_some() {
-            // A recording can be played from any moment.
+            // A replay needs no buffer, because it can seek to any moment.
             return snapshot;
         }
         let is_paused = snapshot.clock.mode == ClockMode::Paused;
@@ -52,7 +52,7 @@ impl RewindBuffer {
         if is_paused
             && previous.is_some_and(|previous| previous.clock.elapsed == snapshot.clock.elapsed)
         {
-            // A long pause would push out everything that has happened.
+            // Don't keep the repeated snapshots of a pause, which would push out the history.
             return self.shown().cloned().unwrap_or(snapshot);
         }
         self.count += 1;

@@ -32,8 +32,9 @@ impl Slides {
             return;
         }
 
-        // The first snapshot may be from just before the pause. Later ones may have a fault that
-        // the note knows nothing about.
+        // Replace a slide's snapshot once the run waits there, because the first one may be from
+        // just before the pause. Stop replacing it when the faults change, since its note doesn't
+        // describe them.
         let is_better =
             |kept: &RunSnapshot| snapshot.waits_for_reader() && snapshot.faults == kept.faults;
         if self.kept.get(&snapshot.slide).is_none_or(is_better) {
@@ -43,13 +44,16 @@ impl Slides {
         self.present = snapshot.clone();
     }
 
+    /// Drops the oldest repeated note if too many are kept. A slide repeats a note if it is at the
+    /// same step of the story as the slide before it.
     fn drop_old_repeats(&mut self) {
         let step = |snapshot: &Snapshot| snapshot.stage.as_ref().map(|stage| stage.steps.0);
-        let pairs = self.kept.values().zip(self.kept.iter().skip(1));
-        let repeats: Vec<u32> = pairs
-            .filter(|(before, (_, own))| step(before) == step(own))
-            .map(|(_, (slide, _))| *slide)
-            .collect();
+        let mut repeats = Vec::new();
+        for (before, (slide, snapshot)) in self.kept.values().zip(self.kept.iter().skip(1)) {
+            if step(before) == step(snapshot) {
+                repeats.push(*slide);
+            }
+        }
         if repeats.len() > REPEATED_NOTES {
             self.kept.remove(&repeats[0]);
         }
