@@ -33,10 +33,9 @@ impl Payments {
         }
 
         if let Some(reorg) = reorg
-            && (!reorg.missing.is_empty()
-                || (connected.len() as u64) < ledger.tip().height - reorg.fork_height)
+            && !is_in_memory(ledger, reorg, connected)
         {
-            // The dropped blocks come first, because the new ones decide what becomes of their
+            // Read the dropped blocks first, because the new ones decide what becomes of their
             // payments.
             self.add_unread(ledger, &mut reorg.missing.iter().copied());
             self.read_main_chain(cx, ledger, reorg.fork_height + 1);
@@ -75,7 +74,7 @@ impl Payments {
         blocks: Vec<(BlockId, Option<Arc<Block>>)>,
         has_failed: bool,
     ) -> Vec<TxId> {
-        // A block that waits for a full disk is only in memory.
+        // Look in memory too, because a block that waits for a full disk is not in the store yet.
         let blocks: Vec<_> = blocks
             .into_iter()
             .map(|(id, block)| (id, block.or_else(|| ledger.body(&id))))
@@ -97,7 +96,8 @@ impl Payments {
         if transactions(&dropped).next().is_none() {
             return self.on_old_blocks(cx, ledger, mempool, &main);
         }
-        // The blocks of the new branch were just validated, so most are in memory.
+        // The new branch decides what becomes of the dropped payments. Its blocks were just
+        // validated, so most are still in memory.
         main.extend(
             (1..=ledger.tip().height)
                 .rev()
@@ -185,16 +185,18 @@ impl Payments {
         for transaction in transactions(connected) {
             let Transfer { from, to, nonce, .. } = transaction.transfer;
             if from == account || to == account {
-                self.track_new(cx, transaction, PaymentStatus::Pending);
+                self.track_if_new(cx, transaction, PaymentStatus::Pending);
             }
             if let Some((_, waiting)) = mempool.with_nonce(&from, nonce)
                 && waiting != transaction
             {
-                self.track_new(cx, waiting, PaymentStatus::Pending);
+                self.track_if_new(cx, waiting, PaymentStatus::Pending);
             }
         }
     }
 
+    /// Updates the mempool and the tracked payments for blocks that have joined and left the main
+    /// chain. Returns the transactions that came back to the mempool.
     fn update(
         &mut self,
         cx: &mut Context,
@@ -215,8 +217,9 @@ impl Payments {
         back
     }
 
-    /// Starts tracking the payments of blocks that a reorg dropped. If there are too many, those
-    /// that the mempool does not hold come first.
+    /// Starts tracking the payments of blocks that a reorg dropped. If there are too many, the
+    /// node's own come first, then those that the new branch lacks, and then those that the mempool
+    /// does not hold.
     fn track_dropped(
         &mut self,
         cx: &Context,
@@ -234,14 +237,11 @@ impl Payments {
         }
         payments.shared_sort_by_key(|(transaction, _)| {
             let is_foreign = !is_own(cx, &new_payment(cx, transaction, PaymentStatus::Pending));
-            (
-                is_foreign,
-                adopted.contains(&&transaction.signature.0),
-                mempool.contains(&transaction.id()),
-            )
+            let is_on_new_branch = adopted.contains(&&transaction.signature.0);
+            (is_foreign, is_on_new_branch, mempool.contains(&transaction.id()))
         });
         for (transaction, status) in payments {
-            self.track_new(cx, transaction, status);
+            self.track_if_new(cx, transaction, status);
         }
     }
 
@@ -267,6 +267,12 @@ impl Payments {
         }
         spent
     }
+}
+
+/// Returns whether all blocks that a reorg has dropped or added are in memory. `connected` has the
+/// added ones that are.
+fn is_in_memory(ledger: &Ledger, reorg: &Reorg, connected: &[Arc<Block>]) -> bool {
+    reorg.missing.is_empty() && connected.len() as u64 >= ledger.tip().height - reorg.fork_height
 }
 
 fn transactions(blocks: &[Arc<Block>]) -> impl Iterator<Item = &Transaction> {

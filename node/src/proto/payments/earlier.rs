@@ -53,7 +53,7 @@ impl EarlierPayments {
             let Some(block) = block else { continue };
             self.searched += block.transactions.len();
 
-            // A reorg may have dropped it since the start.
+            // Skip a block that a reorg has dropped since the search began.
             if ledger.at_height(block.header.height) == Some(*id) {
                 report_own(cx, block, &mut self.quota);
             }

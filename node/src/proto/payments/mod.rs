@@ -1,20 +1,25 @@
 //! Tracks payments from the mempool into the chain and through reorgs, and reports their status.
 //!
 //! The mempool holds only what is valid at the tip, and forgets the rest. This component remembers
-//! three kinds of payments that must not be forgotten:
+//! the payments that must not be forgotten. Its terms are:
 //!
-//! - *Kept* payments, which a user submitted to this node. They are stored, and tracked until they
-//!   are deep in the chain.
-//! - Payments that a reorg took out of the chain. They are stored, and tracked until they are in a
-//!   block again.
-//! - Payments from or to the node's account, or all payments with
-//!   [`Config::reports_transfers`](super::Config). They are not stored, and are tracked until they
-//!   leave the mempool.
+//! - A *tracked* payment is one that this component holds, and whose status it keeps up to date.
+//! - A *kept* payment was submitted to this node by a user ([`Payment::is_kept`]).
+//! - A *stored* payment is written to the store. It returns to the mempool whenever it is valid,
+//!   and is announced again at growing intervals.
+//! - A *followed* payment is tracked only to be reported, and is not stored.
+//! - The node's *own* payments are the kept ones, and those from or to its account. The node
+//!   reports its own payments, or all with [`Config::reports_transfers`](super::Config).
+//! - A *rival* of a payment is another transaction with the same payer and nonce.
 //!
-//! The first two kinds return to the mempool whenever they are valid, and are announced again at
-//! growing intervals. Any payment that loses against a rival (a transaction with the same payer and
-//! nonce) leaves a record, so that users can name a payment by any of its versions, and a later
-//! block can correct it.
+//! | Payment | Stored | Tracked until |
+//! |---|---|---|
+//! | kept | yes | it is deep in the chain |
+//! | taken out of the chain by a reorg | yes | it is in a block again |
+//! | followed: any other that is reported | no | it leaves the mempool |
+//!
+//! Any payment that loses against a rival leaves a record, so that users can name a payment by any
+//! of its versions, and a later block can correct it.
 //!
 //! `chain` follows the changes of the main chain, `reorgs` remembers those that are unfinished, and
 //! `review` derives the status of each payment. For a dashboard, `earlier` finds the node's
@@ -73,7 +78,7 @@ fn keys(from: AccountId, nonces: RangeInclusive<u64>) -> RangeInclusive<Key> {
 struct TrackedPayment {
     payment: Payment,
     /// When the payment was last announced, or entered the mempool.
-    announced: Time,
+    announced_at: Time,
     /// How long after its last announcement the payment is announced again.
     interval: Duration,
 }
@@ -91,11 +96,24 @@ fn is_own(cx: &Context, payment: &Payment) -> bool {
     payment.is_kept || transfer.from == account || transfer.to == account
 }
 
+/// Returns whether the node reports a payment's status in events.
+fn is_reported(cx: &Context, payment: &Payment) -> bool {
+    is_own(cx, payment) || cx.config.reports_transfers
+}
+
+/// Returns whether a payment can still be mined, or was reversed a short time ago.
+fn needs_attention(payment: &Payment, now: Time) -> bool {
+    let is_reversed = matches!(payment.status, PaymentStatus::Reversed { .. });
+    let age = now.since(Time::from_millis(payment.since));
+    payment.status.is_open() || (is_reversed && age < REVERSAL_WARNING)
+}
+
+/// The payments that a node tracks.
 #[derive(Default)]
 pub(super) struct Payments {
     entries: BTreeMap<Key, TrackedPayment>,
     /// How many of the tracked payments were submitted by this node's users.
-    kept: usize,
+    kept_count: usize,
     /// Changes to the tracked payments that have not been written to the store yet.
     changes: PaymentChanges,
     /// The mempool transactions that an earlier run stored, held until the node starts.
@@ -127,25 +145,16 @@ impl Payments {
     /// Puts the stored payments back into the mempool at startup, and reports those that still need
     /// attention.
     pub(super) fn start(&mut self, cx: &mut Context, ledger: &Ledger, mempool: &mut Mempool) {
-        for ((.., id), TrackedPayment { payment, .. }) in &self.entries {
-            let age = cx.now.since(Time::from_millis(payment.since));
-            if payment.status.is_open()
-                || matches!(payment.status, PaymentStatus::Reversed { .. })
-                    && age < REVERSAL_WARNING
-            {
-                report(cx, *id, payment);
+        for (id, payment) in self.iter() {
+            if needs_attention(payment, cx.now) {
+                report(cx, id, payment);
             }
         }
-        if !self.restored.is_empty() {
-            // Otherwise it would come back after a crash, however old it is by then.
-            self.changes.mempool = Some(Vec::new());
-        }
-        for transaction in std::mem::take(&mut self.restored) {
-            // It is valid at the stored tip, unless an earlier version has continued the chain.
-            let _ = self.submit(cx, mempool, transaction.id(), transaction, Origin::Peer);
-        }
+
+        self.restore_mempool(cx, mempool);
         self.refresh(cx, ledger, mempool);
         self.resume_reorgs(cx, ledger);
+        // A stored block may settle a payment whose outcome is unknown.
         if self.iter().any(|(_, payment)| payment.status == PaymentStatus::Unknown) {
             self.read_main_chain(cx, ledger, ledger.first_kept_block());
         }
@@ -153,6 +162,22 @@ impl Payments {
         if cx.config.reports_transfers {
             self.report_settled(cx);
             self.earlier.start(cx, ledger);
+        }
+    }
+
+    /// Moves the transactions that the last shutdown stored back into the mempool.
+    fn restore_mempool(&mut self, cx: &mut Context, mempool: &mut Mempool) {
+        if self.restored.is_empty() {
+            return;
+        }
+
+        // Clear the stored copy. A crash doesn't overwrite it, so the next start would load these
+        // transactions again, however old they are by then.
+        self.changes.mempool = Some(Vec::new());
+        for transaction in std::mem::take(&mut self.restored) {
+            // A rejection is ignored. The transaction is valid at the stored tip, unless an earlier
+            // release has continued the chain since.
+            let _ = self.submit(cx, mempool, transaction.id(), transaction, Origin::Peer);
         }
     }
 
@@ -204,7 +229,11 @@ impl Payments {
 
     /// Returns the unsettled payments with these nonces that users submitted for an account,
     /// whether they are in the mempool or not.
-    fn open(&self, from: AccountId, nonces: RangeInclusive<u64>) -> impl Iterator<Item = &Payment> {
+    fn open_kept(
+        &self,
+        from: AccountId,
+        nonces: RangeInclusive<u64>,
+    ) -> impl Iterator<Item = &Payment> {
         let payments = self.entries.range(keys(from, nonces)).map(|(_, entry)| &entry.payment);
         payments.filter(|payment| payment.is_kept && payment.status.is_open())
     }
@@ -232,7 +261,7 @@ impl Payments {
     pub(super) fn next_nonce(&self, mempool: &Mempool, from: &AccountId) -> u64 {
         let is_taken = |nonce: u64| {
             mempool.with_nonce(from, nonce).is_some()
-                || self.open(*from, nonce..=nonce).next().is_some()
+                || self.open_kept(*from, nonce..=nonce).next().is_some()
         };
         (mempool.next_nonce(from)..u64::MAX).find(|nonce| !is_taken(*nonce)).unwrap_or(u64::MAX)
     }
@@ -248,45 +277,54 @@ impl Payments {
         origin: Origin,
     ) -> Result<(), SubmitError> {
         if origin != Origin::Peer {
-            self.check(cx, id, &transaction, origin)?;
+            self.check_submission(cx, id, &transaction, origin)?;
         }
-        let replaced = mempool
-            .with_nonce(&transaction.transfer.from, transaction.transfer.nonce)
-            .map(|(_, old)| *old);
-        if origin == Origin::Peer
-            && transaction.transfer.nonce == mempool.next_nonce(&transaction.transfer.from)
-        {
-            // Those beyond the gap that it fills mustn't claim its coins, or none of them would
-            // ever be mined.
-            mempool.restore(id, transaction, cx.now.as_millis())?;
-        } else {
-            mempool.insert_known(id, transaction, cx.now.as_millis())?;
+        let replaced = add_to_mempool(cx, mempool, id, transaction, origin)?;
+
+        // Only a user may exceed the limit on tracked payments with the same nonce.
+        let is_from_user = origin == Origin::User;
+        let has_room_for_rival =
+            is_from_user || self.with_nonce(&transaction.transfer).count() < FOLLOWED_RIVALS;
+        if has_room_for_rival && let Some(replaced) = &replaced {
+            // The replaced transaction must be tracked for `displace_rivals` to leave a record of
+            // it.
+            self.track_if_new(cx, replaced, PaymentStatus::Pending);
         }
-        let has_room = origin == Origin::User
-            || self.with_nonce(&transaction.transfer).count() < FOLLOWED_RIVALS;
-        if has_room && let Some(replaced) = &replaced {
-            self.track_new(cx, replaced, PaymentStatus::Pending);
-        }
-        let is_kept = origin == Origin::User;
-        let mut payment =
-            Payment { is_kept, ..new_payment(cx, &transaction, PaymentStatus::Pending) };
-        if let Some(TrackedPayment { payment: known, .. }) =
-            self.entries.get(&key(id, &transaction))
-        {
-            (payment.is_kept, payment.dropped_at) = (is_kept || known.is_kept, known.dropped_at);
-            payment.status = review::waiting(&payment);
-        }
-        let is_wanted = is_own(cx, &payment) || cx.config.reports_transfers;
-        if is_stored(&payment) || is_wanted && has_room && self.unkept() < FOLLOWED_PAYMENTS {
+
+        // A stored payment is always tracked, and a followed one only within the limits.
+        let payment = self.submitted_payment(cx, id, &transaction, origin);
+        let may_follow = has_room_for_rival && self.unkept_count() < FOLLOWED_PAYMENTS;
+        if is_stored(&payment) || (may_follow && is_reported(cx, &payment)) {
             self.track(id, payment, cx.now);
-            self.record(cx, id, &payment);
+            self.report_and_store(cx, id, &payment);
         }
-        self.displace_rivals(cx, id, &transaction, is_kept && replaced.is_some());
+
+        let is_replacement_by_user = is_from_user && replaced.is_some();
+        self.displace_rivals(cx, id, &transaction, is_replacement_by_user);
         Ok(())
     }
 
+    /// Returns the payment for a transaction that has just entered the mempool. One that is tracked
+    /// already stays kept, and remembers the block that it has lost.
+    fn submitted_payment(
+        &self,
+        cx: &Context,
+        id: TxId,
+        transaction: &Transaction,
+        origin: Origin,
+    ) -> Payment {
+        let mut payment = new_payment(cx, transaction, PaymentStatus::Pending);
+        payment.is_kept = origin == Origin::User;
+        if let Some(known) = self.entries.get(&key(id, transaction)) {
+            payment.is_kept |= known.payment.is_kept;
+            payment.dropped_at = known.payment.dropped_at;
+            payment.status = review::waiting_status(&payment);
+        }
+        payment
+    }
+
     /// Checks what the mempool cannot know about a transaction that is submitted to this node.
-    fn check(
+    fn check_submission(
         &self,
         cx: &Context,
         id: TxId,
@@ -297,28 +335,31 @@ impl Payments {
         if origin == Origin::User && cx.failures.contains_key(Failure::STORE) {
             return Err(SubmitError::StoreFails);
         }
-        // A replacement is the way to get rid of a payment that is stuck, so it always finds room.
-        if let Some(old) =
-            self.open(from, nonce..=nonce).find(|old| old.transaction != *transaction)
-        {
-            let fee = Mempool::replacement_fee(old.transaction.transfer.fee);
-            return if transaction.transfer.fee < fee {
-                Err(PoolError::FeeTooLowToReplace(fee).into())
-            } else {
-                Ok(())
-            };
+
+        // A replacement only has to raise the fee. It skips the checks below, because it is the way
+        // to get rid of a payment that is stuck.
+        let rival = self.open_kept(from, nonce..=nonce).find(|old| old.transaction != *transaction);
+        if let Some(rival) = rival {
+            let min_fee = Mempool::replacement_fee(rival.transaction.transfer.fee);
+            if transaction.transfer.fee < min_fee {
+                return Err(PoolError::FeeTooLowToReplace(min_fee).into());
+            }
+            return Ok(());
         }
-        if origin == Origin::User && self.kept >= KEPT_PAYMENTS {
+
+        if origin == Origin::User && self.kept_count >= KEPT_PAYMENTS {
             return Err(SubmitError::TooManyKept);
         }
-        // It could only be mined after the payment before it.
-        let before =
-            nonce.checked_sub(1).and_then(|before| self.open(from, before..=before).next());
-        if before.is_some_and(|before| before.status.lacks_funds()) {
-            Err(PoolError::Unaffordable.into())
-        } else {
-            Ok(())
+
+        // A transaction is mined after the one with the previous nonce, so it is unaffordable if
+        // that one is.
+        if let Some(previous_nonce) = nonce.checked_sub(1)
+            && let Some(previous) = self.open_kept(from, previous_nonce..=previous_nonce).next()
+            && previous.status.lacks_funds()
+        {
+            return Err(PoolError::Unaffordable.into());
         }
+        Ok(())
     }
 
     /// Recomputes the status of all payments while the chain is unchanged. Returns those that came
@@ -336,16 +377,15 @@ impl Payments {
     /// [`Payments::refresh`] sets the timer again.
     pub(super) fn take_due(&mut self, now: Time, mempool: &Mempool) -> Vec<TxId> {
         self.has_timer = false;
+        let (_, longest_interval) = REANNOUNCEMENT;
+
         let mut due = Vec::new();
-        for ((.., id), entry) in
-            self.entries.iter_mut().filter(|(_, entry)| is_stored(&entry.payment))
-        {
-            if due.len() < REANNOUNCED
-                && now.since(entry.announced) >= entry.interval
-                && mempool.contains(id)
-            {
-                (entry.announced, entry.interval) =
-                    (now, (entry.interval * 2).min(REANNOUNCEMENT.1));
+        for ((.., id), entry) in &mut self.entries {
+            let is_due =
+                is_stored(&entry.payment) && now.since(entry.announced_at) >= entry.interval;
+            if is_due && due.len() < REANNOUNCED && mempool.contains(id) {
+                entry.announced_at = now;
+                entry.interval = (entry.interval * 2).min(longest_interval);
                 due.push(*id);
             }
         }
@@ -354,39 +394,45 @@ impl Payments {
 
     /// Returns the name, current size and limit of the bounded collection of other users' payments.
     pub(super) fn sizes(&self) -> [(&'static str, usize, usize); 1] {
-        [("followed payments of others", self.unkept(), RETURNED_PAYMENTS)]
+        [("followed payments of others", self.unkept_count(), RETURNED_PAYMENTS)]
     }
 
-    fn unkept(&self) -> usize {
-        self.entries.len() - self.kept
+    /// Returns how many of the tracked payments no user has submitted to this node.
+    fn unkept_count(&self) -> usize {
+        self.entries.len() - self.kept_count
     }
 
     /// Starts tracking a payment without reporting it, unless it is already tracked or the limit is
     /// reached.
-    fn track_new(&mut self, cx: &Context, transaction: &Transaction, status: PaymentStatus) {
+    fn track_if_new(&mut self, cx: &Context, transaction: &Transaction, status: PaymentStatus) {
         let id = transaction.id();
-        if self.unkept() < RETURNED_PAYMENTS && !self.entries.contains_key(&key(id, transaction)) {
+        if self.unkept_count() < RETURNED_PAYMENTS
+            && !self.entries.contains_key(&key(id, transaction))
+        {
             self.track(id, new_payment(cx, transaction, status), cx.now);
         }
     }
 
+    /// Starts tracking a payment or overwrites its entry, and restarts the schedule of its
+    /// announcements.
     fn track(&mut self, id: TxId, payment: Payment, now: Time) {
-        let entry = TrackedPayment { payment, announced: now, interval: REANNOUNCEMENT.0 };
+        let entry = TrackedPayment { payment, announced_at: now, interval: REANNOUNCEMENT.0 };
         let old = self.entries.insert(key(id, &payment.transaction), entry);
-        self.kept = self.kept + usize::from(payment.is_kept)
-            - usize::from(old.is_some_and(|old| old.payment.is_kept));
+        self.kept_count += usize::from(payment.is_kept);
+        self.kept_count -= usize::from(old.is_some_and(|old| old.payment.is_kept));
     }
 
+    /// Stops tracking a payment, and queues its removal from the store.
     fn forget(&mut self, key: &Key) {
         let Some(TrackedPayment { payment, .. }) = self.entries.remove(key) else { return };
-        self.kept -= usize::from(payment.is_kept);
+        self.kept_count -= usize::from(payment.is_kept);
         if is_stored(&payment) {
             self.changes.payments.insert(key.2, None);
         }
     }
 
     /// Reports a payment's new status, and queues it for storing if the node stores that payment.
-    fn record(&mut self, cx: &mut Context, id: TxId, payment: &Payment) {
+    fn report_and_store(&mut self, cx: &mut Context, id: TxId, payment: &Payment) {
         report(cx, id, payment);
         if is_stored(payment) {
             self.changes.payments.insert(id, Some(*payment));
@@ -394,14 +440,35 @@ impl Payments {
         }
     }
 
+    /// Sets [`Timer::Reannounce`] if this payment has to be announced again, unless it is set
+    /// already.
     fn set_timer(&mut self, cx: &mut Context, payment: &Payment) {
-        if is_stored(payment)
-            && payment.status.is_waiting()
-            && !std::mem::replace(&mut self.has_timer, true)
-        {
+        if is_stored(payment) && payment.status.is_waiting() && !self.has_timer {
+            self.has_timer = true;
             cx.set_timer(REANNOUNCEMENT.0, Timer::Reannounce);
         }
     }
+}
+
+/// Adds a transaction to the mempool, and returns the rival that it has replaced there, if any.
+fn add_to_mempool(
+    cx: &Context,
+    mempool: &mut Mempool,
+    id: TxId,
+    transaction: Transaction,
+    origin: Origin,
+) -> Result<Option<Transaction>, PoolError> {
+    let Transfer { from, nonce, .. } = transaction.transfer;
+    let replaced = mempool.with_nonce(&from, nonce).map(|(_, old)| *old);
+
+    if origin == Origin::Peer && nonce == mempool.next_nonce(&from) {
+        // The transaction has the account's first missing nonce, so none with a later nonce can be
+        // mined without it. `restore` evicts those if the balance doesn't cover all.
+        mempool.restore(id, transaction, cx.now.as_millis())?;
+    } else {
+        mempool.insert_known(id, transaction, cx.now.as_millis())?;
+    }
+    Ok(replaced)
 }
 
 fn new_payment(cx: &Context, transaction: &Transaction, status: PaymentStatus) -> Payment {
@@ -415,7 +482,7 @@ fn new_payment(cx: &Context, transaction: &Transaction, status: PaymentStatus) -
 }
 
 fn report(cx: &mut Context, id: TxId, payment: &Payment) {
-    if is_own(cx, payment) || cx.config.reports_transfers {
+    if is_reported(cx, payment) {
         let Payment { transaction: Transaction { transfer, .. }, status, is_kept, .. } = *payment;
         let age = Duration::from_millis(cx.now.as_millis().saturating_sub(payment.since));
         let is_received = transfer.to == cx.id.account() && transfer.from != transfer.to;

@@ -71,6 +71,29 @@ struct Payer {
     awaits_funds: bool,
 }
 
+impl Payer {
+    /// Returns the status of one of the account's payments that is in the mempool.
+    fn status_in_mempool(&self, payment: &Payment) -> PaymentStatus {
+        let is_beyond_gap = payment.transaction.transfer.nonce > self.gap;
+        if is_beyond_gap && payment.dropped_at.is_none() {
+            PaymentStatus::Queued
+        } else {
+            waiting_status(payment)
+        }
+    }
+
+    /// Returns the status of a payment that the account cannot afford.
+    fn status_without_funds(&self, payment: &Payment) -> PaymentStatus {
+        if self.awaits_funds {
+            waiting_status(payment)
+        } else if payment.dropped_at.is_some() {
+            PaymentStatus::Reversed { by: None }
+        } else {
+            PaymentStatus::Unaffordable
+        }
+    }
+}
+
 impl Payments {
     /// Recomputes the status of all tracked payments, and returns those that it has added to the
     /// mempool.
@@ -86,30 +109,24 @@ impl Payments {
         has_returned: bool,
     ) -> Vec<TxId> {
         let payments = self.possibly_changed(ledger, mempool, has_returned);
-        let is_unspent =
-            |(from, nonce, _): &Key| *nonce >= ledger.state().get(from).unwrap_or_default().nonce;
-        let is_returned = |payment: &Payment| {
-            payment.status == PaymentStatus::Returned || dropped_height(ledger, payment).is_some()
-        };
-        let returned =
-            payments.iter().filter(|(key, payment)| is_returned(payment) && is_unspent(key));
-        let receivers: SmallSet<_> =
-            returned.map(|(_, payment)| payment.transaction.transfer.to).collect();
+        let receivers = receivers_of_returned(ledger, &payments);
 
         let mut added = Vec::new();
-        let mut failed = Vec::new();
+        let mut records = Vec::new();
         for of_account in payments.chunk_by(|(one, _), (other, _)| one.0 == other.0) {
             let ((account, ..), _) = of_account[0];
             let mut payer = Payer {
                 account,
-                nonce: ledger.state().get(&account).unwrap_or_default().nonce,
+                nonce: chain_nonce(ledger, &account),
                 gap: mempool.next_nonce(&account),
                 lacks_funds: false,
                 awaits_funds: receivers.contains(&account),
             };
             for &(key @ (_, nonce, id), mut payment) in of_account {
-                let was_dropped = dropped_height(ledger, &payment);
-                payment.dropped_at = was_dropped.or(payment.dropped_at);
+                let just_dropped_at = dropped_height(ledger, &payment);
+                payment.dropped_at = just_dropped_at.or(payment.dropped_at);
+                let is_spent = nonce < payer.nonce;
+
                 let status = match spent.get(&(account, nonce)) {
                     Some(spending) if *spending.transaction == payment.transaction => {
                         PaymentStatus::Confirmed { block: spending.block, height: spending.height }
@@ -117,28 +134,28 @@ impl Payments {
                     Some(Spending { transaction, .. }) => {
                         self.displaced(&payment, transaction.id(), transaction, true)
                     }
-                    None if nonce < payer.nonce
-                        && (was_dropped.is_some() || payment.status.is_open()) =>
-                    {
-                        PaymentStatus::Unknown
+                    // The nonce is used in a block that this review does not see.
+                    None if is_spent => {
+                        let is_unsettled = just_dropped_at.is_some() || payment.status.is_open();
+                        if is_unsettled { PaymentStatus::Unknown } else { payment.status }
                     }
-                    None if nonce < payer.nonce => payment.status,
                     None => {
                         self.status_of_unspent(cx, mempool, &mut payer, (id, &payment), &mut added)
                     }
                 };
                 self.set_status(cx, id, &mut payment, status);
-                match self.retention(ledger, &payment, nonce < payer.nonce) {
+
+                match self.retention(ledger, &payment, is_spent) {
                     Retention::Track => self.set_timer(cx, &payment),
-                    Retention::Record => failed.push((is_own(cx, &payment), payment.since, key)),
+                    Retention::Record => records.push((is_own(cx, &payment), payment.since, key)),
                     Retention::Forget => self.forget(&key),
                 }
             }
         }
 
         // Only the latest records stay, and the node's own take precedence.
-        failed.shared_sort();
-        for (.., key) in failed.iter().rev().skip(FAILED_PAYMENTS) {
+        records.shared_sort();
+        for (.., key) in records.iter().rev().skip(FAILED_PAYMENTS) {
             self.forget(key);
         }
         added
@@ -156,16 +173,18 @@ impl Payments {
         let mut payer = None;
         let mut in_mempool = 0..0;
         for (key @ (from, nonce, _), TrackedPayment { payment, .. }) in &self.entries {
-            if payer.replace(from) != Some(from) {
-                in_mempool =
-                    ledger.state().get(from).unwrap_or_default().nonce..mempool.next_nonce(from);
+            if payer != Some(from) {
+                payer = Some(from);
+                in_mempool = chain_nonce(ledger, from)..mempool.next_nonce(from);
             }
-            // Any other rival in the mempool has changed the status already.
-            if has_returned
-                || payment.status != PaymentStatus::Pending
-                || is_stored(payment)
-                || !in_mempool.contains(nonce)
-            {
+            // A pending payment whose nonce is in the mempool is the one that holds it, because a
+            // rival changes the status when it arrives. Only transactions of dropped blocks enter
+            // the mempool without that.
+            let only_waits = !has_returned
+                && payment.status == PaymentStatus::Pending
+                && !is_stored(payment)
+                && in_mempool.contains(nonce);
+            if !only_waits {
                 payments.push((*key, *payment));
             }
         }
@@ -182,54 +201,48 @@ impl Payments {
         (id, payment): (TxId, &Payment),
         added: &mut Vec<TxId>,
     ) -> PaymentStatus {
-        let (nonce, now) = (payment.transaction.transfer.nonce, cx.now.as_millis());
-        let rival =
+        let nonce = payment.transaction.transfer.nonce;
+        let now = cx.now.as_millis();
+
+        let in_mempool =
             mempool.with_nonce(&payer.account, nonce).map(|(id, transaction)| (id, *transaction));
-        match rival.or_else(|| self.replacement(payment)) {
-            Some((other, _)) if other == id => {}
-            Some((other, transaction)) => {
-                return self.displaced(payment, other, &transaction, false);
-            }
-            None if !is_stored(payment) => return PaymentStatus::Dropped,
-            // The payments of others get as much time as in the mempool.
-            None if !payment.is_kept
-                && now.saturating_sub(payment.since) > POOL_EXPIRY_MS
-                && payment.status.is_open() =>
-            {
-                return if payment.status.is_waiting() {
-                    PaymentStatus::Dropped
-                } else {
-                    payment.status
-                };
-            }
-            None => {
-                let result = if payer.lacks_funds {
-                    Err(PoolError::Unaffordable)
-                } else {
-                    mempool.restore(id, payment.transaction, now)
-                };
-                match result {
-                    Ok(()) => {
-                        added.push(id);
-                        payer.gap = mempool.next_nonce(&payer.account);
-                    }
-                    Err(PoolError::Unaffordable) => {
-                        payer.lacks_funds = true;
-                        return match payment.dropped_at {
-                            _ if payer.awaits_funds => waiting(payment),
-                            Some(_) => PaymentStatus::Reversed { by: None },
-                            None => PaymentStatus::Unaffordable,
-                        };
-                    }
-                    // The mempool has no room at the moment.
-                    Err(_) => return waiting(payment),
-                }
-            }
+        if let Some((holder, transaction)) = in_mempool.or_else(|| self.replacement(payment)) {
+            return if holder == id {
+                payer.status_in_mempool(payment)
+            } else {
+                self.displaced(payment, holder, &transaction, false)
+            };
         }
-        if nonce > payer.gap && payment.dropped_at.is_none() {
-            PaymentStatus::Queued
-        } else {
-            waiting(payment)
+
+        // Nothing holds the nonce, so the payment has left the mempool. Only a stored one goes
+        // back.
+        if !is_stored(payment) {
+            return PaymentStatus::Dropped;
+        }
+        // A payment that no user submitted here gets only as much time as in the mempool.
+        let has_expired = !payment.is_kept && now.saturating_sub(payment.since) > POOL_EXPIRY_MS;
+        if has_expired && payment.status.is_waiting() {
+            return PaymentStatus::Dropped;
+        }
+        if has_expired && payment.status.lacks_funds() {
+            return payment.status;
+        }
+
+        if payer.lacks_funds {
+            return payer.status_without_funds(payment);
+        }
+        match mempool.restore(id, payment.transaction, now) {
+            Ok(()) => {
+                added.push(id);
+                payer.gap = mempool.next_nonce(&payer.account);
+                payer.status_in_mempool(payment)
+            }
+            Err(PoolError::Unaffordable) => {
+                payer.lacks_funds = true;
+                payer.status_without_funds(payment)
+            }
+            // The mempool has no room at the moment.
+            Err(_) => waiting_status(payment),
         }
     }
 
@@ -276,18 +289,23 @@ impl Payments {
         rival: &Transaction,
         is_in_block: bool,
     ) -> PaymentStatus {
-        let (transfer, by) = (&payment.transaction.transfer, Rival { id, to: rival.transfer.to });
+        let transfer = &payment.transaction.transfer;
+        let by = Rival { id, to: rival.transfer.to };
+
         // A node accepts a second payment for the nonce of a kept one only as a replacement, which
         // has the higher fee.
         let is_by_user = payment.is_kept
             && rival.transfer.fee > transfer.fee
             && self.entries.get(&key(id, rival)).is_some_and(|entry| entry.payment.is_kept);
         let replaced = PaymentStatus::Replaced { by };
-        if is_by_user || transfer.pays_the_same(&rival.transfer) {
+        let is_version = is_by_user || transfer.pays_the_same(&rival.transfer);
+        let was_replaced_in_mempool = !payment.is_kept && payment.status == replaced;
+
+        if is_version {
             replaced
         } else if payment.dropped_at.is_some() {
             PaymentStatus::Reversed { by: Some(by) }
-        } else if !is_in_block || !payment.is_kept && payment.status == replaced {
+        } else if !is_in_block || was_replaced_in_mempool {
             replaced
         } else {
             PaymentStatus::Conflict { by }
@@ -306,14 +324,15 @@ impl Payments {
             {
                 Retention::Track
             }
-            // The records of its rivals name it, and their status depends on who made it.
+            // A confirmed payment with rivals stays as a record, because their records name it, and
+            // their status depends on whether a user submitted it here.
             PaymentStatus::Confirmed { .. }
                 if self.with_nonce(&payment.transaction.transfer).count() > 1 =>
             {
                 Retention::Record
             }
             PaymentStatus::Confirmed { .. } => Retention::Forget,
-            status if status.is_waiting() || payment.is_kept && !is_spent => Retention::Track,
+            status if status.is_waiting() || (payment.is_kept && !is_spent) => Retention::Track,
             _ => Retention::Record,
         }
     }
@@ -329,20 +348,23 @@ impl Payments {
         if payment.status == status {
             return;
         }
-        (payment.status, payment.since) = (status, cx.now.as_millis());
-        if matches!(status, PaymentStatus::Confirmed { .. }) && payment.dropped_at.take().is_some()
-        {
-            // `record` stores it again if it is kept.
+        payment.status = status;
+        payment.since = cx.now.as_millis();
+
+        if matches!(status, PaymentStatus::Confirmed { .. }) && payment.dropped_at.is_some() {
+            // The payment has a block again, so remove it from the store. If it is kept,
+            // `report_and_store` overrides the removal.
+            payment.dropped_at = None;
             self.changes.payments.insert(id, None);
         }
         self.track(id, *payment, cx.now);
-        self.record(cx, id, payment);
+        self.report_and_store(cx, id, payment);
     }
 }
 
 /// Returns the status of a valid payment that is in no block: `Returned` after a reorg, and
 /// otherwise `Pending`.
-pub(super) fn waiting(payment: &Payment) -> PaymentStatus {
+pub(super) fn waiting_status(payment: &Payment) -> PaymentStatus {
     if payment.dropped_at.is_some() { PaymentStatus::Returned } else { PaymentStatus::Pending }
 }
 
@@ -353,6 +375,22 @@ fn dropped_height(ledger: &Ledger, payment: &Payment) -> Option<u64> {
     (ledger.at_height(height) != Some(block)).then_some(height)
 }
 
+/// Returns an account's next nonce on the main chain.
+fn chain_nonce(ledger: &Ledger, account: &AccountId) -> u64 {
+    ledger.state().get(account).unwrap_or_default().nonce
+}
+
+/// Returns the receivers of the payments that have lost their block and can be mined again.
+fn receivers_of_returned(ledger: &Ledger, payments: &[(Key, Payment)]) -> SmallSet<AccountId> {
+    let returned = payments.iter().filter(|((from, nonce, _), payment)| {
+        let is_returned =
+            payment.status == PaymentStatus::Returned || dropped_height(ledger, payment).is_some();
+        is_returned && *nonce >= chain_nonce(ledger, from)
+    });
+    returned.map(|(_, payment)| payment.transaction.transfer.to).collect()
+}
+
+/// What a review does with a payment once it has set its status.
 enum Retention {
     Track,
     /// Keep the settled payment only as a record, while it is among the last [`FAILED_PAYMENTS`].
