@@ -37,26 +37,28 @@ impl Traversal {
         connection: ConnectionId,
         port: u16,
     ) {
-        let Some(peer) =
-            peers.get(&connection).filter(|_| cx.config.traversal != NatTraversal::Off)
-        else {
+        if cx.config.traversal == NatTraversal::Off {
             return;
-        };
-        let (mut address, direction) = (peer.address, peer.direction);
+        }
+        let Some(peer) = peers.get(&connection) else { return };
+        let mut address = peer.address;
         let rate =
             Rate { burst: DIAL_BACK_BURST, count: 1, per: cx.config.timing.dial_back_interval() };
         if self.is_punched(connection) || !self.peer(connection).dial_backs.take(1, &rate, cx.now) {
             return;
         }
-        if direction == Direction::Outbound {
+
+        // This node has dialed the peer, which proves that it is reachable.
+        if peer.direction == Direction::Outbound {
             return answer(cx, peers, connection, address, true);
         }
+
         address.set_port(port);
         let has_room = cx.dials.checks().count() < DIAL_BACKS
             && cx.dials.checks().all(|other| other != address);
         if cx.config.address_scope.takes(&address) && has_room {
-            // Not from the listening port, which the peer's router lets through since the peer has
-            // dialed it.
+            // Dial from an ephemeral port. The peer's router would let a dial from the listening
+            // port through, because the peer has dialed that port.
             cx.dial(address, DialPurpose::Check(connection));
         }
     }
@@ -113,7 +115,8 @@ impl Traversal {
         port: u16,
         error: &DialError,
     ) {
-        // Such a refusal has come through the router, but it does not prove who is there.
+        // A full node's refusal has come through the router, so the port isn't blocked. It doesn't
+        // prove who is there, so the peer gets no answer.
         if *error != DialError::Full {
             self.report_blocked(cx, peers, asking, port);
         }

@@ -58,6 +58,8 @@ fn private_listen_address(cx: &Context, local_ip: IpAddr) -> Option<SocketAddr> 
     Some(SocketAddr::new(ip, cx.config.port))
 }
 
+/// Returns whether a connection to `node` is of use: it is another node, not banned, and not a
+/// lasting peer yet.
 fn is_wanted(cx: &Context, peers: &Peers, node: NodeId) -> bool {
     node != cx.id
         && !peers.is_banned(&node, cx.now)
@@ -65,6 +67,8 @@ fn is_wanted(cx: &Context, peers: &Peers, node: NodeId) -> bool {
 }
 
 impl Traversal {
+    /// Returns whether a peer takes part in local introductions, over a connection in this
+    /// direction.
     fn takes_part(
         &self,
         cx: &Context,
@@ -87,46 +91,49 @@ impl Traversal {
         connection: ConnectionId,
     ) {
         let now = cx.now;
-        let is_client =
-            |connection, peer: &Peer| self.takes_part(cx, connection, peer, Direction::Inbound);
-        let Some(newer) = peers.get(&connection).filter(|peer| is_client(connection, peer)) else {
-            return;
-        };
-        let is_free = |connection| {
-            self.peers.get(&connection).is_none_or(|state| state.local.busy_until <= now)
-        };
-        if self.peers.get(&connection).is_some_and(|state| now < state.local.due)
-            || !is_free(connection)
-        {
+        let Some(newer) = peers.get(&connection) else { return };
+        let is_due = self.peers.get(&connection).is_none_or(|state| state.local.due <= now);
+        if !is_due || !self.is_available(cx, connection, newer) {
             return;
         }
-        let (node, ip) = (newer.id, newer.address.ip());
+
+        let node = newer.id;
+        let ip = newer.address.ip();
         let same_address = peers
             .iter()
             .filter(|(_, peer)| peer.address.ip() == ip && !ip.is_loopback() && peer.id != node);
-        // An older connection may complete its handshake later.
         let older: Vec<_> = same_address.filter(|(other, _)| **other < connection).collect();
+        // Give up for good only if there is no older connection at all. One that is unavailable may
+        // still complete its handshake.
         if older.is_empty() {
             self.peer(connection).local.due = Time::MAX;
             return;
         }
-        let free: Vec<_> = older
+        let available: Vec<_> = older
             .into_iter()
-            .filter(|(other, peer)| is_client(**other, peer) && is_free(**other))
+            .filter(|(other, peer)| self.is_available(cx, **other, peer))
             .map(|(other, _)| *other)
             .collect();
-        let Some(&partner) = free.choose(&mut cx.rng) else { return };
+        let Some(&partner) = available.choose(&mut cx.rng) else { return };
 
         let timing = &cx.config.timing;
         let busy_until = now + timing.connect + timing.handshake;
         self.peer(connection).local.due = now + timing.check_interval();
         for (one, other) in [(connection, partner), (partner, connection)] {
             let state = self.peer(one);
-            (state.local.partner, state.local.busy_until) = (Some(other), busy_until);
-            // Hole punching gets its turn if this fails.
+            state.local.partner = Some(other);
+            state.local.busy_until = busy_until;
+            // Hole punching waits for this introduction, and gets its turn if it fails.
             state.introduced_until = busy_until;
         }
         peers.send(cx, partner, Message::GetLocalAddress { node });
+    }
+
+    /// Returns whether this node can introduce a peer now: the peer has dialed it, takes part, and
+    /// isn't busy with another introduction.
+    fn is_available(&self, cx: &Context, connection: ConnectionId, peer: &Peer) -> bool {
+        self.takes_part(cx, connection, peer, Direction::Inbound)
+            && self.peers.get(&connection).is_none_or(|state| state.local.busy_until <= cx.now)
     }
 
     /// Returns this node's private IP address, if it has dialed this peer through a router.
@@ -176,15 +183,18 @@ impl Traversal {
     ) {
         let Some(sender) = peers.get(&connection) else { return };
         if sender.direction == Direction::Inbound {
-            let (message, state) =
-                (local_address(sender.id, address), self.peers.get_mut(&connection));
+            // Forward the address only to the partner that the sender was introduced to, and only
+            // once.
+            let state = self.peers.get_mut(&connection);
             let is_named =
                 |partner: &mut ConnectionId| peers.get(partner).is_some_and(|peer| peer.id == node);
             if let Some(partner) = state.and_then(|state| state.local.partner.take_if(is_named)) {
+                let message = local_address(sender.id, address);
                 peers.send(cx, partner, message);
             }
             return;
         }
+
         if self.address_behind_router(cx, peers, connection).is_none()
             || !is_wanted(cx, peers, node)
         {
@@ -196,6 +206,7 @@ impl Traversal {
         let has_room = discovery.taken_slots(cx, peers) < cx.config.max_outbound
             && self.has_budget(cx, connection);
         if !may_dial || !has_room || cx.stopping {
+            // Let the other node try the opposite direction.
             return self.send_local_address(cx, peers, connection, node);
         }
         if cx.dials.iter().all(|(dialed, _)| dialed != address) {

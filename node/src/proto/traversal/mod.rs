@@ -90,7 +90,8 @@ impl Traversal {
 
     pub(crate) fn start(cx: &mut Context) {
         if cx.config.traversal != NatTraversal::Off {
-            // Two nodes that ask for each other at the same moment would both be initiators.
+            // The first timer is jittered, because two nodes that ask for each other at the same
+            // moment would both be initiators.
             let first = cx.jitter(cx.config.timing.introduction_interval());
             cx.set_timer(first, Timer::Traversal);
         }

@@ -4,7 +4,8 @@
 //! A router accepts replies to packets from inside. So two nodes dial each other at the same
 //! moment, from their listening ports, and each router treats the other node's packet as a reply.
 //! TCP merges the two dials into one connection (a simultaneous open). A common peer sends both
-//! nodes the address, the moment, and which of them begins the handshake.
+//! nodes the address, the moment, and which of them begins the handshake. That one is the
+//! *initiator*, for which the connection is outbound, and the other is the *responder*.
 
 use super::Traversal;
 use crate::chain::NodeId;
@@ -36,7 +37,7 @@ struct Attempt {
     /// The connection and the id of the peer that made the introduction.
     via: (ConnectionId, NodeId),
     /// When the hole-punching dial began, or `None` while it waits for the agreed moment.
-    dialed: Option<Time>,
+    dialed_at: Option<Time>,
 }
 
 impl Punching {
@@ -68,6 +69,25 @@ fn direction(introduction: &Introduction) -> Direction {
     if introduction.initiator { Direction::Outbound } else { Direction::Inbound }
 }
 
+/// Returns whether this node may dial the node that the peer `via` has introduced, and has a use
+/// for the connection.
+fn is_acceptable(
+    cx: &Context,
+    peers: &Peers,
+    discovery: &Discovery,
+    via: &Peer,
+    introduction: &Introduction,
+) -> bool {
+    let node = introduction.node;
+    let address = introduction.socket();
+    // A peer on the Internet must not direct this node to its own network.
+    let may_dial = discovery.is_wanted(cx, &address) && via.range().carries(address.ip());
+    let is_banned =
+        peers.is_banned(&node, cx.now) || peers.is_address_banned(&address.ip(), cx.now);
+    let is_connected = peers.values().any(|peer| peer.id == node && peer.is_known_permanent());
+    may_dial && !is_banned && !is_connected && node != cx.id
+}
+
 impl Traversal {
     /// Returns whether this node needs hole punching, and the given peer can introduce it to
     /// others.
@@ -87,10 +107,13 @@ impl Traversal {
         else {
             return;
         };
+
         let pause = cx.config.timing.punch_pause();
-        let failures = self.punching.failures.get_or_default(introduction.node);
-        *failures = (failures.0 + 1, cx.now + pause);
-        let pause = (failures.0 >= PUNCH_ATTEMPTS).then_some(pause);
+        let (failures, forgotten_at) = self.punching.failures.get_or_default(introduction.node);
+        *failures += 1;
+        *forgotten_at = cx.now + pause;
+        let pause = (*failures >= PUNCH_ATTEMPTS).then_some(pause);
+
         let reason = match self.verdict.filter(|verdict| verdict.is_translated) {
             Some(verdict) if verdict.address.ip() == introduction.socket().ip() => {
                 PunchError::SameRouter
@@ -99,15 +122,21 @@ impl Traversal {
             _ if !introduction.keeps_port => PunchError::OtherPortChanges,
             _ => PunchError::Dial(error),
         };
-        let (peer, address, direction) =
-            (introduction.node, introduction.socket(), direction(&introduction));
-        cx.event(Event::PunchFailed { peer, address, direction, via, reason, pause });
+        cx.event(Event::PunchFailed {
+            peer: introduction.node,
+            address: introduction.socket(),
+            direction: direction(&introduction),
+            via,
+            reason,
+            pause,
+        });
     }
 
     /// Returns whether an outbound slot is free for hole punching. Half of the slots are left for
     /// nodes that can introduce this one.
     fn has_slot_to_punch(&self, cx: &Context, peers: &Peers, discovery: &Discovery) -> bool {
-        let (slots, reserved) = (cx.config.max_outbound, cx.dials.reserved_slots);
+        let slots = cx.config.max_outbound;
+        let reserved = cx.dials.reserved_slots;
         let punched = peers.iter().filter(|(connection, peer)| {
             peer.takes_outbound_slot() && self.is_punched(**connection)
         });
@@ -133,7 +162,8 @@ impl Traversal {
             return;
         }
         let Some(&connection) = able.choose(&mut cx.rng) else { return };
-        // The other peers are not named, because they would help an attacker to surround this node.
+        // Name only the nodes that hole punching has reached or tried. A list of the other peers
+        // would help an attacker to surround this node.
         let punched = peers
             .iter()
             .filter(|(connection, _)| self.is_punched(**connection))
@@ -154,72 +184,70 @@ impl Traversal {
         connection: ConnectionId,
         introduction: Introduction,
     ) {
-        let Some(via) =
-            peers.get(&connection).filter(|peer| self.is_introducer(cx, connection, peer))
-        else {
-            return;
-        };
-        let (node, address, timeout) =
-            (introduction.node, introduction.socket(), cx.config.timing.connect);
-        if introduction.initiator
-            && !(std::mem::take(&mut self.peer(connection).awaits_introduction)
-                && self.has_slot_to_punch(cx, peers, discovery))
-        {
+        let Some(via) = peers.get(&connection) else { return };
+        if !self.is_introducer(cx, connection, via) {
             return;
         }
-        // A peer on the Internet must not direct this node to its own network.
-        let may_dial = discovery.is_wanted(cx, &address) && via.range().carries(address.ip());
-        let is_banned =
-            peers.is_banned(&node, cx.now) || peers.is_address_banned(&address.ip(), cx.now);
-        if !may_dial
-            || is_banned
-            || node == cx.id
-            || peers.values().any(|peer| peer.id == node && peer.is_known_permanent())
-        {
+        // This node becomes the initiator only once for each request, and needs an outbound slot
+        // for that.
+        if introduction.initiator {
+            let was_requested = std::mem::take(&mut self.peer(connection).awaits_introduction);
+            if !was_requested || !self.has_slot_to_punch(cx, peers, discovery) {
+                return;
+            }
+        }
+        if !is_acceptable(cx, peers, discovery, via, &introduction) {
             return;
         }
 
+        // End a responder's attempt with the same node early if its dial has timed out. The
+        // initiator learns of the failure sooner, and this introduction may be its next try.
+        let timeout = cx.config.timing.connect;
         let is_same = |attempt: &Attempt| {
-            attempt.introduction.node == node || attempt.introduction.socket() == address
+            attempt.introduction.node == introduction.node
+                || attempt.introduction.socket() == introduction.socket()
         };
-        // The initiator learns sooner that a dial has failed, and may try again already.
         let is_over = |attempt: &Attempt| {
             !attempt.introduction.initiator
-                && attempt.dialed.is_some_and(|at| at + timeout <= cx.now)
+                && attempt.dialed_at.is_some_and(|at| at + timeout <= cx.now)
         };
         if let Some(number) = self.punching.find(|attempt| is_same(attempt) && is_over(attempt)) {
             self.on_punch_failed(cx, number, DialError::TimedOut);
         }
-        let is_paused = self.punching.paused().any(|paused| paused == node);
-        if is_paused || self.punching.find(is_same).is_some() || !self.has_budget(cx, connection) {
+
+        let is_paused = self.punching.paused().any(|paused| paused == introduction.node);
+        let is_in_progress = self.punching.find(is_same).is_some();
+        if is_paused || is_in_progress || !self.has_budget(cx, connection) {
             return;
         }
+
         self.charge(cx, connection);
         cx.dials.reserved_slots += usize::from(introduction.initiator);
         let number = cx.next_request();
-        self.punching
-            .attempts
-            .insert(number, Attempt { introduction, via: (connection, via.id), dialed: None });
-        cx.set_timer(
-            Duration::from_millis(introduction.delay.into()).min(timeout),
-            Timer::Punch(number),
-        );
+        let attempt = Attempt { introduction, via: (connection, via.id), dialed_at: None };
+        self.punching.attempts.insert(number, attempt);
+        let delay = Duration::from_millis(introduction.delay.into()).min(timeout);
+        cx.set_timer(delay, Timer::Punch(number));
     }
 
     /// Handles the timer of a hole-punching attempt: dials at the agreed moment, or fails the
     /// attempt at its deadline.
     pub(crate) fn on_punch_timer(&mut self, cx: &mut Context, number: u64) {
-        let Some(attempt) = self.punching.attempts.get_mut(&number).filter(|_| !cx.stopping) else {
+        if cx.stopping {
             return;
-        };
-        if attempt.dialed.replace(cx.now).is_some() {
+        }
+        let Some(attempt) = self.punching.attempts.get_mut(&number) else { return };
+        if attempt.dialed_at.is_some() {
             return self.on_punch_failed(cx, number, DialError::TimedOut);
         }
+
+        attempt.dialed_at = Some(cx.now);
         let address = attempt.introduction.socket();
         if attempt.introduction.initiator {
             return cx.dial_from_port(address, DialPurpose::Punch(number));
         }
-        // This dial has no result of its own: its connection arrives as an inbound one.
+        // The responder's dial has no result of its own, because its connection arrives as an
+        // inbound one. So the timer is set again, as the deadline.
         cx.out.push(Output::DialFromPort { address, direction: Direction::Inbound });
         cx.set_timer(cx.config.timing.connect + cx.config.timing.handshake, Timer::Punch(number));
     }
@@ -255,12 +283,9 @@ impl Traversal {
         let Some(peer) = peers.get_mut(&connection) else { return false };
         self.peer(connection).is_punched = true;
         peer.listens = None;
-        if self
-            .punching
-            .attempts
-            .get(&number)
-            .is_none_or(|attempt| attempt.introduction.node != peer.id)
-        {
+
+        let expected = self.punching.attempts.get(&number).map(|attempt| attempt.introduction.node);
+        if expected != Some(peer.id) {
             self.on_punch_failed(
                 cx,
                 number,

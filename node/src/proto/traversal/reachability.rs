@@ -145,6 +145,8 @@ impl Traversal {
         };
         let local = if local_network::is_enabled(cx) { Capabilities::LOCAL_ADDRESSES.0 } else { 0 };
         let offered = Capabilities(Capabilities::ADDRESS_CHECKS.0 | punching | local);
+
+        // Port 0 tells the peer that it cannot dial this node.
         if !listens_for(cx, peer) || self.is_punched(connection) {
             return (0, offered);
         }
@@ -187,7 +189,7 @@ impl Traversal {
         peers: &mut Peers,
         discovery: &mut Discovery,
     ) {
-        // A peer may have missed its deadline.
+        // Update the verdict first, because a peer may have missed the deadline of its check.
         self.update_verdict(cx, peers, discovery);
         if cx.now < self.next_checks {
             return;
@@ -202,7 +204,8 @@ impl Traversal {
                 && !self.is_punched(connection)
         };
         let able = peers.ready().filter(|(connection, peer)| can_check(**connection, peer));
-        // Only a peer that this node dialed makes a new connection for the check.
+        // Prefer the widest address range, and then peers that this node has dialed, because only
+        // those make a new connection for the check.
         let mut ranked: Vec<_> = able
             .map(|(connection, peer)| {
                 (Reverse(peer.range()), peer.direction == Direction::Inbound, *connection)
@@ -239,28 +242,38 @@ impl Traversal {
             return;
         };
         let Check::Requested { has_dialed, .. } = state.check else { return };
-        let keeps_port = address.port()
-            == if is_reachable { discovery.port(cx, peer.range()) } else { cx.config.port };
+
+        let expected_port =
+            if is_reachable { discovery.port(cx, peer.range()) } else { cx.config.port };
+        let keeps_port = address.port() == expected_port;
         let is_translated = state.local_ip != Some(address.ip());
         let verdict =
             Verdict { range: peer.range(), is_reachable, keeps_port, address, is_translated };
-        state.check = if is_reachable == has_dialed { Check::Done(verdict) } else { Check::None };
+
+        // The report counts only if it agrees with whether the peer's connection has arrived.
         if is_reachable == has_dialed {
+            state.check = Check::Done(verdict);
             self.next_checks = cx.now + cx.config.timing.check_interval();
+        } else {
+            state.check = Check::None;
         }
         self.update_verdict(cx, peers, discovery);
     }
 
+    /// Adopts the verdict that the checks support, if any, and reports it if it has changed.
     fn update_verdict(&mut self, cx: &mut Context, peers: &Peers, discovery: &mut Discovery) {
-        // A router with random ports shows each peer another one, which is no news.
-        let news =
-            |verdict: Verdict| (verdict.is_reachable, verdict.keeps_port, verdict.address.ip());
-        if let Some(best) = self.conclude(cx, peers)
-            && self.verdict.replace(best).map(news) != Some(news(best))
-        {
-            cx.event(Event::Reachability { reachability: self.reachability() });
-            if best.is_reachable {
-                discovery.announce_address(cx);
+        if let Some(best) = self.conclude(cx, peers) {
+            // The port is left out of the comparison, because a router with random ports shows each
+            // peer a different one.
+            let gist =
+                |verdict: Verdict| (verdict.is_reachable, verdict.keeps_port, verdict.address.ip());
+            let has_changed = self.verdict.map(gist) != Some(gist(best));
+            self.verdict = Some(best);
+            if has_changed {
+                cx.event(Event::Reachability { reachability: self.reachability() });
+                if best.is_reachable {
+                    discovery.announce_address(cx);
+                }
             }
         }
         discovery.exposure = self.exposure();
@@ -272,14 +285,23 @@ impl Traversal {
         let results = self.peers.values().filter_map(|peer| {
             if let Check::Done(verdict) = peer.check { Some(verdict) } else { None }
         });
-        let best =
-            results.max().filter(|best| self.verdict.is_none_or(|old| best.range >= old.range))?;
-        let was_dialed = |(connection, peer): (&ConnectionId, &Peer)| {
+        let best = results.max()?;
+        // A result from a narrower address range doesn't overturn one from a wider range.
+        if self.verdict.is_some_and(|old| best.range < old.range) {
+            return None;
+        }
+        if best.is_reachable {
+            return Some(best);
+        }
+
+        // A failure counts only once no check is pending, and only if no peer in that range has
+        // dialed this node.
+        let are_checks_over = self.checks_deadline() <= cx.now;
+        let was_dialed = peers.ready().any(|(connection, peer)| {
             peer.direction == Direction::Inbound
                 && peer.range() >= best.range
                 && !self.is_punched(*connection)
-        };
-        (best.is_reachable || (self.checks_deadline() <= cx.now && !peers.ready().any(was_dialed)))
-            .then_some(best)
+        });
+        (are_checks_over && !was_dialed).then_some(best)
     }
 }
