@@ -104,7 +104,9 @@ pub(super) fn spec_hash(spec: &ChainSpec) -> Hash256 {
                 stream.reward,
                 stream.max_transactions as u64,
             ];
-            numbers.iter().for_each(|number| hash.update(number.to_le_bytes()));
+            for number in numbers {
+                hash.update(number.to_le_bytes());
+            }
         }
         for (account, weight) in &spec.weights {
             hash.update(account.0);

@@ -89,7 +89,8 @@ pub(super) fn significant_number(bytes: &[u8; 32]) -> u32 {
 
 #[inline]
 fn first_eight(bytes: &[u8; 32]) -> u64 {
-    // Slices would be checked at run time in debug builds, where most of the time is spent here.
+    // A pattern takes the bytes, because slicing would be checked at run time in debug builds,
+    // which spend most of their time here.
     let [a, b, c, d, e, f, g, h, ..] = *bytes;
     u64::from_be_bytes([a, b, c, d, e, f, g, h])
 }

@@ -23,7 +23,7 @@ pub struct KeyPair {
 impl KeyPair {
     /// Derives the key pair of a seed.
     pub fn from_seed(seed: [u8; 32]) -> Self {
-        // The caller must wipe its own copy.
+        // This wipes only the copy in this function. The caller must wipe its own.
         let seed = Zeroizing::new(seed);
         Self { secret: Arc::new(Zeroizing::new(ed25519_zebra::SigningKey::from(*seed))) }
     }

@@ -52,10 +52,11 @@ impl Planner {
 
     /// Begins a job. `now` is the time since 1970. Computing a new plot can take seconds.
     pub(crate) fn start(&mut self, job: &MiningJob, now: Duration) {
-        self.began = self
-            .began
-            .filter(|(parent, _)| *parent == job.parent_id)
-            .or(Some((job.parent_id, now)));
+        let has_same_parent = self.began.is_some_and(|(parent, _)| parent == job.parent_id);
+        if !has_same_parent {
+            self.began = Some((job.parent_id, now));
+        }
+
         let needs_plot = job.spec.streams().any(|(_, stream)| stream.seal == SealKind::Space)
             && self.given(job.miner).is_none();
         let entries = job.plot_entries.min(MAX_MEMORY_PLOT);
@@ -72,22 +73,29 @@ impl Planner {
 
     /// Delays the miner's turns by the length of a pause, during which it did not run.
     pub(crate) fn postpone(&mut self, pause: Duration) {
-        self.began.iter_mut().for_each(|(_, time)| *time += pause);
+        if let Some((_, time)) = &mut self.began {
+            *time += pause;
+        }
     }
 
     /// Returns the miner's earliest turn in the streams without proof of work, and an error message
     /// if its plot cannot be used.
     pub(crate) fn turn(&self, job: &MiningJob) -> (Option<Turn>, Option<String>) {
+        let Some(began) = self.began() else { return (None, None) };
+        let mut earliest: Option<Turn> = None;
         let mut error = None;
-        let waiting = job.spec.streams().filter(|(_, stream)| stream.seal != SealKind::Work);
-        let turns = waiting.filter_map(|(number, stream)| {
-            let found = self
-                .wait(&job.draft(number, &stream, self.began()?))
-                .map_err(|reason| error = Some(reason))
-                .ok()?;
-            found.map(|(time, _)| Turn { time, stream: number })
-        });
-        (turns.min_by_key(|turn| turn.time), error)
+        for (number, stream) in
+            job.spec.streams().filter(|(_, stream)| stream.seal != SealKind::Work)
+        {
+            match self.wait(&job.draft(number, &stream, began)) {
+                Ok(Some((time, _))) if earliest.is_none_or(|earliest| time < earliest.time) => {
+                    earliest = Some(Turn { time, stream: number });
+                }
+                Ok(_) => {}
+                Err(reason) => error = Some(reason),
+            }
+        }
+        (earliest, error)
     }
 
     /// Builds and seals the block of a stream in which the miner's turn has come.

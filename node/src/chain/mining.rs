@@ -84,10 +84,13 @@ impl MiningJob {
                 transactions.push(*transaction);
             }
         }
+
+        // If the fees overflow the miner's balance, the block is built without transactions.
         let state = execution.finish(&self.miner, stream.reward).or_else(|_| {
             transactions.clear();
             Execution::new(&self.state).finish(&self.miner, stream.reward)
         });
+
         let ids: Vec<_> = transactions.iter().map(Transaction::id).collect();
         let mut template = self.draft(number, stream, now);
         template.block.header.tx_root = transaction_root(&ids);
@@ -177,17 +180,21 @@ impl Template {
             seal::check_entry(&block.header.miner, &best)?;
             *index = best.index;
         }
+
         let Some(wait) = seal::wait(&self.spec, &self.parent, &block.header) else {
             return Ok(None);
         };
-        // The parent may be from the future, because its miner has a faster clock.
+        // The wait begins at the template's time, unless the parent's is as late or the template's
+        // was raised to the earliest valid time. Then it begins at the parent's time, which is in
+        // the future if the parent's miner has a faster clock.
         let is_later = block.header.time > self.earliest_time.max(self.parent.time);
         let began = if is_later { block.header.time } else { self.parent.time };
         let Some(time) = began.checked_add(wait).map(|time| time.max(self.earliest_time)) else {
             return Ok(None);
         };
         block.header.time = time;
-        Ok(Some((time.saturating_add_signed(self.clock_skew.saturating_neg()), block)))
+        let by_correct_clock = time.saturating_add_signed(self.clock_skew.saturating_neg());
+        Ok(Some((by_correct_clock, block)))
     }
 
     /// Updates the header's time. `now` is Unix milliseconds.

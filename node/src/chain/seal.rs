@@ -82,15 +82,15 @@ impl Seal {
 
 /// Whether a header has the seal that its stream requires. Its difficulty was checked before.
 pub(super) fn is_valid(spec: &ChainSpec, parent: &Header, id: &BlockId, header: &Header) -> bool {
-    let is_right_kind =
-        spec.stream(header.stream).is_some_and(|stream| stream.seal == header.seal.kind());
-    is_right_kind
-        && match header.seal {
-            Seal::Work { .. } => meets(id, header.difficulty),
-            Seal::Space { .. } | Seal::Clock => wait(spec, parent, header)
-                .and_then(|wait| parent.time.checked_add(wait))
-                .is_some_and(|earliest| header.time >= earliest),
-        }
+    if spec.stream(header.stream).is_none_or(|stream| stream.seal != header.seal.kind()) {
+        return false;
+    }
+    match header.seal {
+        Seal::Work { .. } => meets(id, header.difficulty),
+        Seal::Space { .. } | Seal::Clock => wait(spec, parent, header)
+            .and_then(|wait| parent.time.checked_add(wait))
+            .is_some_and(|earliest| header.time >= earliest),
+    }
 }
 
 /// Returns how long the miner of a header with a proof of space or a lottery seal has to wait after
@@ -98,7 +98,7 @@ pub(super) fn is_valid(spec: &ChainSpec, parent: &Header, id: &BlockId, header: 
 pub(super) fn wait(spec: &ChainSpec, parent: &Header, header: &Header) -> Option<u64> {
     let stream = spec.stream(header.stream)?;
     let challenge = challenge(parent, header.stream);
-    // In units of 2^-64 of `difficulty` block times.
+    // `share` is the wait as a fraction of `difficulty` block times, in units of 2^-64.
     let share = match header.seal {
         Seal::Work { .. } => return None,
         Seal::Space { index } => {
@@ -169,7 +169,8 @@ fn exponential(uniform: u64) -> u128 {
     const LN_2: u128 = 2_977_044_472;
     let uniform = uniform.max(1);
     let zeros = uniform.leading_zeros();
-    // Between 1 and 2, in units of 2^-63. Each squaring yields a binary digit of the logarithm.
+    // `number` is the mantissa, between 1 and 2 in units of 2^-63. Each squaring yields one binary
+    // digit of its logarithm.
     let mut number = u128::from(uniform << zeros);
     let mut fraction = 0u128;
     for _ in 0..32 {
@@ -245,7 +246,7 @@ impl PlotSource for Plot {
     }
 
     fn closest(&self, challenge: u64) -> Result<Option<PlotEntry>, String> {
-        // Numbers wrap around after the highest one.
+        // Values wrap around, so the lowest entry follows the highest.
         let next = self.entries.partition_point(|entry| entry.value < challenge);
         Ok(self.entries.get(next).or_else(|| self.entries.first()).copied())
     }
@@ -290,7 +291,7 @@ pub fn next_difficulty(
     let bound = target_time * i128::from(MAX_SOLVE_BLOCK_TIMES);
     let solve = (i128::from(parent_time) - i128::from(grandparent_time)).clamp(-bound, bound);
     let memory = i128::from(RETARGET_BLOCKS) * target_time;
-    // Between 9 T and 21 T, because the solve time is limited.
+    // The divisor is between 9 T and 21 T, because the solve time is limited.
     let divisor = (memory + solve - target_time).unsigned_abs();
     let next = (u128::from(parent.max(1)) * memory.unsigned_abs() + divisor / 2) / divisor;
     let next = u64::try_from(next).unwrap_or(u64::MAX);

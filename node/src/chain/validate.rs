@@ -65,7 +65,8 @@ impl ValidationJob {
 
     fn validate(&self) -> Result<State, BlockError> {
         let transactions = &self.block.transactions;
-        // This comes first because all other errors make the header invalid, too.
+        // Check the body first: every other error marks the header as invalid, which a wrong body
+        // must not cause.
         if !self.block.body_matches() {
             return Err(BlockError::BodyMismatch);
         }
@@ -125,13 +126,13 @@ pub fn verify_signatures<'a>(
 pub fn has_valid_signatures<'a>(transactions: impl Iterator<Item = &'a Transaction>) -> bool {
     let mut transactions = transactions.peekable();
     if transactions.peek().is_none() {
-        // An empty batch would take as long as a signature.
+        // Skip the verifier, for which an empty batch takes as long as one signature.
         return true;
     }
     let mut seed = Sha256::new_with_prefix(b"rumormill/batch/1");
     let mut verifier = batch::Verifier::new();
     for Transaction { transfer, signature } in transactions {
-        // Contains the payer's key.
+        // The message contains the payer's key, so the seed covers that too.
         let message = encode::signed_bytes(transfer);
         seed.update(&message);
         seed.update(signature.0);

@@ -31,8 +31,14 @@ struct Usage {
     next_eviction: u64,
 }
 
-/// A block body's eviction priority: the greatest value is evicted first, and `None` never.
-pub(super) type Eviction = Option<(bool, u64)>;
+/// A block body's eviction priority: the greatest value is evicted first.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Eviction {
+    /// Whether no branch that may become the main chain needs the body.
+    pub(super) is_unneeded: bool,
+    /// The body's age, or for an unvalidated block of a branch, its position on that branch.
+    pub(super) rank: u64,
+}
 
 pub(super) struct Bodies {
     bodies: SmallMap<Index, Body>,
@@ -125,8 +131,12 @@ impl Bodies {
     }
 
     /// Evicts bodies until an eighth of each limit is free, and returns the indexes of their
-    /// blocks. `eviction` ranks a body, given its index and the number of insertions since its own.
-    pub(super) fn evict(&mut self, eviction: impl Fn(Index, u64) -> Eviction) -> Vec<Index> {
+    /// blocks. `eviction` ranks a body, given its index and the number of insertions since its own,
+    /// or returns `None` if it must stay.
+    pub(super) fn evict(
+        &mut self,
+        eviction: impl Fn(Index, u64) -> Option<Eviction>,
+    ) -> Vec<Index> {
         let mut evicted = Vec::new();
         let inserted = self.inserted;
         let max_blocks = self.max_blocks - self.max_blocks / 8;
@@ -153,7 +163,7 @@ impl Bodies {
             }
         }
 
-        // In one pass, because removing a single body moves all later ones.
+        // Remove the bodies in one pass, because removing a single body moves all later ones.
         evicted.shared_sort();
         self.bodies.retain(|index, _| evicted.binary_search(index).is_err());
         evicted

@@ -2,6 +2,9 @@
 //!
 //! The ledger downloads and validates all branches at the same time, so a branch whose bodies never
 //! arrive does not delay others.
+//!
+//! The ledger stores each branch as a [`Path`], and [`Branch`] is the public view of one. Paths
+//! that fork from each other both contain the blocks that they share.
 
 use super::Ledger;
 use super::fork_choice::{Threshold, download_order, may_be_chosen};
@@ -14,7 +17,8 @@ use std::collections::{BTreeSet, VecDeque};
 /// The unvalidated blocks from a validated one up to a header that nothing builds on; never empty.
 pub(super) struct Path {
     blocks: VecDeque<Index>,
-    /// More headers are expected, so the path is kept although it has less work than the tip.
+    /// Whether more headers are expected, in which case the path is kept even if it has less work
+    /// than the tip.
     growing: bool,
 }
 
@@ -211,24 +215,27 @@ impl Branch<'_> {
         self.without_body(window, false)
     }
 
+    /// Returns the id and height of each missing body among the next `window` blocks, lowest first.
     fn without_body(
         &self,
         window: usize,
-        requested: bool,
+        with_requested: bool,
     ) -> impl Iterator<Item = (BlockId, u64)> + '_ {
         let window = if self.ledger.bodies.is_half_full() { 1 } else { window };
         let Self { ledger: Ledger { tree, replay, .. }, path } = self;
-        // Bodies that are missing in the store are needed first.
-        let replayed =
-            replay.blocks.iter().copied().filter(|_| tree.get(path.first()).parent == replay.last);
+        // If the branch waits for a replay, the bodies that the store has lost of the replayed
+        // blocks come before its own.
+        let awaits_replay = tree.get(path.first()).parent == replay.last;
+        let replay_window = if awaits_replay { window } else { 0 };
         let is_missing = move |index: &Index| {
             let entry = tree.get(*index);
-            if requested { !entry.has_body() } else { entry.is_wanted() }
+            if with_requested { !entry.has_body() } else { entry.needs_request() }
         };
-        let replayed = replayed.take(window).filter(is_missing);
+        let replayed = replay.blocks.iter().copied().take(replay_window).filter(is_missing);
+
         let last = path.blocks[window.clamp(1, path.blocks.len()) - 1];
         let missing = tree
-            .without_body(path.first()..=last, requested)
+            .without_body(path.first()..=last, with_requested)
             .filter(|index| path.position(tree, *index).is_some());
         replayed
             .chain(missing)
@@ -310,13 +317,14 @@ impl Ledger {
             return;
         }
 
-        // This runs every second, and during the download of a long chain there is usually nothing
-        // to remove.
         let offered: Vec<Index> = offered
             .into_iter()
             .chain(self.choice.wanted.iter().copied())
             .filter_map(|id| self.tree.find(&id))
             .collect();
+
+        // Return early if the only path holds all unvalidated blocks and would stay whole. This
+        // runs every second, and that is the usual case during the download of a long chain.
         if let [path] = &self.paths.0[..]
             && path.blocks.len() == self.tree.unvalidated_len()
             && offered.contains(&path.last())

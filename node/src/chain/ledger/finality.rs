@@ -106,33 +106,47 @@ impl Ledger {
     /// Returns the validated blocks that the store has lost, and that are needed to compute the
     /// state of a wanted block.
     pub(crate) fn lost_bodies(&self) -> impl Iterator<Item = BlockId> + '_ {
-        let next = |last| {
+        // The first block without a state is the next one that a replay needs.
+        let next_to_replay = |last| {
             self.tree.back_from(last).take_while(|index| self.states.get(*index).is_none()).last()
         };
-        let entries =
-            self.wanted_states().into_iter().filter_map(next).map(|index| self.tree.get(index));
+        let entries = self
+            .wanted_states()
+            .into_iter()
+            .filter_map(next_to_replay)
+            .map(|index| self.tree.get(index));
         entries.filter(|entry| !entry.has_body()).map(|entry| entry.id)
     }
 
     /// Makes a block final, if it [can](Ledger::can_finalize) be and is above the last final one.
     /// Returns the new tip, if the main chain did not contain the block.
     pub(crate) fn finalize(&mut self, id: &BlockId) -> Option<Connected> {
-        let index = self.tree.find(id).filter(|_| self.can_finalize(id) == Readiness::Ready)?;
-        if self.tree.height(index) <= self.tree.height(self.choice.finalized) {
+        let index = self.tree.find(id)?;
+        if self.can_finalize(id) != Readiness::Ready
+            || self.tree.height(index) <= self.tree.height(self.choice.finalized)
+        {
             return None;
         }
+
         let tip = self.best_tip_above(index);
-        let state = self.states.get(tip).filter(|_| tip != self.main.last()).cloned();
-        let moved = state.map(|state| self.move_tip(tip, state));
+        let moved = match self.states.get(tip) {
+            Some(state) if tip != self.main.last() => Some(self.move_tip(tip, state.clone())),
+            _ => None,
+        };
         self.exclude_rivals(index);
+
         let threshold = self.threshold();
         if moved.is_some() {
-            self.first_block = self.first_block.min(self.main.height() + 1);
-            // Branches that were lighter than the old tip may be better than the new one.
+            // The new main chain may end below the first kept block of the old one.
+            self.kept_from = self.kept_from.min(self.main.height() + 1);
+            // Rebuild the paths, because branches that were lighter than the old tip may be better
+            // than the new one.
             self.paths = Paths::default();
-            let unvalidated =
-                self.tree.after(index).into_iter().filter(|index| !self.tree.get(*index).validated);
-            unvalidated.for_each(|index| self.paths.add(&self.tree, index, &threshold));
+            for later in self.tree.after(index) {
+                if !self.tree.get(later).validated {
+                    self.paths.add(&self.tree, later, &threshold);
+                }
+            }
         } else {
             self.paths.truncate(&self.tree, &threshold, |index| may_be_chosen(&self.tree, index));
         }
@@ -152,11 +166,11 @@ impl Ledger {
     /// block that a protocol wants, or leave its branch.
     pub(super) fn skips_wanted(&self, snapshot: Index) -> bool {
         let height = self.tree.height(snapshot);
-        let is_above = |index: Index| {
+        let descends_from_snapshot = |index: Index| {
             index != snapshot
                 && self.tree.back_from(index).find(|below| self.tree.height(*below) <= height)
                     == Some(snapshot)
         };
-        !self.threshold().wanted.into_iter().all(is_above)
+        !self.threshold().wanted.into_iter().all(descends_from_snapshot)
     }
 }

@@ -67,10 +67,11 @@ impl Ledger {
     /// Whether the branch that ends with a validated block may be chosen, and is better than one
     /// that was validated before it.
     pub(super) fn is_better(&self, index: Index, earlier: Index) -> bool {
-        let (work, other) = (self.tree.get(index).work, self.tree.get(earlier).work);
-        may_be_chosen(&self.tree, index)
-            && (work > other
-                || work == other && self.is_preferred(index) && !self.is_preferred(earlier))
+        let work = self.tree.get(index).work;
+        let earlier_work = self.tree.get(earlier).work;
+        let wins_tie =
+            work == earlier_work && self.is_preferred(index) && !self.is_preferred(earlier);
+        may_be_chosen(&self.tree, index) && (work > earlier_work || wins_tie)
     }
 
     /// Whether a branch with this work is better than the main chain, provided that it may be
@@ -99,8 +100,8 @@ impl Ledger {
             return false;
         }
         let is_marked = |id| self.tree.find(id).map(|index| self.tree.get(index).is_rival);
-        // The main chain is known, so an unknown block that is not above the final one is beside
-        // it.
+        // The ledger knows the whole main chain, so an unknown block at or below the final block's
+        // height must be on another branch.
         is_marked(id).unwrap_or_else(|| {
             header.height <= self.tree.height(self.choice.finalized)
                 || is_marked(&header.parent) == Some(true)
@@ -115,9 +116,11 @@ impl Ledger {
 
     /// Makes a block of the main chain the final one, and marks the blocks that conflict with it.
     pub(super) fn exclude_rivals(&mut self, finalized: Index) {
-        let (earlier, height) =
-            (std::mem::replace(&mut self.choice.finalized, finalized), self.tree.height(finalized));
-        // A new rival descends from the earlier final block, so it has arrived after it.
+        let earlier = std::mem::replace(&mut self.choice.finalized, finalized);
+        let height = self.tree.height(finalized);
+
+        // Only headers that arrived after the earlier final block need a look, because a new rival
+        // descends from that block.
         for index in self.tree.after(earlier) {
             let entry = self.tree.get(index);
             let is_beside = entry.header.height <= height && !self.main.contains(&self.tree, index);

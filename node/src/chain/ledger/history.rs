@@ -18,7 +18,7 @@ impl Ledger {
             .filter(|height| self.is_unused_at(*height, &account))
             .max()
             .unwrap_or(0);
-        let heights = self.first_block.max(unused_until + 1)..below.min(self.height() + 1);
+        let heights = self.kept_from.max(unused_until + 1)..below.min(self.height() + 1);
 
         let no_transactions = transaction_root(&[]);
         let entries = heights

@@ -204,10 +204,10 @@ pub struct Ledger {
     offered: Range<Index>,
     /// All blocks of the main chain from this height on are in memory or in the store, except for
     /// `lost` ones.
-    first_block: u64,
-    /// The value of `first_block` before a jump to a snapshot, for as long as the store keeps the
+    kept_from: u64,
+    /// The value of `kept_from` before a jump to a snapshot, for as long as the store keeps the
     /// blocks from there on.
-    first_block_before_jump: Option<u64>,
+    kept_from_before_jump: Option<u64>,
     /// Validated blocks that the store should have, but doesn't.
     lost: BTreeSet<Index>,
     /// The maximum number of headers whose blocks are not validated yet.
@@ -249,8 +249,8 @@ impl Ledger {
             loads: BTreeSet::new(),
             job: None,
             offered: 0..0,
-            first_block: 1,
-            first_block_before_jump: None,
+            kept_from: 1,
+            kept_from_before_jump: None,
             lost: BTreeSet::new(),
             header_limit: UNVALIDATED_HEADERS,
             exempt_height: 0,
@@ -360,25 +360,33 @@ impl Ledger {
     pub fn locator(&self, last: &BlockId) -> Vec<BlockId> {
         let last = self.tree.find(last).unwrap_or(self.main.last());
 
-        // A path may have the headers of a whole chain, and finds them by height. Only the blocks
-        // below it are walked.
+        // From the top down, the ancestors of `last` are on a path, on a side branch, and on the
+        // main chain. A path may have the headers of a whole chain, and finds them by height, so
+        // only the side branch is walked.
         let path = self.paths.iter().find(|path| path.position(&self.tree, last).is_some());
         let below_path = path.map_or(last, |path| self.tree.get(path.first()).parent);
-        let side: Vec<Index> = self
+        let below_path_height = self.tree.height(below_path);
+        let side_branch: Vec<Index> = self
             .tree
             .back_from(below_path)
             .take_while(|index| !self.main.contains(&self.tree, *index))
             .collect();
-        let at = |height: u64| match self.tree.height(below_path).checked_sub(height) {
-            Some(depth) => side.get(depth as usize).copied().or_else(|| self.main.at(height)),
-            None => path?.at_height(&self.tree, height),
+        let ancestor_at = |height: u64| {
+            if height > below_path_height {
+                return path?.at_height(&self.tree, height);
+            }
+            let depth = (below_path_height - height) as usize;
+            side_branch.get(depth).copied().or_else(|| self.main.at(height))
         };
 
+        // The first ids are consecutive, and then the step doubles. The last place is for genesis.
         let mut ids = Vec::new();
         let mut height = self.tree.height(last);
         let mut step = 1u64;
         while height > 0 && ids.len() < MAX_LOCATOR - 1 {
-            ids.extend(at(height).map(|index| self.tree.get(index).id));
+            if let Some(index) = ancestor_at(height) {
+                ids.push(self.tree.get(index).id);
+            }
             if ids.len() >= LOCATOR_DENSE {
                 step = step.saturating_mul(2);
             }

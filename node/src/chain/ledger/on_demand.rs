@@ -63,7 +63,8 @@ impl<'a> BlockTiming<'a> {
             let time = self.next_time(usual, now).max(earliest);
             self.add_block(time);
 
-            // The regular block is not dated ahead.
+            // Check the difficulty after a regular block, which follows one block time from now and
+            // is not dated ahead.
             let block_time = self.spec.block_time_ms;
             let regular = now.saturating_add(block_time);
             if seal::next_difficulty(self.difficulty, regular, time, block_time) > highest {

@@ -39,9 +39,11 @@ impl Ledger {
         headers: impl Iterator<Item = (BlockId, Header)>,
         stored: &Stored,
     ) -> Result<Self, RestoreError> {
-        let (mut ledger, &Stored { tip, first_block, .. }) = (self, stored);
+        let mut ledger = self;
+        let &Stored { tip, first_block, .. } = stored;
         let expected = ledger.tip().id;
         let damaged = |what: String| Err(RestoreError::Damaged(what));
+
         for (id, header) in headers {
             if ledger.tree.find(&id).is_some() {
                 return damaged(format!("duplicate block {id}"));
@@ -58,6 +60,7 @@ impl Ledger {
             let index = ledger.tree.insert(id, header, parent);
             ledger.tree.update(index, |entry| entry.stored = entry.header.height >= first_block);
         }
+
         let Some(index) = ledger.tree.find(&tip) else {
             return match ledger.tree.len() {
                 1 => Err(RestoreError::WrongGenesis { found: tip, expected }),
@@ -92,14 +95,21 @@ impl Ledger {
         if stored.tip != self.tip().id || stored.first_block > 1 || self.first_block() > 1 {
             return None;
         }
+
+        // Drop all that a restart would lose: bodies, work in progress and unvalidated headers.
         let in_memory: Vec<_> = self.bodies.indexes().filter(|index| *index != GENESIS).collect();
-        in_memory.into_iter().for_each(|index| self.drop_body(index));
+        for index in in_memory {
+            self.drop_body(index);
+        }
         (self.job, self.replay, self.irreversible, self.loads) = Default::default();
-        (self.paths, self.choice) = (Paths::default(), ForkChoice::default());
+        self.paths = Paths::default();
+        self.choice = ForkChoice::default();
         self.prune([]);
         if self.tree.without_body(GENESIS..=usize::MAX, true).next().is_some() {
             return None;
         }
+
+        // A store doesn't record the verdicts on side branches.
         for index in self.tree.beside(&self.main) {
             self.tree.update(index, |entry| {
                 (entry.validated, entry.invalid, entry.is_rival) = (false, false, false)
@@ -113,7 +123,9 @@ impl Ledger {
     /// states, the final block and the side branches.
     fn resume(mut self, stored: &Stored) -> Self {
         self.states.insert(self.main.last(), stored.state.clone(), 0);
-        (self.state, self.first_block) = (stored.state.clone(), stored.first_block);
+        self.state = stored.state.clone();
+        self.kept_from = stored.first_block;
+
         // After a reorg, the store can still have the snapshot of the dropped branch.
         if let Some(Snapshot { id, state }) = &stored.snapshot
             && let Some(index) = self.tree.find(id)
@@ -122,7 +134,10 @@ impl Ledger {
         {
             self.states.insert(index, state.clone(), 0);
         }
-        stored.finalized.into_iter().for_each(|id| self.restore_final(id));
+        if let Some(id) = stored.finalized {
+            self.restore_final(id);
+        }
+
         // Stored blocks of other branches may still become part of a better chain.
         let threshold = self.threshold();
         for index in
@@ -140,9 +155,11 @@ impl Ledger {
         for height in tip.saturating_sub(BODIES_AT_START) + 1..=tip {
             let Some(index) = self.main.at(height) else { continue };
             let entry = self.tree.get(index);
-            let block = (entry.stored && !entry.in_memory).then(|| read(&entry.id)).flatten();
-            if let Some(block) =
-                block.filter(|block| block.header == entry.header && block.body_matches())
+            if entry.stored
+                && !entry.in_memory
+                && let Some(block) = read(&entry.id)
+                && block.header == entry.header
+                && block.body_matches()
             {
                 self.keep_body(index, block);
             }

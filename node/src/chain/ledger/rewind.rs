@@ -48,7 +48,7 @@ impl Ledger {
         let above = self.heights_with_state().filter(|height| *height > fork).min()?;
         let below = self.heights_with_state().filter(|height| *height < fork).max()?;
 
-        let can_rewind = fork + 1 >= self.first_block && self.main.at(above) != self.irreversible;
+        let can_rewind = fork + 1 >= self.kept_from && self.main.at(above) != self.irreversible;
         let can_replay = below + 1 >= self.first_block();
         (can_rewind && (!can_replay || above - fork < fork - below)).then_some(above)
     }

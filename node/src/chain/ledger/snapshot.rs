@@ -1,5 +1,17 @@
 //! Offers states of recent blocks to peers, starts from a downloaded one, and tracks older blocks
 //! that are missing.
+//!
+//! A *snapshot* is the state after a block at a multiple of [`SNAPSHOT_INTERVAL`]. A node *jumps*
+//! to a downloaded one by making its block the tip, without validating the blocks before it.
+//!
+//! A node that has jumped or pruned keeps all headers, but the bodies of the main chain only from
+//! some height on. That height is the field `kept_from`, and three methods report it:
+//!
+//! | Method | Answers | Differs from `kept_from` |
+//! |---|---|---|
+//! | [`Ledger::first_kept_block`] | Which blocks should the node have? | never |
+//! | [`Ledger::first_block`] | Which does it have, without a gap? | higher after a lost block |
+//! | [`Ledger::first_unpruned_block`] | Which must the store keep? | lower during a jump |
 
 use super::states::States;
 use super::tree::{GENESIS, Index};
@@ -23,7 +35,7 @@ pub(crate) struct Jump {
 }
 
 impl Ledger {
-    /// The state after a block of the main chain, if it is kept.
+    /// Returns the state after a block of any branch, if it is kept.
     pub fn state_after(&self, id: &BlockId) -> Option<&State> {
         self.states.get(self.tree.find(id)?)
     }
@@ -47,8 +59,8 @@ impl Ledger {
     }
 
     /// Returns whether the node may start from the snapshot after this block. The block may have
-    /// less work than the tip if it leads to a better one. Otherwise a node that can't undo its own
-    /// branch would have to wait for the next snapshot.
+    /// less work than the tip if it leads to a better one. Without that rule, a node that can't
+    /// undo its own branch would have to wait for the next snapshot.
     fn may_start_from(&self, index: Index) -> bool {
         let is_better = |index| self.is_better(index, self.main.last());
         let leads_to_better = self
@@ -61,11 +73,15 @@ impl Ledger {
     /// Raises the limit of headers while the node looks for a snapshot, which needs the headers of
     /// the whole chain.
     pub fn set_snapshot_search(&mut self, active: bool) {
-        // If no snapshot was found, the headers that have arrived stay, and their blocks are
-        // downloaded.
-        self.exempt_height =
-            if active { u64::MAX } else { self.exempt_height.min(self.best_header().height) };
-        self.header_limit = if active { SNAPSHOT_HEADERS } else { UNVALIDATED_HEADERS };
+        if active {
+            self.exempt_height = u64::MAX;
+            self.header_limit = SNAPSHOT_HEADERS;
+        } else {
+            // The headers that have arrived stay exempt from the limit, so that their blocks can be
+            // downloaded if no snapshot was found.
+            self.exempt_height = self.exempt_height.min(self.best_header().height);
+            self.header_limit = UNVALIDATED_HEADERS;
+        }
     }
 
     /// Returns the maximum number of headers whose blocks are not validated yet.
@@ -84,8 +100,10 @@ impl Ledger {
     }
 
     /// Continues from a downloaded state. Its block becomes the tip without a validation of the
-    /// blocks before it, which can be [downloaded later](Ledger::missing_history): the store
-    /// removes those that it has. Returns false if the state does not belong to the block, if the
+    /// blocks before it. The store removes any of those that it has, and they can be [downloaded
+    /// later](Ledger::missing_history).
+    ///
+    /// Returns false if the state does not belong to the block, if the
     /// block's branch is not better than the main chain, or if that would skip a block that is to
     /// become final.
     pub fn start_from(&mut self, id: &BlockId, state: State) -> bool {
@@ -106,86 +124,96 @@ impl Ledger {
 
         let height = entry.header.height;
         let (fork, removed) = self.main.set_last(&self.tree, index);
-        let skipped: Vec<Index> = self
-            .main
-            .from(1)
-            .iter()
-            .copied()
-            .filter(|index| !self.tree.get(*index).validated)
-            .collect();
-        for index in skipped {
-            self.tree.update(index, |entry| entry.validated = true);
-            self.paths.validated(index);
-        }
+        self.assume_main_chain_valid();
+        self.reset_states(index, state);
+
+        // The node keeps only the blocks after the snapshot, but the store must not remove the
+        // others before `finish_jump`.
         self.forget_blocks(1..height + 1);
-        let genesis = self.states.get(GENESIS).cloned();
-        self.states = States::new(genesis.unwrap_or_else(|| state.clone()));
-        self.states.insert(index, state.clone(), 0);
-        (self.state, self.replay, self.job) = (state, Replay::default(), None);
-        self.first_block_before_jump = Some(self.first_unpruned_block());
-        self.first_block = height + 1;
+        self.kept_from_before_jump = Some(self.first_unpruned_block());
+        self.kept_from = height + 1;
+
         self.paths.drop_hopeless(&self.tree, &self.threshold());
         Some(Jump { reorg: self.describe_reorg(fork, &removed) })
     }
 
+    /// Marks the blocks of the main chain that a jump has skipped as validated.
+    fn assume_main_chain_valid(&mut self) {
+        for &index in self.main.from(1) {
+            if !self.tree.get(index).validated {
+                self.tree.update(index, |entry| entry.validated = true);
+                self.paths.validated(index);
+            }
+        }
+    }
+
+    /// Makes `state` the state after the new tip, and drops all others except that of genesis. It
+    /// also abandons the validation and the replay in progress.
+    fn reset_states(&mut self, tip: Index, state: State) {
+        let genesis = self.states.get(GENESIS).unwrap_or(&state).clone();
+        self.states = States::new(genesis);
+        self.states.insert(tip, state.clone(), 0);
+        self.state = state;
+        self.replay = Replay::default();
+        self.job = None;
+    }
+
     /// Lets the store remove the blocks from before a [jump](Ledger::jump_to), if there was one.
     pub(crate) fn finish_jump(&mut self) {
-        if self.first_block_before_jump.take().is_some() {
-            // The store also removes the old blocks that have arrived since the jump, unless they
-            // have lowered the first one.
-            self.forget_blocks(1..self.first_block);
+        if self.kept_from_before_jump.take().is_some() {
+            // Forget the old blocks that have arrived since the jump but are still below
+            // `kept_from`, because the store removes those too.
+            self.forget_blocks(1..self.kept_from);
         }
     }
 
     /// The height below which the store may remove the blocks of all branches.
     pub(crate) fn first_unpruned_block(&self) -> u64 {
-        self.first_block_before_jump.map_or(self.first_block, |before| before.min(self.first_block))
+        self.kept_from_before_jump.map_or(self.kept_from, |before| before.min(self.kept_from))
     }
 
     /// Returns the height from which on the node has all blocks of the main chain.
     pub fn first_block(&self) -> u64 {
-        self.holes().next().map_or(self.first_block, |height| height + 1)
+        self.lost_heights().next().map_or(self.kept_from, |height| height + 1)
     }
 
     /// The height from which the store keeps the main chain. Unlike [`Ledger::first_block`], it
     /// doesn't rise when a block is lost.
     pub(crate) fn first_kept_block(&self) -> u64 {
-        self.first_block
+        self.kept_from
     }
 
     /// The heights of the main chain's blocks that the store has lost, the highest first.
-    fn holes(&self) -> impl Iterator<Item = u64> + '_ {
+    fn lost_heights(&self) -> impl Iterator<Item = u64> + '_ {
         let on_main =
             self.lost.iter().rev().filter(|index| self.main.contains(&self.tree, **index));
-        on_main
-            .map(|index| self.tree.height(*index))
-            .take_while(|height| *height >= self.first_block)
+        on_main.map(|index| self.tree.height(*index)).take_while(|height| *height >= self.kept_from)
     }
 
     /// Returns the id and height of up to `count` missing blocks below [`Ledger::first_block`], the
     /// highest first.
     pub fn missing_history(&self, count: usize) -> impl Iterator<Item = (BlockId, u64)> + '_ {
-        let heights = self.holes().chain((1..self.first_block).rev()).take(count);
+        let heights = self.lost_heights().chain((1..self.kept_from).rev()).take(count);
         let entries =
             heights.filter_map(|height| self.main.at(height)).map(|index| self.tree.get(index));
         entries.filter(|entry| !entry.has_body()).map(|entry| (entry.id, entry.header.height))
     }
 
-    /// Returns the headers of the main chain's blocks that are older than the [first kept
-    /// block](Ledger::first_block), lowest first.
+    /// Returns the headers of the main chain's blocks that are older than the first kept block,
+    /// lowest first.
     pub fn headers_before_first(&self) -> Vec<Header> {
-        (1..self.first_block)
+        (1..self.kept_from)
             .filter_map(|height| self.main.at(height))
             .map(|index| self.tree.get(index).header)
             .collect()
     }
 
-    /// Lowers [`Ledger::first_block`] after blocks were stored.
+    /// Lowers [`Ledger::first_kept_block`] after blocks were stored.
     pub(super) fn extend_history(&mut self) {
-        while let Some(before) = self.first_block.checked_sub(1).filter(|before| *before > 0)
-            && self.main.at(before).is_some_and(|index| self.tree.get(index).stored)
-        {
-            self.first_block = before;
+        let is_stored =
+            |height| self.main.at(height).is_some_and(|index| self.tree.get(index).stored);
+        while self.kept_from > 1 && is_stored(self.kept_from - 1) {
+            self.kept_from -= 1;
         }
     }
 
@@ -196,15 +224,22 @@ impl Ledger {
     /// them: the newest may have appeared during its download. Before the first snapshot a peer
     /// needs all blocks, so they remain too, unless `keep` is less than the depth of a snapshot.
     pub fn prune_history(&mut self, keep: u64) {
-        let newest_snapshot = snapshot_height(self.main.height()).unwrap_or(0);
-        if newest_snapshot == 0 && keep >= SNAPSHOT_DEPTH {
+        let height = self.main.height();
+        let newest_snapshot = snapshot_height(height).unwrap_or(0);
+        let is_before_first_snapshot = newest_snapshot == 0;
+        if is_before_first_snapshot && keep >= SNAPSHOT_DEPTH {
             return;
         }
+
+        // Until the chain has two snapshots, the height of the first one stands in for the older.
         let older_snapshot =
             newest_snapshot.saturating_sub(SNAPSHOT_INTERVAL).max(SNAPSHOT_INTERVAL);
-        let first = (self.main.height() + 1).saturating_sub(keep).clamp(1, older_snapshot + 1);
-        self.forget_blocks(self.first_block..first);
-        self.first_block = self.first_block.max(first);
+        let needed_by_peers_from = older_snapshot + 1;
+        let asked_from = (height + 1).saturating_sub(keep).max(1);
+        let keep_from = asked_from.min(needed_by_peers_from);
+
+        self.forget_blocks(self.kept_from..keep_from);
+        self.kept_from = self.kept_from.max(keep_from);
     }
 
     /// Forgets the bodies of the main chain at these heights.

@@ -64,7 +64,8 @@ impl States {
 
     /// Drops states that are not recent, checkpoints or snapshots.
     pub(super) fn prune(&mut self, tree: &Tree, main: &Chain) {
-        // Looking at all states takes as long as validating a small block.
+        // Prune only now and then, because looking at all states takes as long as validating a
+        // small block.
         if self.inserted - self.pruned < RECENT_STATES / 8
             && self.transactions - self.pruned_transactions < RECENT_TRANSACTIONS / 8
         {

@@ -3,6 +3,9 @@
 //! A node keeps every header for as long as it runs, so each byte here is memory that grows with
 //! the chain. The headers lie side by side in one vector, and whatever is quick to compute from
 //! them isn't stored.
+//!
+//! A header's [`Index`] never changes. Its *position* in that vector falls when earlier headers are
+//! pruned, so positions never leave this file.
 
 use crate::chain::ids::significant_number;
 use crate::chain::limits::{MAX_STREAMS, MEDIAN_SPAN};
@@ -51,7 +54,7 @@ impl TreeNode {
     }
 
     /// Returns whether the block's body is missing and has not been requested yet.
-    pub(super) fn is_wanted(&self) -> bool {
+    pub(super) fn needs_request(&self) -> bool {
         !self.has_body() && !self.requested
     }
 }
@@ -78,7 +81,7 @@ pub(super) struct Tree {
     without_body: BTreeSet<Index>,
     /// The blocks whose bodies are missing and not yet requested. During a download, these are few
     /// of the many that are missing.
-    wanted: BTreeSet<Index>,
+    unrequested: BTreeSet<Index>,
 }
 
 /// Adds an index to a set or removes it, if its membership has changed.
@@ -94,7 +97,11 @@ fn set_member(set: &mut BTreeSet<Index>, index: Index, was_in: bool, is_in: bool
 /// middle, as in Bitcoin.
 pub(super) fn median(times: impl Iterator<Item = u64>) -> u64 {
     let mut sorted = [0; MEDIAN_SPAN];
-    let count = sorted.iter_mut().zip(times).map(|(place, time)| *place = time).count();
+    let mut count = 0;
+    for (place, time) in sorted.iter_mut().zip(times) {
+        *place = time;
+        count += 1;
+    }
     sorted[..count].sort_unstable();
     sorted[count / 2]
 }
@@ -102,7 +109,8 @@ pub(super) fn median(times: impl Iterator<Item = u64>) -> u64 {
 /// Returns the position of an index in the sorted `indexes`, or as an error the position that it
 /// would have if it had not been pruned.
 fn position(indexes: &[Index], index: Index) -> Result<usize, usize> {
-    // The guess is exact for all headers after the last gap.
+    // Guess that all pruned headers came before this one, which is right for the headers after the
+    // last gap.
     let pruned = indexes.last().map_or(0, |last| last + 1 - indexes.len());
     let guess = index.saturating_sub(pruned);
     if indexes.get(guess) == Some(&index) { Ok(guess) } else { indexes.binary_search(&index) }
@@ -173,7 +181,7 @@ impl Tree {
     pub(super) fn insert(&mut self, id: BlockId, header: Header, parent: Index) -> Index {
         let index = self.next;
         self.next += 1;
-        // Genesis has no parent.
+        // The parent is missing only when genesis is inserted.
         let parent_position = position(&self.indexes, parent).ok();
         let parent_entry = parent_position.map(|position| &self.entries[position]);
 
@@ -205,7 +213,7 @@ impl Tree {
         });
         self.unvalidated.insert(index);
         self.without_body.insert(index);
-        self.wanted.insert(index);
+        self.unrequested.insert(index);
         index
     }
 
@@ -253,10 +261,12 @@ impl Tree {
     pub(super) fn update(&mut self, index: Index, change: impl FnOnce(&mut TreeNode)) {
         let Ok(position) = position(&self.indexes, index) else { return };
         let entry = &mut self.entries[position];
-        let (had_body, was_wanted) = (entry.has_body(), entry.is_wanted());
+        let had_body = entry.has_body();
+        let needed_request = entry.needs_request();
         change(entry);
+
         set_member(&mut self.without_body, index, !had_body, !entry.has_body());
-        set_member(&mut self.wanted, index, was_wanted, entry.is_wanted());
+        set_member(&mut self.unrequested, index, needed_request, entry.needs_request());
         if entry.validated || entry.stored {
             self.unvalidated.remove(&index);
         } else {
@@ -273,7 +283,7 @@ impl Tree {
         for (index, position) in removed.iter().zip(&positions) {
             self.unvalidated.remove(index);
             self.without_body.remove(index);
-            self.wanted.remove(index);
+            self.unrequested.remove(index);
             if let Ok(slot) = self
                 .by_id
                 .find_entry(hash_of_id(&self.entries[*position].id), |other| other == index)
@@ -296,13 +306,13 @@ impl Tree {
     }
 
     /// Returns the blocks in this range whose bodies are neither in memory nor in the store,
-    /// parents first. Bodies that are already requested count only if `requested` is true.
+    /// parents first. Bodies that are already requested count only if `with_requested` is true.
     pub(super) fn without_body(
         &self,
         range: RangeInclusive<Index>,
-        requested: bool,
+        with_requested: bool,
     ) -> impl Iterator<Item = Index> + '_ {
-        let blocks = if requested { &self.without_body } else { &self.wanted };
+        let blocks = if with_requested { &self.without_body } else { &self.unrequested };
         blocks.range(range).copied()
     }
 
@@ -365,7 +375,7 @@ impl Tree {
 
     /// Returns the blocks that are not on `chain`, parents first.
     pub(super) fn beside(&self, chain: &Chain) -> Vec<Index> {
-        // The indexes of a chain ascend too.
+        // The indexes of both the tree and the chain ascend, so one pass over each is enough.
         let mut on_chain = chain.blocks.iter().peekable();
         self.indexes.iter().copied().filter(|index| on_chain.next_if_eq(&index).is_none()).collect()
     }

@@ -49,12 +49,13 @@ impl Ledger {
             return self.tree.update(index, |entry| entry.stored = false);
         }
         if !self.tree.get(index).stored {
-            // A peer can send thousands of wrong bodies, and the search below visits every later
-            // header.
+            // Skip the search below, which visits every later header: a peer can send thousands of
+            // wrong bodies.
             return;
         }
 
-        // Without its body the block may be pruned, and its descendants with it.
+        // Without its body the block may be pruned, and its descendants with it, so none of them
+        // counts as stored any more.
         for index in self.tree.with_descendants(index) {
             self.tree.update(index, |entry| entry.stored = false);
         }
@@ -73,7 +74,8 @@ impl Ledger {
     pub(crate) fn note_readable(&mut self, id: &BlockId) {
         if self.tree.find(id).is_some_and(|index| self.lost.contains(&index)) {
             self.stored(id);
-            // The replay may have been planned because this block couldn't be undone.
+            // Plan the replay again, because it may have been chosen only because this block
+            // couldn't be undone.
             self.replay = Replay::default();
         }
     }
@@ -87,8 +89,9 @@ impl Ledger {
     /// Records that a block was stored, so that its body may be evicted from memory.
     pub fn stored(&mut self, id: &BlockId) {
         let Some(index) = self.tree.find(id) else { return };
-        if self.tree.height(index) < self.first_block && !self.tree.get(index).in_memory {
-            // It has been pruned since it was written, so a later commit removes it.
+        if self.tree.height(index) < self.kept_from && !self.tree.get(index).in_memory {
+            // The block was pruned after it was written, and a later commit removes it, so it
+            // doesn't count as stored.
             return;
         }
 
@@ -126,7 +129,8 @@ impl Ledger {
                 return need;
             }
 
-            // Blocks that were undone may have led to that state just now.
+            // Check for the parent's state again, because `replay_to` may just have recovered it by
+            // undoing blocks.
             if self.states.get(parent).is_some() {
                 let blocks = self.paths.get(position).blocks().take(VALIDATION_BATCH).collect();
                 if let Some(need) = self.validate_or_load(blocks) {
@@ -162,18 +166,22 @@ impl Ledger {
         let first = *blocks.first()?;
         let entry = self.tree.get(first);
         if let Some(block) = self.bodies.get(first) {
-            let (block, parent_state) = (Arc::clone(block), self.states.get(entry.parent)?.clone());
-            let (spec, id, check_signatures) = (Arc::clone(&self.spec), entry.id, !entry.validated);
+            let parent_state = self.states.get(entry.parent)?.clone();
+            let block = Arc::clone(block);
+            let id = entry.id;
+            let check_signatures = !entry.validated;
             self.job = Some(first);
 
-            // Listing the same blocks again would take longer than validating an empty one.
+            // Offer the following blocks for validation in advance. An empty block that an earlier
+            // job has offered skips that, because listing them again would take longer than
+            // validating it.
             let is_offered = block.transactions.is_empty() && self.offered.contains(&first);
             let following = if is_offered { Vec::new() } else { self.following(&blocks[1..]) };
             if !following.is_empty() {
                 self.offered = blocks[1]..blocks[following.len()] + 1;
             }
             return Some(Need::Validate(ValidationJob {
-                spec,
+                spec: Arc::clone(&self.spec),
                 block,
                 id,
                 parent_state,
@@ -290,7 +298,8 @@ impl Ledger {
 
     fn reject(&mut self, index: Index, error: &BlockError) {
         let entry = self.tree.get(index);
-        // A block that was valid before is still valid: its stored body is damaged.
+        // Only the body is dropped if the verdict says nothing about the block, or if the block was
+        // valid before, in which case its stored body is damaged.
         if matches!(error, BlockError::BodyMismatch | BlockError::Unchecked) || entry.validated {
             let id = entry.id;
             return self.forget_body(&id);
@@ -318,14 +327,17 @@ impl Ledger {
         self.loads.remove(&index);
     }
 
+    /// Evicts bodies from memory if they exceed a limit.
     pub(super) fn shrink_bodies(&mut self) {
         if !self.bodies.needs_eviction() {
             return;
         }
         let Self { bodies, tree, main, paths, loads, .. } = self;
-        // Validated blocks of a branch that may become the main chain. They are announced then. No
-        // more of them can stay than are in memory, and going through all would make a long reorg
-        // take quadratic time.
+
+        // `upcoming` has the validated side blocks that a path builds on. They are evicted last,
+        // because they are announced if their branch becomes the main chain. The walk stops at the
+        // number of bodies in memory, since no more can stay, and going through all would make a
+        // long reorg take quadratic time.
         let validated = |parent| {
             tree.back_from(parent)
                 .take_while(|index| !main.contains(tree, *index))
@@ -333,19 +345,20 @@ impl Ledger {
         };
         let upcoming: BTreeSet<Index> =
             paths.iter().flat_map(|path| validated(tree.get(path.first()).parent)).collect();
-        let eviction = |index: Index, age: u64| -> Eviction {
+
+        let eviction = |index: Index, age: u64| -> Option<Eviction> {
             let entry = tree.get(index);
             if index == GENESIS || loads.contains(&index) {
                 return None;
             }
             if entry.validated {
-                return Some((!upcoming.contains(&index), age));
+                return Some(Eviction { is_unneeded: !upcoming.contains(&index), rank: age });
             }
             // The next block of a branch stays. Those that are needed last are evicted first.
             match paths.iter().filter_map(|path| path.position(tree, index)).min() {
                 Some(0) => None,
-                Some(position) => Some((false, position as u64)),
-                None => Some((true, age)),
+                Some(position) => Some(Eviction { is_unneeded: false, rank: position as u64 }),
+                None => Some(Eviction { is_unneeded: true, rank: age }),
             }
         };
         for index in bodies.evict(eviction) {

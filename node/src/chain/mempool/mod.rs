@@ -77,26 +77,34 @@ impl Mempool {
         if self.by_id.contains_key(&id) {
             return Err(PoolError::Known);
         }
+
         let account = self.account(&transfer.from);
-        let queue = self.queues.get(&transfer.from);
-        let (nonce, next) = (transfer.nonce, account.nonce);
+        let nonce = transfer.nonce;
+        let next = account.nonce;
         if nonce < next {
             return Err(PoolError::Stale { nonce, account: next });
         }
         if nonce - next >= POOL_ACCOUNT_CHAIN {
             return Err(PoolError::TooFarAhead { nonce, account: next });
         }
+
+        let queue = self.queues.get(&transfer.from);
         let replaced = queue.and_then(|queue| queue.get(nonce)).map(|pending| *pending.transfer());
         if let Some(old) = replaced {
             let min_fee = Self::replacement_fee(old.fee);
+            // The minimum equals the old fee only if it has saturated.
             if transfer.fee < min_fee || transfer.fee == old.fee {
                 return Err(PoolError::FeeTooLowToReplace(min_fee));
             }
         }
-        let others = queue.map_or(0, |queue| queue.cost) - replaced.as_ref().map_or(0, queue::cost);
-        if others + queue::cost(&transfer) > u128::from(account.balance) {
+
+        let others_cost =
+            queue.map_or(0, |queue| queue.cost) - replaced.as_ref().map_or(0, queue::cost);
+        if others_cost + queue::cost(&transfer) > u128::from(account.balance) {
             return Err(PoolError::Unaffordable);
         }
+
+        // A full pool makes room by evicting transactions that are worth less than the new one.
         while replaced.is_none() && self.len() >= self.capacity {
             let value =
                 queue::value_with(self.queues.get(&transfer.from), account.nonce, &transfer);
@@ -105,6 +113,7 @@ impl Mempool {
                 _ => return Err(PoolError::Full),
             }
         }
+
         self.arrivals += 1;
         let shared = share(id, transaction);
         self.by_id.insert(id, Arc::clone(&shared));
@@ -221,8 +230,8 @@ impl Mempool {
             return Vec::new();
         }
         let mut best = Vec::with_capacity(count.min(self.len()));
-        // The next transaction of each account, with its position in the queue. The best `count`
-        // are of at most as many accounts.
+        // The heap holds the next transaction of each account, with its position in the queue. It
+        // needs only `count` accounts, because the best `count` transactions can't come from more.
         let first = self.indexes.next_to_mine(&self.queues).iter().take(count);
         let mut next: BinaryHeap<_> =
             first.map(|(Reverse(fee), arrival, id)| (*fee, Reverse(*arrival), *id, 0)).collect();
@@ -252,7 +261,8 @@ impl Mempool {
         }
         self.state = state.clone();
         for transaction in returned {
-            // It may be in the new branch too, or not be valid there.
+            // A rejection is expected: the transaction may be in the new branch too, or not be
+            // valid there.
             let _ = self.restore(transaction.id(), *transaction, now);
         }
     }

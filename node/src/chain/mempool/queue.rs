@@ -82,7 +82,7 @@ impl Queue {
     }
 
     fn position(&self, nonce: u64) -> Result<usize, usize> {
-        // Most queues lack no nonce.
+        // Most queues lack no nonce, so first try the position that the nonce would then have.
         let guess = usize::try_from(nonce.wrapping_sub(self.account.nonce)).unwrap_or(usize::MAX);
         match (self.transactions.get(guess), self.last_nonce()) {
             (Some(pending), _) if pending.nonce() == nonce => Ok(guess),
@@ -103,6 +103,7 @@ impl Queue {
     pub(super) fn next_nonce(&self, nonce: u64) -> u64 {
         let (Ok(first) | Err(first)) = self.position(nonce);
         let later = &self.transactions[first..];
+        // If no nonce is missing, the first free one follows the last transaction.
         if later.last().is_some_and(|last| last.nonce() - nonce < later.len() as u64) {
             return nonce.saturating_add(later.len() as u64);
         }
@@ -155,7 +156,8 @@ impl Queue {
                 Some(old)
             }
             Err(position) => {
-                // `Vec` would start with a capacity of 4.
+                // Grow from a capacity of 1, because most queues are short and `Vec` would start
+                // with 4.
                 if self.transactions.len() == self.transactions.capacity() {
                     self.transactions.reserve_exact(self.transactions.len().max(1));
                 }

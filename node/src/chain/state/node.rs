@@ -102,7 +102,9 @@ fn bucket(accounts: Vec<(AccountId, Account)>) -> Node {
 /// Hashes a branch from the hashes of its children; zeros for missing ones.
 pub(super) fn branch_hash<'a>(children: impl Iterator<Item = &'a [u8; 32]>) -> [u8; 32] {
     let mut bytes = [0; FANOUT * 32];
-    bytes.chunks_exact_mut(32).zip(children).for_each(|(place, hash)| place.copy_from_slice(hash));
+    for (place, hash) in bytes.chunks_exact_mut(32).zip(children) {
+        place.copy_from_slice(hash);
+    }
     Sha256::new().chain_update(BRANCH_TAG).chain_update(bytes).finalize().into()
 }
 
@@ -156,6 +158,7 @@ impl Node {
                 if node.len() > BUCKET_ACCOUNTS {
                     return Some(node);
                 }
+                // The branch has become small enough to be a bucket.
                 node.accounts()
             }
         };
@@ -204,7 +207,9 @@ impl Node {
         match self {
             Self::Bucket(bucket) => accounts.extend_from_slice(&bucket.accounts),
             Self::Branch(branch) => {
-                branch.children.iter().flatten().for_each(|child| child.collect(accounts))
+                for child in branch.children.iter().flatten() {
+                    child.collect(accounts);
+                }
             }
         }
     }
@@ -295,7 +300,8 @@ fn compare(
         while let Some((removed, _)) = old.next_if(|(other, _)| other < id) {
             changes.push((*removed, None));
         }
-        if old.next_if(|(other, _)| other == id).is_none_or(|(_, before)| before != account) {
+        let before = old.next_if(|(other, _)| other == id);
+        if before.is_none_or(|(_, before)| before != account) {
             changes.push((*id, Some(*account)));
         }
     }
