@@ -50,15 +50,23 @@ impl Agenda {
         Some(place - leaves)
     }
 
+    /// Sets the time of a node's next event. The tree grows if the node is new.
     pub(super) fn set(&mut self, index: usize, mut time: Time) {
         if index >= self.times().len() {
             *self = Self::new(
                 (0..index + 1).map(|index| self.times().get(index).copied().unwrap_or(Time::MAX)),
             );
         }
+
+        // Climb from the leaf toward the root, until an entry already has the right time.
         let mut place = self.times().len() + index;
-        while std::mem::replace(&mut self.tree[place], time) != time && place > ROOT {
-            time = time.min(self.tree[place ^ 1]);
+        while self.tree[place] != time {
+            self.tree[place] = time;
+            if place == ROOT {
+                break;
+            }
+            let sibling = place ^ 1;
+            time = time.min(self.tree[sibling]);
             place /= 2;
         }
     }

@@ -2,6 +2,9 @@
 //!
 //! Each node owns its end of a connection and the [`SimLink`] toward its peer. Messages in one
 //! direction stay in order, as in TCP.
+//!
+//! An *upload* is the sending of a message that takes several chunks. With sequential uploads, one
+//! connection at a time holds each [`Lane`], and the uploads of the others wait for it.
 
 use super::host::{Context, Host};
 use super::link::{Lane, Lanes, Payload, Sent, SimLink};
@@ -76,6 +79,8 @@ impl Host {
         else {
             return Ok(());
         };
+
+        // Without bandwidth limits, most messages can skip the outbox.
         if self.uplink.is_none()
             && let Some(arrives) = connection.link.try_send_now(&payload, cx.now)
         {
@@ -116,7 +121,8 @@ impl Host {
         else {
             return (0, false);
         };
-        let (peer, is_cut) = (connection.peer, connection.link.is_cut());
+        let peer = connection.peer;
+        let is_cut = connection.link.is_cut();
         let copies = connection
             .link
             .send_datagram(payload.bytes(), cx.now, self.uplink.as_deref_mut())
@@ -134,19 +140,22 @@ impl Host {
         (copies.count(), is_cut)
     }
 
-    /// Sends what the link can take, and schedules the rest.
+    /// Sends what the link can take and schedules the rest. Then starts the uploads whose lane has
+    /// become free.
     fn transmit(&mut self, id: ConnectionId, cx: &mut Context<'_>) {
-        self.transmit_to(id, cx);
+        self.drain_link(id, cx);
         self.start_next_uploads(cx);
     }
 
-    pub(super) fn transmit_to(&mut self, id: ConnectionId, cx: &mut Context<'_>) {
+    /// Sends what one link can take, like [`Host::transmit`], but passes no lane on to another
+    /// connection.
+    pub(super) fn drain_link(&mut self, id: ConnectionId, cx: &mut Context<'_>) {
         while let Some(connection) = self.connections.get_mut(&id) {
             let taken: Lanes<bool> =
                 self.uploading.map(|uploading| uploading.is_some_and(|other| other != id));
-            let (peer, total) =
-                (connection.peer, self.uplink.as_deref_mut().filter(|total| total.is_limited()));
-            match connection.link.next(cx.now, total, taken) {
+            let peer = connection.peer;
+            let uplink = self.uplink.as_deref_mut().filter(|uplink| uplink.is_limited());
+            match connection.link.next(cx.now, uplink, taken) {
                 Some(Sent::Arrives(time, payload)) => {
                     self.capture_frame(FrameDirection::Sent, id, &payload, cx);
                     self.on_upload(id, &payload);
@@ -159,6 +168,7 @@ impl Host {
                     );
                 }
                 Some(Sent::Wait(time)) => self.schedule(time, SimEvent::LinkFree(id)),
+                // The link can send no more for now.
                 None => {
                     if connection.phase == Phase::Closed && connection.link.has_ended() {
                         self.connections.remove(&id);
@@ -177,11 +187,9 @@ impl Host {
 
     /// Handles the event that a link may be free again, by sending its next messages.
     pub(super) fn on_link_free(&mut self, id: ConnectionId, cx: &mut Context<'_>) {
-        if self
-            .connections
-            .get_mut(&id)
-            .is_some_and(|connection| connection.link.start_check(cx.now))
-        {
+        let Some(connection) = self.connections.get_mut(&id) else { return };
+        let is_due = connection.link.start_check(cx.now);
+        if is_due {
             self.transmit(id, cx);
         }
     }
@@ -214,10 +222,12 @@ impl Host {
         payload: Payload,
         cx: &mut Context<'_>,
     ) -> Option<Input> {
-        let is_open = |connection: &ConnectionEnd| connection.phase != Phase::Closed;
-        let downlink =
-            self.downlink.as_mut().filter(|_| self.connections.get(&id).is_some_and(is_open));
-        let Some(downlink) = downlink else { return self.on_payload(id, payload, cx) };
+        let Some(downlink) = &mut self.downlink else { return self.on_payload(id, payload, cx) };
+        // What arrives for a closed connection takes no bandwidth.
+        if self.connections.get(&id).is_none_or(|connection| connection.phase == Phase::Closed) {
+            return self.on_payload(id, payload, cx);
+        }
+
         if let Some(time) = downlink.push(id, payload, cx.now) {
             self.schedule(time, SimEvent::DownlinkFree);
         }
@@ -316,7 +326,9 @@ impl Host {
     ) -> bool {
         let Some(connection) = self.connections.get_mut(&id) else { return false };
         let phase = std::mem::replace(&mut connection.phase, Phase::Closed);
-        self.downlink.iter_mut().for_each(|downlink| downlink.remove(id));
+        if let Some(downlink) = &mut self.downlink {
+            downlink.remove(id);
+        }
         if phase != Phase::Closed {
             connection.link.end(reason, flush);
             self.transmit(id, cx);
@@ -349,8 +361,8 @@ impl Host {
     }
 
     /// Returns the rate limiter that all peers share, if the node's total bandwidth is limited.
-    fn total(&self) -> Option<&Pacer> {
-        self.uplink.as_deref().filter(|total| total.is_limited())
+    fn limited_uplink(&self) -> Option<&Pacer> {
+        self.uplink.as_deref().filter(|uplink| uplink.is_limited())
     }
 
     /// Records that a payload was sent. With sequential uploads, a long message holds its lane from
@@ -370,19 +382,20 @@ impl Host {
 
     /// Starts the longest-waiting upload in each lane whose last upload is over.
     pub(super) fn start_next_uploads(&mut self, cx: &mut Context<'_>) {
-        // A link that starts its upload in one lane may finish one in the other.
+        // Repeat until no lane changes hands: a link that starts its upload in one lane may finish
+        // one in the other.
         while self.sequential_uploads
             && let Some(next) = Lane::ALL.into_iter().find_map(|lane| self.pass_on_lane(lane))
         {
-            self.transmit_to(next, cx);
+            self.drain_link(next, cx);
         }
     }
 
     /// Gives a lane to the connection whose upload has waited longest, and returns that connection.
     /// Returns `None` if the current upload goes on, or none waits.
     fn pass_on_lane(&mut self, lane: Lane) -> Option<ConnectionId> {
-        let total = self.total();
-        let transfer = |connection: &ConnectionEnd| connection.link.waiting_transfer(lane, total);
+        let uplink = self.limited_uplink();
+        let transfer = |connection: &ConnectionEnd| connection.link.waiting_transfer(lane, uplink);
         let current = self.uploading[lane as usize].and_then(|id| self.connections.get(&id));
         if current.and_then(transfer).is_some() {
             return None;
@@ -398,16 +411,17 @@ impl Host {
     /// Sends a periodic keepalive to the peers that wait for their turn to receive an upload, so
     /// that they see the node as busy rather than silent.
     fn notify_waiting(&mut self, cx: &mut Context<'_>) {
-        if self.uploading.iter().all(Option::is_none) || cx.now.since(self.notified) < UPLOAD_NOTICE
+        if self.uploading.iter().all(Option::is_none)
+            || cx.now.since(self.last_upload_notice) < UPLOAD_NOTICE
         {
             return;
         }
-        self.notified = cx.now;
-        let total = self.total();
+        self.last_upload_notice = cx.now;
+        let uplink = self.limited_uplink();
         let is_waiting = |id, link: &SimLink| {
             let waits_in = |lane| {
                 self.uploading[lane as usize] != Some(id)
-                    && link.waiting_transfer(lane, total).is_some()
+                    && link.waiting_transfer(lane, uplink).is_some()
             };
             Lane::ALL.into_iter().any(waits_in)
         };

@@ -48,8 +48,8 @@ impl Host {
         let source_port = source_port(cx.world.router(self.index), from_listener.is_some(), random);
         let direction = from_listener.unwrap_or(Direction::Outbound);
         self.dials.insert(connection, Dial { address, source_port, direction });
-        // In a separate event, because the node at this address may be added later at the same
-        // virtual time.
+        // The first packet leaves in a separate event, because the node at this address may be
+        // added later at the same virtual time.
         self.schedule(cx.now, SimEvent::Dial(connection));
         if direction == Direction::Inbound {
             self.schedule(
@@ -86,9 +86,10 @@ impl Host {
     /// Handles the first packet of an inbound dial: accepts it, refuses it, or lets it time out.
     pub(super) fn on_dialed(&mut self, connection: ConnectionId, syn: Syn, cx: &mut Context<'_>) {
         let from = syn.from;
+        // The responder's dial in hole punching never makes a connection, even without a router.
         let is_filtered = match cx.world.router(self.index) {
             None => syn.direction == Direction::Inbound,
-            // It was sent twice.
+            // Hole punching has sent this packet twice, and the first copy has made the connection.
             Some(_) if self.connections.get(&connection).is_some() => return,
             Some(_) => !self.passes_router(syn, cx),
         };
@@ -135,8 +136,8 @@ impl Host {
         };
         match (direction, syn.direction) {
             (Direction::Inbound, Direction::Outbound) => return self.dials.remove(&own).is_some(),
-            // This node's first packet may have come too early for the other router, but its answer
-            // does not.
+            // Send this node's first packet again. It may have come too early for the other router,
+            // which lets it through by now.
             (Direction::Outbound, Direction::Inbound) => self.on_dial(own, cx),
             // With equal roles the handshake fails.
             _ => {}
@@ -153,7 +154,8 @@ impl Host {
         cx: &mut Context<'_>,
     ) -> Option<Input> {
         let Some(Dial { address, .. }) = self.dials.remove(&connection) else {
-            // This node was killed since, and the listener waits in vain.
+            // This node was killed after it dialed, so the listener's end is reset once it times
+            // out.
             let reset = Payload::End(Box::new(DisconnectReason::ConnectionReset));
             let event = SimEvent::Deliver { connection: other(connection), payload: reset };
             self.send_event(by, cx.now + DIAL_TIMEOUT, event, cx);

@@ -24,7 +24,8 @@ impl Host {
             }
             if stopped {
                 self.flush_disk();
-                // Its connections are closed already.
+                // A node that reports its stop has closed its connections, so there are none to
+                // reset.
                 self.stop();
                 cx.worker.answers.clear();
             }

@@ -62,7 +62,7 @@ pub(super) struct Host {
     /// For each lane of sequential uploads, the connection that is using it.
     pub(super) uploading: Lanes<Option<ConnectionId>>,
     /// When the peers that wait for an upload were last sent a keepalive.
-    pub(super) notified: Time,
+    pub(super) last_upload_notice: Time,
     miner: Box<Miner>,
     /// When the miner finds a block, unless the node is paused.
     block_due: Time,
@@ -114,7 +114,7 @@ impl Host {
             downlink: None,
             sequential_uploads: false,
             uploading: Lanes::default(),
-            notified: Time(0),
+            last_upload_notice: Time(0),
             config: Box::new(config),
             miner: Box::new(Miner::new(seed, index)),
             block_due: Time::MAX,
@@ -136,7 +136,8 @@ impl Host {
             ledger.note_unreadable(&id);
         }
         ledger.read_last_bodies(|id| self.store.block(id).ok().flatten());
-        // Each start has another seed.
+
+        // Mix in the number of starts, so that each run of the node has a different seed.
         let seed = derived_seed(cx.world.seed, self.index as u64)
             ^ self.starts.wrapping_mul(0xd1b5_4a32_d192_ed03);
         let mut state =
@@ -148,6 +149,7 @@ impl Host {
         if let Some(saved) = &self.addresses {
             state.restore_addresses(saved, cx.now);
         }
+
         let mut node = match &self.wrap {
             Some(wrap) => wrap(state),
             None => Box::new(state),
@@ -156,6 +158,7 @@ impl Host {
             .capture_scope
             .as_deref()
             .map(|scope| Box::new(Capture::new(scope.clone(), None, cx.now)));
+
         self.trace(cx.now, "start", ());
         let mut outputs = std::mem::take(&mut cx.worker.outputs);
         node.start(cx.now, &mut outputs);
@@ -169,24 +172,25 @@ impl Host {
         &mut self,
         genesis: &Genesis,
     ) -> Result<(Ledger, (StoredPayments, ProtocolData)), StoreError> {
-        // To read the whole chain at each start would take longer and longer.
+        // Reuse the ledger of the last run if possible, because reading the whole chain at each
+        // start would take longer and longer.
         if let Some(ledger) = self.stored_ledger.take()
             && let Some(mut stored) = self.store.load_without_headers()?
             && let Some(ledger) = ledger.reopen(&stored)
         {
             return Ok((ledger, stored.take_non_chain_data()));
         }
+
         let ledger = Ledger::with_genesis(
             genesis.spec.clone(),
             genesis.block.clone(),
             genesis.state.clone(),
         );
         let Some(mut stored) = self.store.load()? else { return Ok((ledger, Default::default())) };
-        let beside = stored.take_non_chain_data();
-        Ok((
-            ledger.with_stored(stored).map_err(|error| StoreError::Damaged(error.to_string()))?,
-            beside,
-        ))
+        let non_chain_data = stored.take_non_chain_data();
+        let ledger =
+            ledger.with_stored(stored).map_err(|error| StoreError::Damaged(error.to_string()))?;
+        Ok((ledger, non_chain_data))
     }
 
     /// Ends the node's process. Only its store and the system's connections remain.
@@ -232,8 +236,10 @@ impl Host {
     }
 
     pub(super) fn update_deadline(&mut self, now: Time) {
-        let node = self.node.as_ref().filter(|_| self.paused_since.is_none());
-        self.deadline = node.map_or(Time::MAX, |node| node.next_deadline().max(now));
+        self.deadline = match &self.node {
+            Some(node) if self.paused_since.is_none() => node.next_deadline().max(now),
+            _ => Time::MAX,
+        };
     }
 
     /// Returns the time of the host's next event, deadline or mined block.
@@ -253,11 +259,13 @@ impl Host {
 
     /// Processes the next event.
     pub(super) fn step(&mut self, cx: &mut Context<'_>) {
-        let own = self.deadline.min(self.block_due);
-        let Some((time, event)) = self.queue.pop(own) else {
-            cx.now = own;
-            // The deadline comes first, because the node may have transactions for the block.
-            return if own == self.deadline {
+        // The node's deadline and its miner's block are timers outside of the queue.
+        let next_timer = self.deadline.min(self.block_due);
+        let Some((time, event)) = self.queue.pop(next_timer) else {
+            cx.now = next_timer;
+            // In a tie, the deadline goes before the miner's block, because the node may
+            // have transactions for that block.
+            return if next_timer == self.deadline {
                 self.handle(Input::Deadline, cx)
             } else {
                 self.finish_block(cx)

@@ -106,13 +106,13 @@ pub(super) struct SimLink {
     outbox: Option<Box<Outbox<Payload>>>,
     /// Whether the outbox holds any messages. With this flag, most messages can be sent without
     /// reading the outbox's memory.
-    waits: bool,
+    has_queued: bool,
     shaper: Shaper,
     /// The rate limiter for the bandwidth that the sender uses for this peer.
     pacer: Pacer,
     /// The reason with which the connection ends once the outbox is empty, if it is closing.
     end: Option<Box<DisconnectReason>>,
-    ended: bool,
+    has_sent_end: bool,
     /// Time of the next [`LinkFree`](super::queue::SimEvent::LinkFree) event.
     next_check: Option<Time>,
     last_sent: Time,
@@ -135,11 +135,11 @@ impl SimLink {
     pub(super) fn new(conditions: LinkConditions, bandwidth: Option<u64>, seed: u64) -> Self {
         Self {
             outbox: None,
-            waits: false,
+            has_queued: false,
             shaper: Shaper::new(conditions, seed),
             pacer: Pacer::new(bandwidth),
             end: None,
-            ended: false,
+            has_sent_end: false,
             next_check: None,
             last_sent: Time(0),
             waits_for_uplink: false,
@@ -156,7 +156,7 @@ impl SimLink {
     pub(super) fn try_send_now(&mut self, payload: &Payload, now: Time) -> Option<Time> {
         let conditions = &self.shaper.conditions;
         let is_clear = !conditions.cut && conditions.corrupt == 0 && self.shaper.free() <= now;
-        let is_idle = !self.waits && self.end.is_none() && !self.ended;
+        let is_idle = !self.has_queued && self.end.is_none() && !self.has_sent_end;
         (is_clear && is_idle && payload.bytes() <= self.max_chunk(None))
             .then(|| self.shaper.transmit(now, payload.bytes()).arrives)
     }
@@ -165,35 +165,35 @@ impl SimLink {
         self.shaper.conditions.cut
     }
 
-    /// Sends a datagram. Returns when its copies arrive. `total` is the bandwidth that the sender
-    /// uses for all peers.
+    /// Sends a datagram. Returns when its copies arrive. `uplink` limits what the sender sends to
+    /// all peers together.
     pub(super) fn send_datagram(
         &mut self,
         bytes: usize,
         now: Time,
-        total: Option<&mut Pacer>,
+        uplink: Option<&mut Pacer>,
     ) -> [Option<Time>; 2] {
         let mut start = now.max(self.shaper.free()).max(self.pacer.ready(Priority::Normal));
-        if let Some(total) = &total {
-            start = start.max(total.ready(Priority::Normal));
+        if let Some(uplink) = &uplink {
+            start = start.max(uplink.ready(Priority::Normal));
         }
-        if start.since(now) > DATAGRAM_QUEUE || self.ended {
+        if start.since(now) > DATAGRAM_QUEUE || self.has_sent_end {
             return [None; 2];
         }
 
         self.pacer.spend(bytes, now);
-        if let Some(total) = total {
-            total.spend(bytes, now);
+        if let Some(uplink) = uplink {
+            uplink.spend(bytes, now);
         }
         self.shaper.transmit_datagram(start, bytes)
     }
 
     /// Returns the most bytes that the link sends in one chunk. A link without limits is free again
     /// immediately, so it needs no chunks.
-    fn max_chunk(&self, total: Option<&Pacer>) -> usize {
-        if total.is_some() || self.pacer.is_limited() || self.shaper.conditions.bandwidth.is_some()
+    fn max_chunk(&self, uplink: Option<&Pacer>) -> usize {
+        if uplink.is_some() || self.pacer.is_limited() || self.shaper.conditions.bandwidth.is_some()
         {
-            self.pacer.max_chunk(total)
+            self.pacer.max_chunk(uplink)
         } else {
             usize::MAX
         }
@@ -201,15 +201,15 @@ impl SimLink {
 
     /// Returns when the lane's oldest message that takes several chunks was queued, if there is one
     /// and the link isn't cut.
-    pub(super) fn waiting_transfer(&self, lane: Lane, total: Option<&Pacer>) -> Option<Time> {
+    pub(super) fn waiting_transfer(&self, lane: Lane, uplink: Option<&Pacer>) -> Option<Time> {
         let priorities = Priority::ALL.into_iter().filter(|priority| Lane::of(*priority) == lane);
-        priorities.filter_map(|priority| self.waiting_chunks(priority, total)).min()
+        priorities.filter_map(|priority| self.waiting_chunks(priority, uplink)).min()
     }
 
-    fn waiting_chunks(&self, priority: Priority, total: Option<&Pacer>) -> Option<Time> {
+    fn waiting_chunks(&self, priority: Priority, uplink: Option<&Pacer>) -> Option<Time> {
         let outbox = self.outbox.as_ref().filter(|_| !self.shaper.conditions.cut)?;
         let (payload, since) = outbox.oldest(priority)?;
-        (payload.bytes() > self.max_chunk(total)).then_some(since)
+        (payload.bytes() > self.max_chunk(uplink)).then_some(since)
     }
 
     /// Returns whether the link is congested: more is queued than it can send soon.
@@ -226,7 +226,7 @@ impl SimLink {
         now: Time,
         on_dropped: &mut dyn FnMut(Payload),
     ) -> Result<(), OutboxFull> {
-        if self.end.is_some() || self.ended {
+        if self.end.is_some() || self.has_sent_end {
             return Ok(());
         }
         let bytes = payload.bytes();
@@ -237,23 +237,24 @@ impl SimLink {
         if is_request {
             outbox.mark_request(priority);
         }
-        self.waits = !outbox.is_empty();
+        self.has_queued = !outbox.is_empty();
         result
     }
 
     /// Ends the connection: after all waiting messages, or immediately.
     pub(super) fn end(&mut self, reason: DisconnectReason, flush: bool) {
-        if !self.ended {
+        if !self.has_sent_end {
             self.end = Some(Box::new(reason));
             if !flush {
-                (self.outbox, self.waits) = (None, false);
+                self.outbox = None;
+                self.has_queued = false;
             }
         }
     }
 
     /// Whether the end of the connection was sent.
     pub(super) fn has_ended(&self) -> bool {
-        self.ended
+        self.has_sent_end
     }
 
     /// Returns the link's send backlog, if it has changed since the last call.
@@ -274,11 +275,11 @@ impl SimLink {
         let stats =
             self.outbox.as_ref().map_or_else(OutboxStats::default, |outbox| outbox.stats(now));
         let has_changed = std::mem::replace(&mut self.reported.outbox, stats) != stats;
-        let waits = has_changed.then_some(Event::Outbox { connection, stats });
+        let outbox = has_changed.then_some(Event::Outbox { connection, stats });
         let packets = self.shaper.packets();
         let loss = (std::mem::replace(&mut self.reported.packets, packets) != packets)
             .then_some(Event::Loss { connection, sent: packets.sent, lost: packets.lost });
-        waits.into_iter().chain(loss)
+        outbox.into_iter().chain(loss)
     }
 
     /// Consumes the scheduled check of whether the link is free. Returns false if it isn't due,
@@ -287,64 +288,57 @@ impl SimLink {
         self.next_check.take_if(|at| *at <= now).is_some()
     }
 
-    /// Sends the next message, or returns when the link is free. `None` if nothing waits, a check
-    /// is queued already, or the link is cut. `total` is the bandwidth that the sender uses for all
-    /// peers, if it is limited. Long messages stay in the outbox while another link has `taken`
-    /// their lane.
+    /// Sends the next message or chunk, or returns when the link is free. Returns `None` if nothing
+    /// can be sent, a check is scheduled already, or the link is cut.
+    ///
+    /// `uplink` limits what the sender sends to all peers together. Long messages stay in the
+    /// outbox while another link has `taken` their lane.
     pub(super) fn next(
         &mut self,
         now: Time,
-        total: Option<&mut Pacer>,
+        uplink: Option<&mut Pacer>,
         taken: Lanes<bool>,
     ) -> Option<Sent> {
         self.waits_for_uplink = false;
-        if self.shaper.conditions.cut || (!self.waits && self.end.is_none()) {
+        if self.shaper.conditions.cut || (!self.has_queued && self.end.is_none()) {
             return None;
         }
 
         let is_held = |priority| {
             taken[Lane::of(priority) as usize]
-                && self.waiting_chunks(priority, total.as_deref()).is_some()
+                && self.waiting_chunks(priority, uplink.as_deref()).is_some()
         };
         let turn = self.outbox.as_ref().and_then(|outbox| outbox.next_turn(is_held));
-        if self.waits && turn.is_none() {
+        if self.has_queued && turn.is_none() {
+            // Every queued message waits for its lane.
             return None;
         }
 
         // Without a turn, only the end of the connection is left to send.
         let priority = turn.map_or(Priority::Critical, |turn| turn.paced_as);
         let mut free = self.shaper.free().max(self.pacer.ready(priority));
-        if let Some(total) = &total {
-            // Links that have waited longer go first.
+        if let Some(uplink) = &uplink {
+            // A link that has just sent waits a microsecond more, so that the others go first.
             let delay = Duration::from_micros(u64::from(self.last_sent == now));
-            let uplink_free = total.ready(priority) + delay;
+            let uplink_free = uplink.ready(priority) + delay;
             self.waits_for_uplink = uplink_free > free;
             free = free.max(uplink_free);
         }
         if free > now {
-            let is_earlier = self.next_check.is_none_or(|at| free < at);
-            return is_earlier.then(|| Sent::Wait(*self.next_check.insert(free)));
+            return self.wait_until(free);
         }
-        let max_chunk = self.max_chunk(total.as_deref());
+
+        let max_chunk = self.max_chunk(uplink.as_deref());
         let chunk =
-            self.outbox.as_mut().and_then(|outbox| outbox.pop_turn(turn?, max_chunk, now, total));
-        self.waits = self.outbox.as_ref().is_some_and(|outbox| !outbox.is_empty());
-        let Some(chunk) = chunk else {
-            self.ended = true;
-            let reason = self.end.take()?;
-            return Some(Sent::Arrives(self.shaper.transmit(now, 0).arrives, Payload::End(reason)));
-        };
+            self.outbox.as_mut().and_then(|outbox| outbox.pop_turn(turn?, max_chunk, now, uplink));
+        self.has_queued = self.outbox.as_ref().is_some_and(|outbox| !outbox.is_empty());
+        let Some(chunk) = chunk else { return self.send_end(now) };
+
         let sent = self.shaper.transmit(now, chunk.range.len());
         self.last_sent = now;
         self.pacer.spend(chunk.range.len(), now);
-        if sent.corrupted {
-            // The record cannot be decrypted, so the receiver closes the connection.
-            (self.ended, self.end) = (true, None);
-            (self.outbox, self.waits) = (None, false);
-            let reason = DisconnectReason::Encryption("a record could not be decrypted".to_owned());
-            return Some(Sent::Arrives(sent.arrives, Payload::End(Box::new(reason))));
-        }
         let payload = match chunk.message {
+            _ if sent.corrupted => self.end_by_corruption(),
             _ if !chunk.is_last => Payload::chunk(chunk.range.len(), chunk.priority),
             Payload::Message { message, bytes, priority, .. } => {
                 Payload::Message { message, bytes, priority, before: clamped(chunk.range.start) }
@@ -352,5 +346,32 @@ impl SimLink {
             payload => payload,
         };
         Some(Sent::Arrives(sent.arrives, payload))
+    }
+
+    /// Asks for a check at the time when the link is free, unless one is scheduled by then.
+    fn wait_until(&mut self, free: Time) -> Option<Sent> {
+        if self.next_check.is_some_and(|at| at <= free) {
+            return None;
+        }
+        self.next_check = Some(free);
+        Some(Sent::Wait(free))
+    }
+
+    /// Sends the end of the connection, which follows the last message.
+    fn send_end(&mut self, now: Time) -> Option<Sent> {
+        self.has_sent_end = true;
+        let reason = self.end.take()?;
+        Some(Sent::Arrives(self.shaper.transmit(now, 0).arrives, Payload::End(reason)))
+    }
+
+    /// Ends the link after a corrupted record, and returns what arrives in place of that record.
+    /// The receiver cannot decrypt it, and closes the connection.
+    fn end_by_corruption(&mut self) -> Payload {
+        self.has_sent_end = true;
+        self.end = None;
+        self.outbox = None;
+        self.has_queued = false;
+        let reason = DisconnectReason::Encryption("a record could not be decrypted".to_owned());
+        Payload::End(Box::new(reason))
     }
 }

@@ -42,7 +42,7 @@ impl Task {
 impl Miner {
     /// Creates the miner of the node with this index, with its own random numbers.
     pub(super) fn new(seed: u64, index: usize) -> Self {
-        // Other users of the same seed get other numbers.
+        // The tag keeps these random numbers apart from others that derive from the same seed.
         let seed = derived_seed(seed ^ u64::from_le_bytes(*b"miners  "), index as u64);
         Self { task: None, planner: Planner::default(), random: ChaCha8Rng::seed_from_u64(seed) }
     }
@@ -64,7 +64,7 @@ impl Miner {
         let search = previous
             .filter(has_same_odds)
             .map_or_else(|| self.draw_search(&job, now), |task| task.search);
-        // A plot in memory cannot fail.
+        // The planner's error is ignored, because a plot in memory cannot fail.
         let wait = self
             .planner
             .turn(&job)
@@ -105,8 +105,8 @@ impl Miner {
     fn draw_search(&mut self, job: &MiningJob, now: Time) -> Option<Turn> {
         let turn = |(number, rate): (u8, u64)| {
             let tries = seal::tries_until_found(job.difficulty(number), self.random.next_u64());
-            // Without this, miners that begin at the same time would make each try at the same
-            // time.
+            // Each miner starts at a random point within a try. Otherwise miners that begin
+            // together would make all their tries at the same moments.
             let head_start = u128::from(self.random.random_range(0..MICROS_PER_SECOND as u64));
             let micros = (tries * MICROS_PER_SECOND - head_start).div_ceil(rate.into());
             (now + Duration::from_micros(u64::try_from(micros).unwrap_or(u64::MAX)), number)

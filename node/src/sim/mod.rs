@@ -277,7 +277,7 @@ impl Simulation {
         address: SocketAddr,
         behavior: BehaviorWrapper,
     ) -> Result<usize, StoreError> {
-        // Its own key and store are not used.
+        // A proxy never uses its own key and store, so any will do.
         let index = self.add_stopped(
             Config::default(),
             KeyPair::from_seed(outside.0),
@@ -542,8 +542,9 @@ impl Simulation {
         index: usize,
         action: impl FnOnce(&mut Host, &mut Context<'_>) -> T,
     ) -> Option<T> {
-        let (host, worker, mailbox) =
-            (self.hosts.get_mut(index)?, self.workers.first_mut()?, self.mailboxes.first_mut()?);
+        let host = self.hosts.get_mut(index)?;
+        let worker = self.workers.first_mut()?;
+        let mailbox = self.mailboxes.first_mut()?;
         let result =
             action(host, &mut Context { now: self.now, world: &self.world, worker, mailbox });
         self.agenda.set(index, host.next());

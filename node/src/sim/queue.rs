@@ -91,9 +91,11 @@ impl Queue {
 
     /// Removes the next event if it is not after `latest`.
     pub(super) fn pop(&mut self, latest: Time) -> Option<(Time, SimEvent)> {
-        (self.next() <= latest)
-            .then(|| self.events.pop_front())?
-            .map(|((time, _), event)| (time, event))
+        if self.next() > latest {
+            return None;
+        }
+        let ((time, _), event) = self.events.pop_front()?;
+        Some((time, event))
     }
 
     /// Time of the next event; [`Time::MAX`] if there is none.

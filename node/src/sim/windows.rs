@@ -86,6 +86,7 @@ impl<'a> Partition<'a> {
         self.first = self.next.iter().copied().min().unwrap_or(Time::MAX);
     }
 
+    /// Moves the events in the mailbox to the queues of their hosts.
     fn receive(&mut self) {
         let count = self.mailbox.received.len();
         for event in self.mailbox.received.iter_mut().flat_map(|events| events.drain(..)) {
@@ -102,9 +103,13 @@ impl<'a> Partition<'a> {
 /// The partitions that no thread has run yet in the current window.
 type Waiting<'a> = Mutex<VecDeque<Partition<'a>>>;
 
-/// The channels to a simulation thread: one sends it the end of a window, and the other returns the
-/// partitions that it has run.
-type Thread<'a> = (Sender<Time>, Receiver<Vec<Partition<'a>>>);
+/// The channels to a simulation thread.
+struct Thread<'a> {
+    /// Makes the thread run a window, which ends at the time that is sent.
+    start: Sender<Time>,
+    /// Returns the partitions that the thread has run in that window.
+    results: Receiver<Vec<Partition<'a>>>,
+}
 
 fn spawn<'scope, 'a: 'scope>(
     scope: &'scope Scope<'scope, '_>,
@@ -121,53 +126,81 @@ fn spawn<'scope, 'a: 'scope>(
             }
         }
     });
-    (start, results)
+    Thread { start, results }
 }
 
 /// Runs the partitions that `take` returns.
 fn run_waiting<'a>(
-    take: impl FnMut() -> Option<Partition<'a>>,
+    mut take: impl FnMut() -> Option<Partition<'a>>,
     end: Time,
     world: &World,
     worker: &mut Worker,
 ) -> Vec<Partition<'a>> {
-    let run = |mut partition: Partition<'a>| {
+    let mut done = Vec::new();
+    while let Some(mut partition) = take() {
         partition.run(end, world, worker);
-        partition
-    };
-    std::iter::from_fn(take).map(run).collect()
+        done.push(partition);
+    }
+    done
+}
+
+/// Deals the hosts out to one partition for each mailbox: host `n` goes to the partition
+/// `n % count`, at the place `n / count`. `times` has the time of each host's next event.
+fn split<'a>(
+    hosts: &'a mut [Host],
+    times: &[Time],
+    mailboxes: &'a mut [Mailbox],
+) -> Vec<Partition<'a>> {
+    let count = mailboxes.len();
+    let mut partitions: Vec<_> = mailboxes
+        .iter_mut()
+        .enumerate()
+        .map(|(index, mailbox)| Partition::new(index, count, mailbox))
+        .collect();
+    for (index, (host, next)) in hosts.iter_mut().zip(times).enumerate() {
+        let partition = &mut partitions[index % count];
+        partition.next.push(*next);
+        partition.hosts.push(host);
+    }
+    partitions
+}
+
+/// Returns the first moment after the window that begins at `start`. The last window includes
+/// `end`.
+fn window_end(start: Time, window: Duration, end: Time) -> Time {
+    (start + window).min(end + Duration::from_micros(1))
 }
 
 /// Passes what the partitions sent to the others, and returns when the next event is due.
 fn exchange(partitions: &mut [Partition<'_>]) -> Time {
     for from in 0..partitions.len() {
         for to in 0..partitions.len() {
-            // The buffers that it receives in return are empty.
+            // Swap the two buffers, so that the sender gets back an empty one to reuse.
             let sent = std::mem::take(&mut partitions[from].mailbox.sent[to]);
             partitions[from].mailbox.sent[to] =
                 std::mem::replace(&mut partitions[to].mailbox.received[from], sent);
         }
     }
-    let first = |partition: &mut Partition<'_>| {
-        partition.first.min(std::mem::replace(&mut partition.mailbox.first_sent, Time::MAX))
-    };
-    partitions.iter_mut().map(first).min().unwrap_or(Time::MAX)
+
+    let mut next = Time::MAX;
+    for partition in partitions {
+        next = next.min(partition.first).min(partition.mailbox.first_sent);
+        partition.mailbox.first_sent = Time::MAX;
+    }
+    next
 }
 
 impl Simulation {
     /// Runs the simulation up to `end`. Calls `proceed` every few milliseconds, while other threads
     /// continue, and stops early if it returns false. Returns whether the run reached `end`.
     pub fn run_to(&mut self, end: Time, mut proceed: impl FnMut() -> bool) -> bool {
-        let window = self
-            .world
-            .lookahead()
-            .min(MAX_WINDOW / u32::try_from(self.len()).unwrap_or(u32::MAX).max(1));
+        let nodes = u32::try_from(self.len()).unwrap_or(u32::MAX).max(1);
+        let window = self.world.lookahead().min(MAX_WINDOW / nodes);
+
         let mut proceeds = true;
         while proceeds && self.next().is_some_and(|next| next <= end) {
-            let threads = self
-                .threads
-                .unwrap_or(if self.load.is_high { self.cores } else { 1 })
-                .clamp(1, self.len().max(1));
+            let default_threads = if self.load.is_high { self.cores } else { 1 };
+            let threads = self.threads.unwrap_or(default_threads).clamp(1, self.len().max(1));
             proceeds = match threads {
                 1 => self.run_alone(end, window, &mut proceed),
                 _ => self.run_threads(end, window, threads, &mut proceed),
@@ -189,7 +222,7 @@ impl Simulation {
     ) -> bool {
         let mut proceeds = true;
         while proceeds && self.agenda.first() <= end {
-            let window_end = (self.agenda.first() + window).min(end + Duration::from_micros(1));
+            let window_end = window_end(self.agenda.first(), window, end);
             let (Some(worker), Some(mailbox)) =
                 (self.workers.first_mut(), self.mailboxes.first_mut())
             else {
@@ -205,7 +238,8 @@ impl Simulation {
             self.now = Time(window_end.0 - 1);
 
             proceeds = proceed();
-            if self.load.add(events) {
+            let has_load_changed = self.load.add(events);
+            if has_load_changed {
                 break;
             }
         }
@@ -221,58 +255,66 @@ impl Simulation {
         threads: usize,
         proceed: &mut impl FnMut() -> bool,
     ) -> bool {
-        let (nodes, count) = (self.len(), (threads * PARTITIONS).min(self.len()));
+        let nodes = self.len();
+        let count = (threads * PARTITIONS).min(nodes);
         self.workers.resize_with(threads.max(self.workers.len()), Worker::default);
-        let Some((own, others)) = self.workers.split_first_mut() else { return false };
-        let world = &self.world;
+        let Some((own_worker, other_workers)) = self.workers.split_first_mut() else {
+            return false;
+        };
         self.mailboxes.resize_with(count.max(self.mailboxes.len()), Mailbox::default);
-        let mailboxes = self.mailboxes.iter_mut().take(count).enumerate();
-        let mut partitions: Vec<_> =
-            mailboxes.map(|(index, mailbox)| Partition::new(index, count, mailbox)).collect();
-        for (index, (host, next)) in self.hosts.iter_mut().zip(self.agenda.times()).enumerate() {
-            partitions[index % count].next.push(*next);
-            partitions[index % count].hosts.push(host);
-        }
-        let mut proceeds = true;
+        let mut partitions =
+            split(&mut self.hosts, self.agenda.times(), &mut self.mailboxes[..count]);
+
+        let world = &self.world;
         let waiting = Waiting::default();
-        let mut events = Vec::new();
+        let mut unreported = Vec::new();
+        let mut proceeds = true;
         thread::scope(|scope| {
-            let others = others.iter_mut().take(threads - 1);
-            let threads: Vec<_> =
-                others.map(|worker| spawn(scope, &waiting, world, worker)).collect();
+            let other_workers = other_workers.iter_mut().take(threads - 1);
+            let others: Vec<_> =
+                other_workers.map(|worker| spawn(scope, &waiting, world, worker)).collect();
+
             let mut next = self.agenda.first();
             while proceeds && next <= end {
-                let window_end = (next + window).min(end + Duration::from_micros(1));
+                // Start the other threads on the window. Their channels fail only after a panic.
+                let window_end = window_end(next, window, end);
                 lock(&waiting).extend(partitions.drain(..));
-                // Sending and receiving fail only after a panic.
-                for (start, _) in &threads {
-                    let _ = start.send(window_end);
+                for other in &others {
+                    let _ = other.start.send(window_end);
                 }
-                // The other threads do not have to wait for this.
-                world.report(&mut events);
+
+                // Report the previous window while they run, so that they don't wait for it.
+                world.report(&mut unreported);
                 proceeds = proceed();
-                // From the other end, so that most partitions stay on one core, whose cache has
-                // them.
-                partitions = run_waiting(|| lock(&waiting).pop_back(), window_end, world, own);
-                partitions.extend(
-                    threads.iter().filter_map(|(_, results)| results.recv().ok()).flatten(),
-                );
+
+                // This thread takes partitions from the other end of the queue, so that most of
+                // them stay on one core, whose cache has them.
+                partitions =
+                    run_waiting(|| lock(&waiting).pop_back(), window_end, world, own_worker);
+                for other in &others {
+                    partitions.extend(other.results.recv().unwrap_or_default());
+                }
                 partitions.shared_sort_by_key(|partition| partition.index);
+
                 next = exchange(&mut partitions);
-                events.extend(
-                    partitions
-                        .iter_mut()
-                        .flat_map(|partition| partition.mailbox.reported.drain(..)),
-                );
+                for partition in &mut partitions {
+                    unreported.append(&mut partition.mailbox.reported);
+                }
                 self.now = Time(window_end.0 - 1);
 
-                if self.load.add(partitions.iter().map(|partition| partition.events).sum()) {
+                let events = partitions.iter().map(|partition| partition.events).sum();
+                let has_load_changed = self.load.add(events);
+                if has_load_changed {
                     break;
                 }
             }
         });
-        world.report(&mut events);
-        partitions.iter_mut().for_each(Partition::receive);
+
+        // Deliver what the last window has sent, and rebuild the agenda from the partitions.
+        world.report(&mut unreported);
+        for partition in &mut partitions {
+            partition.receive();
+        }
         self.agenda =
             Agenda::new((0..nodes).map(|index| partitions[index % count].next[index / count]));
         proceeds

@@ -119,7 +119,7 @@ impl World {
     /// Reports events of all nodes, ordered by time and node.
     pub(super) fn report(&self, events: &mut Vec<NodeEvent>) {
         let Some(sink) = &self.events else { return };
-        // Events are large, so each is moved only once.
+        // Events are large, and this sort moves each of them only once.
         events.shared_sort_by_key(|event| (event.at, event.node));
         events.drain(..).for_each(|event| sink(event));
     }
@@ -202,18 +202,22 @@ impl World {
         if let Some(known) = self.lookahead {
             return known;
         }
-        let count = self.ids.len();
-        let own = || {
-            self.conditions.iter().filter(|((from, to), _)| from != to && (*from).max(*to) < count)
-        };
-        let default =
-            (own().count() < count * count.saturating_sub(1)).then_some(&self.default_conditions);
-        let links = own().map(|(_, conditions)| conditions).chain(default);
+
+        // The default conditions count only if some link has none of its own.
+        let nodes = self.ids.len();
+        let overrides =
+            self.conditions.iter().filter(|((from, to), _)| from != to && (*from).max(*to) < nodes);
+        let uses_default = overrides.clone().count() < nodes * nodes.saturating_sub(1);
+        let default = uses_default.then_some(&self.default_conditions);
+        let links = overrides.map(|(_, conditions)| conditions).chain(default);
         let lowest =
             links.filter(|conditions| !conditions.cut).map(|conditions| conditions.latency).min();
-        // A dial that times out has an effect after that time.
+
+        // The dial timeout is the upper limit, because a dial that times out has an effect after
+        // that time.
         let lookahead =
             lowest.map_or(DIAL_TIMEOUT, |latency| (latency + LOOPBACK).min(DIAL_TIMEOUT));
-        *self.lookahead.insert(lookahead)
+        self.lookahead = Some(lookahead);
+        lookahead
     }
 }
