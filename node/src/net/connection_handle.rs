@@ -51,6 +51,44 @@ struct SharedState {
     datagrams: Option<Box<Shaper>>,
 }
 
+impl SharedState {
+    /// Returns whether the bandwidth limits let a frame of this priority be sent at `time`. If they
+    /// do, it takes the connection's turn on the shared uplink, and otherwise records the wait.
+    fn claim_bandwidth(
+        &mut self,
+        priority: Priority,
+        time: Time,
+        uplink: Option<&mut UplinkState>,
+    ) -> bool {
+        let link_ready = self.pacer.ready(priority);
+        let ready = uplink
+            .as_ref()
+            .map_or(link_ready, |uplink| uplink.ready(priority, self.last_turn).max(link_ready));
+        // Urgent frames don't take turns with other connections.
+        let takes_turns = priority >= Priority::Normal;
+
+        if ready > time {
+            self.held_until = ready;
+            self.backlog.is_refused_by_uplink = ready > link_ready;
+            if let Some(uplink) = uplink
+                && takes_turns
+                && self.backlog.is_refused_by_uplink
+            {
+                uplink.note_waiting(priority, self.last_turn);
+            }
+            return false;
+        }
+
+        if let Some(uplink) = uplink
+            && takes_turns
+        {
+            uplink.end_turn(priority);
+            self.last_turn = time;
+        }
+        true
+    }
+}
+
 /// The state of reporting a connection's send backlog to the node task.
 #[derive(Default)]
 struct BacklogReport {
@@ -295,8 +333,8 @@ impl ConnectionHandle {
         }
         drop(state);
 
-        // Otherwise the task is awake, or waits until it may send a frame that is at least as
-        // urgent.
+        // Wake the task only if this frame goes next. In any other case it is awake, or waits until
+        // it may send a frame that is at least as urgent.
         if is_next {
             self.wake.notify_one();
         }
@@ -332,66 +370,58 @@ impl ConnectionHandle {
         into: &mut VecDeque<Bytes>,
     ) -> bool {
         let mut state = lock(&self.state);
-        let SharedState { outbox, pacer, held_until, last_turn, backlog, .. } = &mut *state;
-        let mut total = self.uplink.bandwidth.total.map(|_| lock(&self.uplink.state));
+        let mut uplink = self.shares_limited_uplink().then(|| lock(&self.uplink.state));
         let time = self.time(now);
+        state.held_until = Time(0);
+
         let mut taken = 0;
-        *held_until = Time(0);
         while taken < bytes
-            && let Some(turn) = outbox.next_turn(|_| false)
+            && let Some(turn) = state.outbox.next_turn(|_| false)
         {
-            let takes_turns = turn.paced_as >= Priority::Normal;
-            let link_ready = pacer.ready(turn.paced_as);
-            let ready = total
-                .as_ref()
-                .map_or(link_ready, |total| total.ready(turn.paced_as, *last_turn).max(link_ready));
-            if ready > time {
-                *held_until = ready;
-                backlog.is_refused_by_uplink = ready > link_ready;
-                if let Some(total) = &mut total
-                    && takes_turns
-                    && ready > link_ready
-                {
-                    total.note_waiting(turn.paced_as, *last_turn);
-                }
+            if !state.claim_bandwidth(turn.paced_as, time, uplink.as_deref_mut()) {
                 break;
             }
 
-            if let Some(total) = &mut total
-                && takes_turns
-            {
-                total.end_turn(turn.paced_as);
-                *last_turn = time;
-            }
-
-            let uplink = total.as_mut().map(|total| &mut total.pacer);
-            let limit = if !self.supports(Capabilities::CHUNKS) {
+            let uplink_pacer = uplink.as_mut().map(|uplink| &mut uplink.pacer);
+            let is_paced = uplink_pacer.is_some() || state.pacer.is_limited();
+            let max_chunk = if !self.supports(Capabilities::CHUNKS) {
                 usize::MAX
-            } else if uplink.is_some() || pacer.is_limited() || bytes < SMALL_CHUNK {
-                pacer.max_chunk(uplink.as_deref())
+            } else if is_paced || bytes < SMALL_CHUNK {
+                state.pacer.max_chunk(uplink_pacer.as_deref())
             } else {
-                // What is written together needs no smaller chunks.
+                // The chunk may fill the batch. No urgent frame can overtake within a single write,
+                // so smaller chunks would gain nothing.
                 (bytes - taken).clamp(SMALL_CHUNK, MAX_CHUNK)
             };
-            let Some(chunk) = outbox.pop_turn(turn, limit, time, uplink) else { break };
+            let Some(chunk) = state.outbox.pop_turn(turn, max_chunk, time, uplink_pacer) else {
+                break;
+            };
+
             let data = chunk.message.frame.slice(chunk.range.clone());
-            if !chunk.is_whole() {
+            let is_chunked = !chunk.is_whole();
+            if is_chunked {
                 into.push_back(Bytes::copy_from_slice(&chunk_header(chunk.priority, data.len())));
             }
-            if let Some(tap) = self.tap.get()
-                && chunk.is_last
-                && let Some([code, payload @ ..]) = chunk.message.frame.get(LENGTH_BYTES..)
-            {
-                tap.on_sent(|| Frame {
-                    is_chunked: !chunk.is_whole(),
-                    ..Frame::from_wire(FrameDirection::Sent, *code, payload)
-                });
+            if chunk.is_last {
+                self.capture_sent(&chunk.message.frame, is_chunked);
             }
             taken += data.len();
-            pacer.spend(data.len(), time);
+            state.pacer.spend(data.len(), time);
             into.push_back(data);
         }
         taken > 0
+    }
+
+    /// Passes a frame that has left the outbox completely to the capture, if there is one.
+    fn capture_sent(&self, frame: &[u8], is_chunked: bool) {
+        if let Some(tap) = self.tap.get()
+            && let Some([code, payload @ ..]) = frame.get(LENGTH_BYTES..)
+        {
+            tap.on_sent(|| Frame {
+                is_chunked,
+                ..Frame::from_wire(FrameDirection::Sent, *code, payload)
+            });
+        }
     }
 
     /// Updates the backlog after the connection's task has taken all the frames that it can.
@@ -441,8 +471,8 @@ impl ConnectionHandle {
             .map_or(Time(0), |_| lock(&self.uplink.state).ready(priority, state.last_turn));
         let ready = state.pacer.ready(priority).max(total);
 
-        // Another connection may have made it this one's turn since `pop_frames` gave up. The task
-        // still needs a timer then.
+        // Fall back to `held_until`: another connection may have made it this one's turn since
+        // `pop_frames` gave up, and the task still needs a timer to wake it then.
         let time = self.time(now);
         let wait = if ready > time { ready.since(time) } else { state.held_until.since(time) };
         (!wait.is_zero()).then(|| now + wait)

@@ -127,12 +127,15 @@ impl Connector {
         address: SocketAddr,
         from_port: Option<Direction>,
     ) -> io::Result<TcpStream> {
-        let shared = match self.listening.filter(|_| from_port.is_some()) {
-            Some(listening) => shared_port::connect(listening, address).await,
-            None => None,
+        let from_listening_port = match self.listening {
+            Some(listening) if from_port.is_some() => {
+                shared_port::connect(listening, address).await
+            }
+            _ => None,
         };
-        let stream = match shared {
+        let stream = match from_listening_port {
             Some(result) => result?,
+            // The responder's dial in hole punching is of no use from another port.
             None if from_port == Some(Direction::Inbound) => {
                 return Err(io::ErrorKind::AddrInUse.into());
             }
@@ -160,7 +163,7 @@ impl Connector {
     ) -> Result<(Stream, Secured), SecureError> {
         match incoming {
             Incoming::Tcp(stream) => {
-                // Without it, the connection is only slower.
+                // A failure is ignored, because it only makes the connection slower.
                 let _ = stream.set_nodelay(true);
                 let mut stream = Stream::accept(stream, &self.origins).await?;
                 let secured = secure_until(

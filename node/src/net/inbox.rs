@@ -62,10 +62,10 @@ pub type InboxReceiver = mpsc::UnboundedReceiver<QueuedItem>;
 /// Creates the queue from the connections to the node task, with a sender for one connection.
 /// [`Inbox::for_connection`] makes more.
 pub fn inbox() -> (Inbox, InboxReceiver) {
-    // Bounded by the permits.
+    // The channel needs no bound, because the permits limit what is in it.
     let (queue, receiver) = mpsc::unbounded_channel();
-    let (total, share) =
-        (Arc::new(Semaphore::new(INBOX_WEIGHT)), Arc::new(Semaphore::new(INBOX_SHARE)));
+    let total = Arc::new(Semaphore::new(INBOX_WEIGHT));
+    let share = Arc::new(Semaphore::new(INBOX_SHARE));
     (Inbox { queue, total, share }, receiver)
 }
 
@@ -93,7 +93,8 @@ impl Inbox {
         bytes: usize,
     ) -> Result<Option<(Input, PermitFuture)>, DisconnectReason> {
         let (weight, share_weight) = weights(bytes);
-        let (total, share) = (Arc::clone(&self.total), Arc::clone(&self.share));
+        let total = Arc::clone(&self.total);
+        let share = Arc::clone(&self.share);
         if let Ok(share) = Arc::clone(&share).try_acquire_many_owned(share_weight)
             && let Ok(total) = Arc::clone(&total).try_acquire_many_owned(weight)
         {
@@ -101,7 +102,8 @@ impl Inbox {
             return Ok(None);
         }
         let permit = async move {
-            // The share first: while a connection waits for it, it takes no room from others.
+            // Acquire the share first, so that a connection that waits for it takes no room from
+            // others.
             let share = share.acquire_many_owned(share_weight).await?;
             let total = total.acquire_many_owned(weight).await?;
             Ok((total, share))

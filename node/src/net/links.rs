@@ -106,7 +106,8 @@ impl LinkTable {
             link.connections += 1;
             number = link.connections;
         }
-        // Each direction and each connection loses other packets.
+        // The seed differs for each direction and each connection, so that they lose different
+        // packets.
         let mut seed = crate::util::FixedHasher::default();
         (self.seed, self.node, peer, number).hash(&mut seed);
         let handle = Arc::new(ConnectionHandle::new(
@@ -188,15 +189,22 @@ impl DelayQueue {
         max_bytes: usize,
         into: &mut VecDeque<Bytes>,
     ) -> bool {
+        if self.is_cut() {
+            return false;
+        }
+
         let now = self.time(now);
         let mut taken = 0;
         while taken < max_bytes
-            && !self.is_cut()
             && let Some(first) = self.queue.front()
-            && first.arrives <= now
-            && (taken == 0 || !first.corrupted)
-            && let Some(FrameInTransit { frame, corrupted, .. }) = self.queue.pop_front()
         {
+            let needs_own_batch = first.corrupted && taken > 0;
+            if first.arrives > now || needs_own_batch {
+                break;
+            }
+            let Some(FrameInTransit { frame, corrupted, .. }) = self.queue.pop_front() else {
+                break;
+            };
             self.bytes -= frame.len();
             taken += frame.len();
             into.push_back(frame);
@@ -216,7 +224,8 @@ impl DelayQueue {
         let arrives = self.queue.front().map(|first| first.arrives);
         let free = Some(self.shaper.free())
             .filter(|free| self.has_room() && *free > now_here + TRANSIT_AHEAD);
-        // Frames that have arrived already wait for the socket, which wakes the task itself.
+        // Only future times need a timer. Frames that have already arrived wait for the socket,
+        // which wakes the task itself.
         let next = [arrives, free].into_iter().flatten().filter(|at| *at > now_here).min()?;
         Some(now + next.since(now_here).min(MAX_TIMER))
     }

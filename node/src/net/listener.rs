@@ -88,16 +88,16 @@ pub(super) async fn accept_connections<S: Source>(
     let mut retry = ACCEPT_RETRY.0;
     let start = Instant::now();
     // When the listener counts as recovered from its last accept error, if there was one.
-    let mut recovers: Option<Instant> = None;
+    let mut recovers_at: Option<Instant> = None;
     loop {
-        if recovers.is_some_and(|at| at <= Instant::now()) {
-            recovers = None;
+        if recovers_at.is_some_and(|at| at <= Instant::now()) {
+            recovers_at = None;
             report(None);
         }
-        let recovery = sleep_until(recovers.unwrap_or_else(Instant::now));
+        let recovery = sleep_until(recovers_at.unwrap_or_else(Instant::now));
         let result = tokio::select! {
             result = source.accept() => result,
-            () = recovery, if recovers.is_some() => continue,
+            () = recovery, if recovers_at.is_some() => continue,
         };
         match result {
             Ok((stream, address)) => {
@@ -114,11 +114,8 @@ pub(super) async fn accept_connections<S: Source>(
                 };
                 pending.slot_available().await;
                 let pending_slot = pending.add(address.ip(), handshake);
-                if accepted
-                    .send(Accepted { stream, address, pending_slot, address_slot })
-                    .await
-                    .is_err()
-                {
+                let connection = Accepted { stream, address, pending_slot, address_slot };
+                if accepted.send(connection).await.is_err() {
                     return;
                 }
             }
@@ -132,7 +129,9 @@ pub(super) async fn accept_connections<S: Source>(
             Err(error) => {
                 // Most likely there are no free file descriptors. They are freed as connections
                 // end.
-                if recovers.replace(Instant::now() + ACCEPT_RECOVERY).is_none() {
+                let is_first_error = recovers_at.is_none();
+                recovers_at = Some(Instant::now() + ACCEPT_RECOVERY);
+                if is_first_error {
                     report(Some(format!("cannot accept connections: {error}")));
                 }
                 sleep(retry).await;

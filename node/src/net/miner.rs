@@ -1,4 +1,8 @@
 //! Mines on its own threads, at a limited number of tries per second.
+//!
+//! The node and the threads share a counter, the *generation*. It advances whenever the node sets a
+//! job, and whenever a thread reports a block. A job is current only in the generation in which it
+//! was set, so it yields at most one block, however many threads work on it.
 
 use super::clock::Clock;
 #[cfg(target_os = "linux")]
@@ -36,7 +40,8 @@ impl Default for MinerOptions {
 
 /// A mining job that the miner's threads share.
 struct Assignment {
-    number: u64,
+    /// The generation in which the job is current.
+    generation: u64,
     job: Box<MiningJob>,
     /// When the node handed out the job, and how long it had been paused in total by then.
     given: (Time, Duration),
@@ -50,15 +55,15 @@ pub(super) struct Miner {
     clock: Clock,
     pause: Arc<PauseControl>,
     threads: Vec<Sender<Option<Arc<Assignment>>>>,
-    /// Number of the current job, or a higher one if there is none.
-    current: Arc<AtomicU64>,
-    /// How many times a job was set. Unlike `current`, it doesn't count the blocks that were found.
-    jobs: u64,
+    /// The number of jobs that were set plus the number of blocks that the threads have reported.
+    generation: Arc<AtomicU64>,
+    /// How many times a job was set.
+    jobs_set: u64,
     /// How many blocks the node has received from the threads.
-    received: u64,
-    /// How many blocks the threads had found when a job was last withdrawn. Those that arrive
-    /// afterwards are discarded.
-    withdrawn: u64,
+    blocks_received: u64,
+    /// How many blocks the threads had reported when a job was last withdrawn. Any of those that
+    /// the node has yet to receive is discarded.
+    withdrawn_up_to: u64,
 }
 
 impl Miner {
@@ -70,7 +75,7 @@ impl Miner {
         pause: &Arc<PauseControl>,
         results: impl Fn(Input) + Clone + Send + 'static,
     ) -> std::io::Result<Self> {
-        let current = Arc::<AtomicU64>::default();
+        let generation = Arc::<AtomicU64>::default();
         let count = options.threads.get();
         let start = |thread| {
             let (sender, jobs) = channel();
@@ -79,7 +84,7 @@ impl Miner {
                 pause: Arc::clone(pause),
                 results: results.clone(),
                 jobs,
-                current: Arc::clone(&current),
+                generation: Arc::clone(&generation),
                 first_nonce: u64::MAX / count as u64 * thread as u64,
                 thread: thread as u64,
                 threads: count as u64,
@@ -97,20 +102,20 @@ impl Miner {
             clock: clock.clone(),
             pause: Arc::clone(pause),
             threads,
-            current,
-            jobs: 0,
-            received: 0,
-            withdrawn: 0,
+            generation,
+            jobs_set: 0,
+            blocks_received: 0,
+            withdrawn_up_to: 0,
         })
     }
 
     /// Replaces the current job.
     pub(super) fn set(&mut self, job: Job) {
-        let number = self.current.fetch_add(1, Ordering::Relaxed) + 1;
-        self.jobs += 1;
+        let generation = self.generation.fetch_add(1, Ordering::Relaxed) + 1;
+        self.jobs_set += 1;
         let given = (self.clock.now(), self.pause.paused());
-        let assignment =
-            job.map(|job| Arc::new(Assignment { number, job, given, templates: OnceLock::new() }));
+        let assignment = job
+            .map(|job| Arc::new(Assignment { generation, job, given, templates: OnceLock::new() }));
         for thread in &self.threads {
             // Fails only if the thread has panicked.
             let _ = thread.send(assignment.clone());
@@ -120,13 +125,13 @@ impl Miner {
     /// Ends the current job, and withdraws the blocks that are still on their way to the node.
     pub(super) fn withdraw(&mut self) {
         self.set(None);
-        self.withdrawn = self.current.load(Ordering::Relaxed) - self.jobs;
+        self.withdrawn_up_to = self.generation.load(Ordering::Relaxed) - self.jobs_set;
     }
 
     /// Counts a block that has arrived from the threads. Returns false if it was withdrawn.
     pub(super) fn receive(&mut self) -> bool {
-        self.received += 1;
-        self.received > self.withdrawn
+        self.blocks_received += 1;
+        self.blocks_received > self.withdrawn_up_to
     }
 }
 
@@ -142,7 +147,7 @@ struct MinerThread<R> {
     pause: Arc<PauseControl>,
     results: R,
     jobs: Receiver<Option<Arc<Assignment>>>,
-    current: Arc<AtomicU64>,
+    generation: Arc<AtomicU64>,
     /// The nonce at which this thread begins, so that each thread searches its own range.
     first_nonce: u64,
     thread: u64,
@@ -184,6 +189,7 @@ impl<R: Fn(Input)> MinerThread<R> {
                 }
             };
             let Ok(next) = next else { return };
+            // Skip to the latest job if several have arrived.
             assignment = self.jobs.try_iter().last().unwrap_or(next);
         }
     }
@@ -195,43 +201,48 @@ impl<R: Fn(Input)> MinerThread<R> {
         tries: &mut TokenBucket,
     ) -> Result<Option<Arc<Assignment>>, RecvError> {
         let job = &assignment.job;
-        let mut updated = self.clock.now();
+        let mut header_time = self.clock.now();
         let build = |(number, _)| {
-            Some(job.build_for(number, &job.spec.stream(number)?, updated.as_millis()))
+            Some(job.build_for(number, &job.spec.stream(number)?, header_time.as_millis()))
         };
         let templates =
             assignment.templates.get_or_init(|| job.searches().filter_map(build).collect());
         let mut turn = if self.thread == 0 { self.plan_turn(assignment) } else { None };
 
         let rate = rate(self.share_of_tries(job));
-        if std::mem::replace(&mut self.speed, rate.count) != rate.count {
-            // A slow search would take long to earn what a fast one has used, and a full bucket may
-            // find a block at once.
-            *tries = TokenBucket::empty(&rate, updated);
+        if self.speed != rate.count {
+            self.speed = rate.count;
+            // The rate has changed, so start with an empty bucket. At a slow rate it would take
+            // long to earn back what a fast one has used, and a full bucket might find a block at
+            // once.
+            *tries = TokenBucket::empty(&rate, header_time);
         }
 
         let slice = slice(&job.spec);
         let mut nonce = self.first_nonce;
-        let mut pause = Duration::ZERO;
+        let mut sleep = Duration::ZERO;
         loop {
-            match self.jobs.recv_timeout(pause) {
+            // Sleep between two slices of work, unless a new job arrives.
+            match self.jobs.recv_timeout(sleep) {
                 Ok(next) => return Ok(next),
                 Err(RecvTimeoutError::Disconnected) => return Err(RecvError),
                 Err(RecvTimeoutError::Timeout) => {}
             }
-            if self.current.load(Ordering::Relaxed) != assignment.number {
-                // The next job is on its way, or follows the block that another thread has found.
+            if self.generation.load(Ordering::Relaxed) != assignment.generation {
+                // The job is over. Wait for the next one, which is on its way, or follows the block
+                // that another thread has found.
                 return self.jobs.recv();
             }
 
             let now = self.clock.now();
             let count =
                 if templates.is_empty() { 0 } else { tries.take_up_to(MINING_STRIDE, &rate, now) };
-            pause = if count < MINING_STRIDE { slice } else { Duration::ZERO };
+            sleep = if count < MINING_STRIDE { slice } else { Duration::ZERO };
             if self.pause.is_suspended() {
                 continue;
             }
 
+            // Streams without proof of work: report the sealed block when its turn has come.
             if turn.is_some() && self.note_pauses(self.pause.paused()) {
                 turn = self.next_turn(job);
             }
@@ -241,17 +252,19 @@ impl<R: Fn(Input)> MinerThread<R> {
                     self.report(assignment, block.clone());
                     return Ok(None);
                 }
-                pause = pause.min(wait);
+                sleep = sleep.min(wait);
             }
 
+            // Streams with proof of work: spend the tries of this slice on the next one.
             if count == 0 {
                 continue;
             }
-            if now.since(updated) >= MINING_TIME {
-                updated = now;
+            if now.since(header_time) >= MINING_TIME {
+                header_time = now;
             }
             self.stream = (self.stream + 1) % templates.len();
-            if let Some(block) = templates[self.stream].search_at(updated.as_millis(), nonce, count)
+            if let Some(block) =
+                templates[self.stream].search_at(header_time.as_millis(), nonce, count)
             {
                 self.report(assignment, block);
                 return Ok(None);
@@ -289,7 +302,9 @@ impl<R: Fn(Input)> MinerThread<R> {
     fn next_turn(&mut self, job: &MiningJob) -> Option<(u64, Block)> {
         let (turn, error) = self.planner.turn(job);
         let error = error.map(|reason| format!("no block is mined with the plot: {reason}"));
-        if std::mem::replace(&mut self.plot_fails, error.is_some()) || error.is_some() {
+        // Report every failure, and the first success after one.
+        let has_failed_before = std::mem::replace(&mut self.plot_fails, error.is_some());
+        if self.plot_fails || has_failed_before {
             (self.results)(Input::Command(Command::Report { part: Failure::MINING.into(), error }));
         }
         turn.and_then(|turn| Some((turn.time, self.planner.seal(job, turn.stream)?)))
@@ -297,12 +312,10 @@ impl<R: Fn(Input)> MinerThread<R> {
 
     /// Reports a block, unless another thread was faster or there is another job.
     fn report(&self, assignment: &Assignment, block: Block) {
-        let number = assignment.number;
-        if self
-            .current
-            .compare_exchange(number, number + 1, Ordering::Relaxed, Ordering::Relaxed)
-            .is_ok()
-        {
+        let own = assignment.generation;
+        let claim =
+            self.generation.compare_exchange(own, own + 1, Ordering::Relaxed, Ordering::Relaxed);
+        if claim.is_ok() {
             (self.results)(Input::Mined(Arc::new(block)));
         }
     }

@@ -17,7 +17,7 @@ pub fn raise(needed: u64) -> Option<u64> {
     // `None` stands for no limit.
     let mut allowed = current?;
 
-    // macOS may refuse the first even below the maximum.
+    // Fall back to `USUAL`, because macOS may refuse `needed` even if it is below the maximum.
     for wanted in [needed, USUAL] {
         let wanted = wanted.min(needed).min(maximum.unwrap_or(u64::MAX));
         let limit = Rlimit { current: Some(wanted), maximum };

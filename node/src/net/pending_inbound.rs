@@ -83,12 +83,14 @@ impl PendingInbound {
                 state.select_eviction_candidate(now).and_then(|id| state.pending.remove(&id))
         {
             pending.evicted.notify_one();
-            // It may have completed its handshake by now.
+            // The connection stays open if it has completed its handshake in the meantime.
             if let Some(handle) = pending.handle.filter(|handle| !handle.limits.is_established()) {
                 handle.close(CloseReason::Abrupt(DisconnectReason::Evicted));
             }
         }
-        let (id, evicted) = (state.next_id, Arc::<Notify>::default());
+
+        let id = state.next_id;
+        let evicted = Arc::<Notify>::default();
         state.next_id += 1;
         let pending = Pending {
             host: host(ip),
@@ -111,7 +113,9 @@ impl PendingConnections {
     /// grace period.
     fn select_eviction_candidate(&self, now: Instant) -> Option<u64> {
         let mut per_host: SmallMap<IpAddr, usize> = SmallMap::new();
-        self.pending.values().for_each(|pending| *per_host.get_or_default(pending.host) += 1);
+        for pending in self.pending.values() {
+            *per_host.get_or_default(pending.host) += 1;
+        }
         let candidates = self.pending.iter().filter(|(_, pending)| pending.grace.due() <= now);
         candidates
             .max_by_key(|(id, pending)| (per_host.get(&pending.host).copied(), Reverse(**id)))
@@ -129,8 +133,9 @@ impl PendingSlot {
     /// Sets the handle to close on eviction. Returns false if the connection is evicted already.
     pub fn set_handle(&self, handle: &Arc<ConnectionHandle>) -> bool {
         let mut state = lock(&self.list.state);
-        let pending = state.pending.get_mut(&self.id);
-        pending.map(|pending| pending.handle = Some(Arc::clone(handle))).is_some()
+        let Some(pending) = state.pending.get_mut(&self.id) else { return false };
+        pending.handle = Some(Arc::clone(handle));
+        true
     }
 }
 

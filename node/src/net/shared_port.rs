@@ -12,7 +12,7 @@ use tokio::net::{TcpListener, TcpSocket, TcpStream};
 /// get half of its connections.
 #[cfg_attr(not(unix), expect(unused_variables, reason = "nodes do not punch there"))]
 pub(super) fn share(listener: &TcpListener) {
-    // Without it, dials use other ports.
+    // A failure is ignored, because dials then use other ports.
     #[cfg(unix)]
     let _ = socket2::SockRef::from(listener).set_reuse_port(true);
 }

@@ -54,7 +54,7 @@ fn check_overlap(
     for &ip in overlapping {
         match try_bind(SocketAddr::new(ip, address.port())) {
             Err(error) if error.kind() == io::ErrorKind::AddrInUse => return Err(error),
-            // Other errors are about that address, as on a system without IPv6.
+            // Any other error concerns only the probed address, as on a system without IPv6.
             _ => {}
         }
     }
@@ -68,12 +68,12 @@ pub(super) fn bind_udp(address: SocketAddr) -> io::Result<UdpSocket> {
 fn bind(address: SocketAddr, kind: Type) -> io::Result<Socket> {
     let socket = Socket::new(Domain::for_address(address), kind, None)?;
     if address.ip() == Ipv6Addr::UNSPECIFIED {
-        // Windows, and Linux with `net.ipv6.bindv6only`, have another default. A system that
-        // refuses it still has IPv6.
+        // Accept IPv4 too, which isn't the default on Windows, or on Linux with
+        // `net.ipv6.bindv6only`. If the system refuses, the socket still has IPv6.
         let _ = socket.set_only_v6(false);
     }
-    // A server can start again while its old connections wait for their end. On Windows the option
-    // would let others take the port.
+    // Reusing the address lets a server start again while its old connections wait for their end.
+    // It is off on Windows, where it would let others take the port.
     socket.set_reuse_address(cfg!(unix) && kind == Type::STREAM)?;
     socket.set_nonblocking(true)?;
     socket.bind(&address.into())?;

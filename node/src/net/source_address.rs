@@ -45,14 +45,16 @@ pub(super) fn system_source(address: SocketAddr) -> io::Result<IpAddr> {
 }
 
 fn is_on_route(own: IpAddr, address: SocketAddr) -> bool {
-    // With policy routing, there may be a route from `own` and from nowhere else.
+    // If the system finds no route, try `own` anyway: with policy routing, there may be a route
+    // from `own` and from nowhere else.
     let Ok(chosen) = system_source(address) else { return true };
     let stays_on_machine = chosen == address.ip();
     if chosen == own || stays_on_machine {
         return true;
     }
 
-    // Of several addresses on one network, the system always chooses the same.
+    // The system always chooses the same one of several addresses on a network, so check whether
+    // `own` is on the network of the chosen one.
     let interfaces = if_addrs::get_if_addrs().unwrap_or_default();
     let Some(route) = interfaces.iter().find(|interface| interface.ip() == chosen) else {
         return false;

@@ -93,7 +93,7 @@ impl StoreThread {
     /// Discards the queue and waits until the store is closed. A commit in progress completes.
     pub(super) async fn abandon(self) {
         self.abandoned.store(true, Ordering::Release);
-        // The queue is lost on purpose.
+        // The result is ignored, because the queue is lost on purpose.
         let _ = self.finish().await;
     }
 }
@@ -114,7 +114,8 @@ fn run(
     abandoned: &AtomicBool,
     results: impl Fn(Input),
 ) -> Result<(), StopError> {
-    // The directory is unlocked once the store is closed.
+    // `_directory` comes first so that it is dropped last: the directory is unlocked only once the
+    // store is closed.
     let Storage { directory: _directory, addresses: address_file, mut store } = storage;
     let mut queue = Queue::default();
     while let Ok(first) = requests.recv() {
@@ -126,7 +127,7 @@ fn run(
             }
             match request {
                 StoreRequest::Store(batch) => queue.merge(*batch),
-                // Loads see the blocks that were stored before them.
+                // Commit first, so that a load sees the blocks that were queued before it.
                 StoreRequest::Load(number, ids) => {
                     queue.commit(&mut *store, &results);
                     let blocks =
@@ -137,7 +138,8 @@ fn run(
                     queue.commit(&mut *store, &results);
                     let block = read(&*store, &id, &results);
                     if block.is_none() {
-                        // So that the node fetches it again. Its own requests have higher numbers.
+                        // Tell the node that the block is missing, so that it fetches it again. The
+                        // number 0 matches none of the node's own requests.
                         results(Input::Loaded { request: 0, blocks: vec![(id, None)] });
                     }
                     // The caller may have given up.
@@ -153,7 +155,7 @@ fn run(
             confirm(queue.batches.is_empty());
         }
 
-        // After the blocks, which are harder to recover.
+        // The address book is saved after the blocks, which are harder to recover.
         if let (Some(file), Some(addresses)) = (&address_file, addresses) {
             let saved = file
                 .save(&addresses)

@@ -42,7 +42,7 @@ impl Stream {
     pub async fn accept(stream: TcpStream, origins: &[String]) -> io::Result<Self> {
         let mut first = [0];
         let length = stream.peek(&mut first).await?;
-        // No transport begins with a letter of "GET".
+        // A WebSocket's request begins with "GET", and no transport begins with a "G".
         if length == 1 && first == *b"G" {
             return Ok(Self::WebSocket(Box::new(WebSocket::accept(stream, origins).await?)));
         }

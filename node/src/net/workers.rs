@@ -98,7 +98,7 @@ impl Workers {
         reply: impl FnOnce(Arc<Verdict>) + Send + 'static,
     ) {
         if !job.check_signatures {
-            // The signatures are skipped, so other nodes must not use this verdict.
+            // This job skips the signatures, so its verdict must not be cached for other nodes.
             return self.submit(move || reply(validate(&job)));
         }
         let mut verdicts = lock(&self.state.verdicts);
@@ -182,12 +182,14 @@ impl PoolState {
     /// Validates a block and those that follow it, and replies to all nodes that wait for them.
     fn validate(&self, mut job: ValidationJob) {
         let blocks = || iter::once(&job.block).chain(job.following.iter().map(|(_, block)| block));
-        // First, so that a wrong body costs no signature checks.
+        // Compare the bodies with their headers first, so that a wrong body costs no signature
+        // checks. If the batch of signatures passes, the jobs needn't verify them one by one.
         let is_signed = || {
             blocks().all(|block| block.body_matches())
                 && self.verify_new(blocks().flat_map(|block| &block.transactions))
         };
         job.check_signatures = attempt(is_signed) != Some(true);
+
         loop {
             let verdict = validate(&job);
             let waiting = lock(&self.verdicts).finish(job.id, &verdict);
@@ -195,7 +197,8 @@ impl PoolState {
                 reply(Arc::clone(&verdict));
             }
             let Some(next) = job.next(&verdict) else { return };
-            // The node requests it as soon as it has processed this verdict.
+            // Validate the next block in advance, because the node requests it as soon as it has
+            // processed this verdict. Stop if another job has it.
             match lock(&self.verdicts).slots.entry(next.id) {
                 Entry::Vacant(slot) => {
                     slot.insert(Slot::Running(Arc::clone(&next.block), Vec::new()))
@@ -212,7 +215,7 @@ impl PoolState {
         chain: ChainId,
         transactions: Vec<Transaction>,
     ) -> Vec<(Transaction, Result<(), TransactionError>)> {
-        // A batch verifies signatures only.
+        // A batch verifies only the signatures, so the other rules are checked separately.
         let is_well_formed = |transaction: &Transaction| transaction.transfer.check(chain).is_ok();
         let all_valid = attempt(|| {
             transactions.iter().all(is_well_formed) && self.verify_new(transactions.iter())
@@ -220,9 +223,9 @@ impl PoolState {
         .unwrap_or(false);
         if all_valid {
             let mut known = lock(&self.signatures);
-            transactions.iter().for_each(|transaction| {
-                known.insert(transaction.signature.0, transaction.transfer)
-            });
+            for transaction in &transactions {
+                known.insert(transaction.signature.0, transaction.transfer);
+            }
         }
         transactions
             .into_iter()
@@ -243,6 +246,8 @@ impl PoolState {
         };
         let new: Vec<_> = transactions.filter(is_new).collect();
         drop(known);
+
+        // This thread takes the first batch, and a new thread each of the others.
         let mut batches = new.chunks(new.len().div_ceil(self.threads).max(LEAST_BATCH));
         let is_valid = |batch: &[&Transaction]| has_valid_signatures(batch.iter().copied());
         let first = batches.next().unwrap_or_default();

@@ -271,8 +271,8 @@ impl NodeBuilder {
     /// # Errors
     /// [`StartError`] lists the reasons. Nothing keeps running after an error.
     pub fn spawn(self) -> impl Future<Output = Result<Node, StartError>> + Send {
-        // Without this type, each program that uses the crate would compile the whole driver again,
-        // with its own settings.
+        // The boxed trait object hides the future's type. Otherwise each program that uses the
+        // crate would compile the whole driver again, with its own settings.
         let start: Pin<Box<dyn Future<Output = Result<Node, StartError>> + Send>> =
             Box::pin(self.start());
         start

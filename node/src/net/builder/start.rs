@@ -1,6 +1,6 @@
 //! The steps from a builder to a running node. Each takes the options that it needs out of the
-//! builder. All that can fail come before the node's task is spawned, so nothing keeps running
-//! after an error.
+//! builder. All steps that can fail come before the node's task is spawned, so nothing keeps
+//! running after an error.
 
 use super::load::{Loaded, SavedState};
 use super::{NodeBuilder, StartError};
@@ -29,7 +29,8 @@ use tokio::task::JoinHandle;
 
 impl NodeBuilder {
     pub(super) async fn start(mut self) -> Result<Node, StartError> {
-        // Before the store is opened: a port in use is the more likely mistake, and found faster.
+        // Bind the port before opening the store: a port in use is the more likely mistake, and is
+        // found faster.
         let port = self.take_port()?;
         let address = port.as_ref().map(|port| port.address);
         let mapping = self.upnp.map(|upnp| upnp.check(address)).transpose()?;
@@ -37,7 +38,8 @@ impl NodeBuilder {
 
         let Loaded { keys, saved, storage, warnings } =
             mem::take(&mut self.storage).load(Arc::clone(&self.spec)).await?;
-        // Bounded by the work that the driver starts.
+        // The channel needs no bound, because it only carries the results of work that the driver
+        // starts.
         let (result_sender, results) = unbounded_channel();
         let store = start_store(storage, result_sender.clone())?;
 
@@ -99,7 +101,7 @@ impl NodeBuilder {
         let workers = self.workers.take().unwrap_or_else(Workers::per_processor);
         if let Some(error) = workers.start_error() {
             let report = Command::Report { part: "workers".into(), error: Some(error) };
-            // The driver receives it once it runs.
+            // The report waits in the channel until the driver runs.
             let _ = results.send(Input::Command(report));
         }
 

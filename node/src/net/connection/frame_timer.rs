@@ -70,7 +70,8 @@ impl FrameTimer {
     fn end_of_chunked(&self, decoder: &Decoder, priority: Priority) -> Option<Instant> {
         let size = decoder.partial_chunked(priority)? as u64;
         let start = self.chunked[priority as usize];
-        // Frames of other priorities between the chunks extend its time.
+        // The deadline grows with all bytes received since the frame began, because frames of other
+        // priorities may come between its chunks.
         Some(start.at + slowest_transfer(size + self.received - start.received))
     }
 }

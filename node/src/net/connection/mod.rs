@@ -80,7 +80,7 @@ impl Socket for TcpStream {
 
     #[cfg(target_os = "linux")]
     fn limit_buffer(&self, bytes: u32) {
-        // Without it, urgent messages only take longer.
+        // A failure is ignored, because without the limit urgent messages only take longer.
         let _ = socket2::SockRef::from(self).set_tcp_notsent_lowat(bytes);
     }
 
@@ -139,9 +139,10 @@ impl<S: Socket> Connection<S> {
         };
         let mut task = Task::new(self);
         let reason = task.run().await;
-        task.is_unread =
+        task.peer_stopped_reading =
             matches!(reason, DisconnectReason::NotReading | DisconnectReason::ReadsTooSlowly);
-        // Closes the socket before the node learns of it.
+        // Dropping the task closes the socket, which must happen before the guard reports the end
+        // to the node.
         drop(task);
         guard.reason = reason;
     }
@@ -177,9 +178,9 @@ struct Task<S: Socket> {
     timer: Pin<Box<Sleep>>,
     /// Whether the connection ended because the peer doesn't read. Closing the socket then discards
     /// unsent data.
-    is_unread: bool,
+    peer_stopped_reading: bool,
 
-    // Receiving: bytes, the opened record, frames.
+    // The receiving side: `incoming` has the bytes from the socket, and `plain` the opened record.
     incoming: BytesMut,
     read_size: usize,
     plain: BytesMut,
@@ -195,7 +196,8 @@ struct Task<S: Socket> {
     blocked: Option<(Input, PermitFuture)>,
     malformed_since: Option<Instant>,
 
-    // Sending: frames, the next record, sealed records.
+    // The sending side: `batch` has frames, `staging` the next record, and `outgoing` sealed
+    // records.
     batch: VecDeque<Bytes>,
     staging: Vec<u8>,
     outgoing: BytesMut,
@@ -206,7 +208,7 @@ struct Task<S: Socket> {
     transit: Option<Box<DelayQueue>>,
     /// When link conditions or limited bandwidth last delayed frames. The peer is not responsible
     /// for that time.
-    delayed: Instant,
+    last_delayed: Instant,
     /// When a node with slow writes may write its next byte.
     next_byte: Instant,
 }
@@ -220,7 +222,7 @@ impl<S: Socket> Task<S> {
             conn,
             closing: None,
             timer: Box::pin(sleep_until(now)),
-            is_unread: false,
+            peer_stopped_reading: false,
             incoming: BytesMut::new(),
             read_size: MIN_READ,
             plain: BytesMut::new(),
@@ -236,7 +238,7 @@ impl<S: Socket> Task<S> {
             outgoing: BytesMut::new(),
             stalled_since: now,
             transit: None,
-            delayed: now,
+            last_delayed: now,
             next_byte: now,
         }
     }
@@ -259,15 +261,18 @@ impl<S: Socket> Task<S> {
         let now = Instant::now();
         self.frame_timer.restart(now);
         self.malformed_since = self.malformed_since.map(|_| now);
-        (self.stalled_since, self.delayed) = (now, now);
+        self.stalled_since = now;
+        self.last_delayed = now;
         if let Some(closing) = &mut self.closing {
             closing.deadline += now - began;
         }
     }
 
+    /// Decodes and seals what is ready, then waits for the socket, the inbox or a timer, and
+    /// handles the results. An error ends the connection.
     async fn round(&mut self) -> Result<(), DisconnectReason> {
         let now = Instant::now();
-        // Freed immediately, not with the peer's next frame, which may take long.
+        // Free the handshake's slot here, because waiting for the peer's next frame may take long.
         if self.conn.pending_slot.is_some() && self.conn.handle.limits.is_established() {
             self.conn.pending_slot = None;
         }
@@ -379,7 +384,8 @@ impl<S: Socket> Task<S> {
                 }
             }
         }
-        // `seal_frames` ran just before, so nothing waits if nothing is sealed.
+        // Shut the socket down once nothing is left to send. `seal_frames` ran just before, so
+        // nothing waits if nothing is sealed.
         if let Some(closing) = &mut self.closing
             && !closing.flushed
             && self.outgoing.is_empty()
@@ -433,7 +439,8 @@ impl<S: Socket> Task<S> {
             let reason = DisconnectReason::Misbehavior(Misbehavior::MalformedFrame);
             return Some((since + MALFORMED_TIMEOUT, reason));
         }
-        // While the inbox is full, it is this node that doesn't read.
+        // There is no timeout while the inbox is full, because then it is this node that doesn't
+        // read.
         if self.blocked.is_some() {
             return None;
         }
@@ -463,10 +470,11 @@ impl<S: Socket> Task<S> {
             return None;
         }
 
-        // A large frame before the message may take a slow link long, which is fine as long as the
-        // peer reads it.
+        // The peer gets extra time for the bytes that it has read meanwhile, because a large frame
+        // ahead of the message takes long on a slow link.
         let (since, written) = self.conn.handle.oldest_urgent()?;
-        let due = since.max(self.delayed) + self.conn.timing.stalled + slowest_transfer(written);
+        let due =
+            since.max(self.last_delayed) + self.conn.timing.stalled + slowest_transfer(written);
         Some((due, DisconnectReason::ReadsTooSlowly))
     }
 
@@ -484,7 +492,7 @@ impl<S: Socket> Task<S> {
 impl<S: Socket> Drop for Task<S> {
     fn drop(&mut self) {
         let Connection { socket, handle, timing, .. } = &self.conn;
-        if self.is_unread || handle.pause.is_killed() {
+        if self.peer_stopped_reading || handle.pause.is_killed() {
             socket.reset_on_drop();
         } else {
             socket.set_send_timeout(timing.stalled);

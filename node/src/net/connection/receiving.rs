@@ -68,7 +68,7 @@ impl<S: Socket> Task<S> {
 
         self.frame_timer.set_partial(is_partial, now);
         if !is_partial && self.read_size == MIN_READ {
-            // Idle connections keep no memory.
+            // Free the buffers, so that an idle connection keeps no memory.
             self.incoming = BytesMut::new();
             self.plain = BytesMut::new();
         }
@@ -78,7 +78,7 @@ impl<S: Socket> Task<S> {
     /// Tells the node that a long message is arriving. Over a slow connection, even one record of
     /// it can take more time than a silent peer is given.
     fn report_part(&mut self, is_partial: bool) -> Result<(), DisconnectReason> {
-        let has_news = self.received_chunk || is_partial && self.unreported >= REPORTED_PART;
+        let has_news = self.received_chunk || (is_partial && self.unreported >= REPORTED_PART);
         if !has_news || self.blocked.is_some() {
             return Ok(());
         }
@@ -121,7 +121,8 @@ impl<S: Socket> Task<S> {
     }
 
     fn deliver_message(&mut self, message: Message) -> Result<(), DisconnectReason> {
-        // The next frame may depend on this one, and can't wait for the node to handle it.
+        // Update the limits and capabilities here, because decoding the next frame may depend on
+        // them and can't wait for the node to handle this one.
         self.conn.handle.limits.on_received(&message, self.conn.direction);
         if let Message::Handshake { hello } | Message::HandshakeAck { hello, .. } = &message {
             self.conn.handle.set_capabilities(hello.capabilities);

@@ -42,8 +42,10 @@ impl<S: Socket> Task<S> {
             }
         }
         if was_cut {
-            // The peer could not receive anything until now.
-            (self.stalled_since, self.delayed) = (now, now);
+            // Restart the timeouts, because the peer could not receive anything while the link was
+            // cut.
+            self.stalled_since = now;
+            self.last_delayed = now;
         }
     }
 
@@ -52,10 +54,10 @@ impl<S: Socket> Task<S> {
         let Some(transit) = self.transit.as_mut().filter(|transit| !transit.is_idle()) else {
             return;
         };
-        self.delayed = now;
+        self.last_delayed = now;
         let counted = transit.shaper.packets();
         let mut next = VecDeque::new();
-        // One at a time, so that the most urgent frame of that moment goes next.
+        // Take one frame at a time, so that the most urgent frame of that moment goes next.
         while transit.accepts(now) && self.conn.handle.pop_frames(now, 1, &mut next) {
             let frame = match next.pop_front() {
                 Some(frame) if next.is_empty() => frame,
@@ -90,7 +92,7 @@ impl<S: Socket> Task<S> {
             self.update_conditions(conditions, now);
         }
         if self.conn.handle.next_send(now).is_some() {
-            self.delayed = now;
+            self.last_delayed = now;
         }
         self.fill_transit(now);
         if !self.outgoing.is_empty() || self.closing.as_ref().is_some_and(|closing| closing.flushed)
@@ -99,15 +101,17 @@ impl<S: Socket> Task<S> {
         }
 
         self.stalled_since = now;
-        let corrupted = self.batch.is_empty() && self.fill_batch(now);
+        let corrupted = if self.batch.is_empty() { self.fill_batch(now) } else { false };
         if self.batch.is_empty() {
-            // Idle connections keep no memory.
-            (self.outgoing, self.staging) = (BytesMut::new(), Vec::new());
+            // Free the buffers, so that an idle connection keeps no memory.
+            self.outgoing = BytesMut::new();
+            self.staging = Vec::new();
             return Ok(());
         }
 
         if self.batch.iter().map(Bytes::len).sum::<usize>() > MAX_RECORD_PLAIN {
-            // Otherwise every record would move the ones before it.
+            // Reserve room for the whole batch, so that each record doesn't make the buffer move
+            // the ones before it.
             self.outgoing.reserve(WRITE_BATCH + RECORD_HEADER + MAX_RECORD);
         }
         while self.outgoing.len() < WRITE_BATCH
@@ -120,14 +124,21 @@ impl<S: Socket> Task<S> {
             }
         }
 
-        if corrupted
-            && !self.conn.socket.corrupt()
-            && let Some(byte) = self.outgoing.get_mut(self.conn.channel.header())
-        {
-            // One bit of the content, as if no checksum had caught it.
-            *byte ^= 1;
+        if corrupted {
+            self.corrupt_record();
         }
         Ok(())
+    }
+
+    /// Damages the record that was just sealed, unless the socket simulates corruption by itself.
+    fn corrupt_record(&mut self) {
+        if self.conn.socket.corrupt() {
+            return;
+        }
+        if let Some(byte) = self.outgoing.get_mut(self.conn.channel.header()) {
+            // Flip one bit of the content, as if no checksum had caught the error.
+            *byte ^= 1;
+        }
     }
 
     /// Encrypts as much of the batch's first frame as fits into one record, without copying it.

@@ -53,8 +53,9 @@ impl Driver {
                 Some(block) => drop(reply.send(Some(block))),
                 None => self.store.request(StoreRequest::Read(id, reply)),
             },
-            // Answered by an event: immediately if the state machine signs the transaction, else
-            // after the signature check.
+            // `publish` answers the caller when the node reports the outcome. If the node signs the
+            // transaction, that happens within `handle`, so no entry without an id may stay.
+            // Otherwise it follows the signature check.
             Request::Submit(command, id, reply) => {
                 self.submissions.push((id, reply));
                 self.handle(Input::Command(command));
@@ -139,8 +140,8 @@ impl Driver {
         let Some(OpenConnection { handle, .. }) = self.connections.get(&connection) else { return };
         self.behavior.count_arriving(self.now, connection, handle.take_arriving());
 
-        // The peers share the node's line, so each may get less of it than a connection needs
-        // otherwise.
+        // Don't time a peer out during a download: the peers share the node's downlink, so each may
+        // get less than the rate that a connection otherwise needs.
         if self.behavior.state().is_catching_up() {
             handle.restart_frame_timeouts();
         }
@@ -156,8 +157,11 @@ impl Driver {
                 }
                 Input::Validated(_) => pending.validations = pending.validations.saturating_sub(1),
                 Input::Resolved { .. } => pending.lookups = pending.lookups.saturating_sub(1),
-                Input::Mined(_) if self.miner.as_mut().is_some_and(|miner| !miner.receive()) => {
-                    continue;
+                Input::Mined(_) => {
+                    let is_withdrawn = self.miner.as_mut().is_some_and(|miner| !miner.receive());
+                    if is_withdrawn {
+                        continue;
+                    }
                 }
                 _ => {}
             }

@@ -224,7 +224,8 @@ impl Driver {
     ) -> Result<(), StopError> {
         let Sources { mut requests, mut results, mut inbox, listener, mapping } = sources;
         self.start(listener.as_ref().map(|listener| listener.address), warnings);
-        // After the start, because the state machine then determines which connections to accept.
+        // The listener starts after the state machine, whose start sets the rules for admitting
+        // connections.
         let (accepted_sender, mut accepted) = mpsc::channel(PENDING_INBOUND);
         let mut listening = JoinSet::new();
         if let Some(listener) = listener {
@@ -236,7 +237,7 @@ impl Driver {
         let mut items = Vec::new();
         let mut batch = Vec::new();
         let deadline = loop {
-            // Copied, so that the channel is not locked while waiting.
+            // Copy the mode, so that the channel is not locked while the loop waits.
             let current = *mode.borrow_and_update();
             match current {
                 RunMode::Running => self.check_deadline(),
@@ -272,10 +273,10 @@ impl Driver {
                 () = &mut self.timer, if !self.stopped => {}
             }
         };
-        // Waits for the listener, so that the port is free when the node has stopped.
+        // Wait for the listener to end, so that the port is free when the node has stopped.
         listening.shutdown().await;
         drop(accepted);
-        // Ends pending dials, handshakes and lookups.
+        // Tell pending dials, handshakes and lookups to end.
         self.shared.stopping.send_replace(true);
         self.shut_down(&mut inbox, &mut results, deadline).await
     }
@@ -350,8 +351,8 @@ impl Driver {
         if self.behavior.next_deadline() <= self.now {
             self.handle(Input::Deadline);
         }
-        // At least one tick of the timer away, so that a deadline that does not move cannot cause a
-        // busy loop.
+        // Set the timer at least one tick ahead, so that a deadline that does not move cannot cause
+        // a busy loop.
         let due = self.shared.clock.instant(self.behavior.next_deadline());
         self.timer.as_mut().reset(due.max(Instant::now() + Duration::from_millis(1)));
     }

@@ -24,7 +24,7 @@ impl Driver {
         for output in outputs.drain(..) {
             self.execute_one(output);
         }
-        // Keeps the allocation.
+        // Put the empty list back, to reuse its allocation.
         self.outputs = outputs;
 
         self.confirm_accepted_transactions();
@@ -135,7 +135,12 @@ impl Driver {
                 continue;
             };
             handle.limits.on_sent(message.kind());
-            let short_frame = short_frame.as_ref().filter(|_| handle.is_backed_up());
+
+            // A congested connection gets the short form of the message, if there is one.
+            let short_frame = match &short_frame {
+                Some(short) if handle.is_backed_up() => Some(short),
+                _ => None,
+            };
             let compressed = if handle.compresses() { compressed.as_ref() } else { None };
             if short_frame.is_some() {
                 self.shared.send_result(Input::Shortened {
@@ -149,13 +154,14 @@ impl Driver {
                 handle.close(CloseReason::Abrupt(DisconnectReason::OutboxFull));
             }
 
-            // The loop in `run` reads the deadline again before it waits.
+            // `on_dropped` may move the node's deadline, which the loop in `run` reads again before
+            // it waits.
             for message in dropped.drain(..) {
                 self.behavior.on_dropped(self.now, *connection, &message);
             }
 
-            // The connection's task reports only once it has run. Until then, the node would take
-            // its uplink for idle.
+            // Report the backlog right away. The connection's task does so only once it has run,
+            // and until then the node would take its uplink for idle.
             if handle.shares_limited_uplink()
                 && let Some(backlog) = handle.take_backlog()
             {
@@ -182,25 +188,15 @@ impl Driver {
         }
     }
 
+    /// Passes an event to the callers that wait for it, the capture and the subscribers. Nothing is
+    /// published after [`Event::Stopped`].
     pub(super) fn publish(&mut self, event: Event) {
         if self.stopped {
             return;
         }
         self.stopped = matches!(event, Event::Stopped);
-        if !self.submissions.is_empty()
-            && let Some((id, result)) = event.submission()
-            && let Some(index) = self
-                .submissions
-                .iter()
-                .position(|(submitted, _)| submitted.is_none_or(|submitted| submitted == id))
-        {
-            let (_, reply) = self.submissions.remove(index);
-            match result {
-                Ok(()) => self.accepted.push((id, reply)),
-                // The caller may have given up.
-                Err(error) => drop(reply.send(Err(error.into()))),
-            }
-        }
+
+        self.settle_submission(&event);
         if let Event::Delivery { request, result, .. } = event {
             self.delivery_callers.answer(request, result);
         }
@@ -208,6 +204,28 @@ impl Driver {
             capture.on_event(self.now, &event);
         }
         self.events.publish(self.now, event);
+    }
+
+    /// Settles the submission whose outcome an event reports, if any. The caller learns of a
+    /// rejection at once, and of success when the transaction is stored.
+    fn settle_submission(&mut self, event: &Event) {
+        if self.submissions.is_empty() {
+            return;
+        }
+        let Some((id, result)) = event.submission() else { return };
+        // A submission without an id is the one that the node has just signed.
+        let position = self
+            .submissions
+            .iter()
+            .position(|(submitted, _)| submitted.is_none_or(|submitted| submitted == id));
+        let Some(position) = position else { return };
+
+        let (_, reply) = self.submissions.remove(position);
+        match result {
+            Ok(()) => self.accepted.push((id, reply)),
+            // The caller may have given up.
+            Err(error) => drop(reply.send(Err(error.into()))),
+        }
     }
 
     /// Publishes what has changed since the last time: queued messages and lost packets of each
@@ -227,7 +245,7 @@ impl Driver {
                 ));
             }
         }
-        // The map has no fixed order.
+        // Sort the events, because the map of connections has no fixed order.
         events.shared_sort_by_key(|(connection, _)| *connection);
         for (_, event) in events {
             self.publish(event);

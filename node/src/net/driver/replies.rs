@@ -51,7 +51,8 @@ impl Driver {
             return;
         }
 
-        // A block from an earlier template may lack a payment that the caller has just made.
+        // Withdraw the current job, because a block from its template may lack a payment that the
+        // caller has just made.
         if let Some(miner) = &mut self.miner {
             miner.withdraw();
         }

@@ -41,7 +41,8 @@ impl Driver {
             batch.push(input);
         }
         self.on_results(&mut batch);
-        // Only those that are pending now: during synchronization, each starts another.
+        // Wait only for the validations that are pending at this point, because during
+        // synchronization each one starts another.
         let mut pending = self.pending.validations;
         while pending > 0 {
             match timeout_at(deadline, results.recv()).await {
@@ -67,7 +68,7 @@ impl Driver {
         self.miner = None;
         for connection in self.connections.values_mut() {
             connection.closing = true;
-            // A reason that the state machine has given before stays.
+            // A connection that the state machine has already closed keeps its reason.
             connection.handle.close(CloseReason::Graceful(DisconnectReason::ShuttingDown));
         }
         let mut items = Vec::new();

@@ -168,7 +168,7 @@ impl Shared {
             None => return,
         };
 
-        // Over a cut link, the connection would never have arrived.
+        // Drop the connection if its link is cut, because it would never have arrived.
         let Some(handle) = self.links.connect(secured.peer) else { return };
         if pending_slot.set_handle(&handle) {
             let stream = (stream, secured, handle);
@@ -261,8 +261,8 @@ impl Shared {
         began: Instant,
     ) -> Result<SecuredStream, DialError> {
         let Some(handle) = self.links.connect(secured.peer) else {
-            // The link is cut, which is known only now that the peer is. Without an answer, the
-            // dial would have timed out.
+            // The link is cut, which shows only once the handshake has named the peer. Act as if
+            // the dial had got no answer, and let it time out.
             drop(stream);
             tokio::time::sleep_until(began + connect_timeout(&self.timing, address)).await;
             return Err(DialError::TimedOut);
@@ -300,7 +300,7 @@ impl Shared {
         if inbox.send(connected, None).is_err() {
             return;
         }
-        let (timing, largest_block) = (self.timing, self.largest_block);
+
         let connection = Connection {
             id,
             direction,
@@ -309,13 +309,14 @@ impl Shared {
             handle,
             inbox,
             pending_slot: slot,
-            timing,
-            largest_block,
+            timing: self.timing,
+            largest_block: self.largest_block,
         };
         connection.run().await;
     }
 }
 
+/// Returns the timeout of a dial, which is shorter on loopback unless the user has set one.
 fn connect_timeout(timing: &Timing, address: SocketAddr) -> Duration {
     let is_default = timing.connect == Timing::LAB.connect;
     if is_default && address.ip().to_canonical().is_loopback() {

@@ -184,7 +184,8 @@ impl NodeClient {
     /// Runs a command, and waits until the node has handled it.
     pub async fn execute(&self, command: Command) -> Result<(), RequestError> {
         self.command(command);
-        // Requests are handled in order.
+        // Requests are handled in order, so the answer to an empty query shows that the command is
+        // done.
         self.query(|_| ()).await
     }
 

@@ -152,7 +152,7 @@ impl Node {
     /// when the port is free and the store closed, which takes at most 5 s.
     pub async fn kill(mut self) {
         self.pause.set(RunMode::Killed);
-        // Lost blocks are intended.
+        // The result is ignored, because a kill is meant to lose the blocks that aren't stored.
         let _ = self.finished().await;
     }
 

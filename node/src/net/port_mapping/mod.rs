@@ -67,7 +67,7 @@ impl Upnp {
         }
         let listener = listener.ok_or(UpnpError::NotListening)?;
         let address = listener.ip().to_canonical();
-        // Tests run a gateway on this machine.
+        // A loopback listener is allowed with a gateway on this machine, as tests run one.
         if address.is_loopback() && !self.search.ip().is_loopback() {
             return Err(UpnpError::Loopback(address));
         }

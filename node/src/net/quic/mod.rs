@@ -92,10 +92,10 @@ impl Endpoints {
             QuicClientConfig::try_from(Arc::clone(&identity.client)).map_err(io::Error::other)?;
         let server =
             QuicServerConfig::try_from(Arc::clone(&identity.server)).map_err(io::Error::other)?;
-        let (mut client, mut server) =
-            (ClientConfig::new(Arc::new(client)), ServerConfig::with_crypto(Arc::new(server)));
+        let mut client = ClientConfig::new(Arc::new(client));
+        let mut server = ServerConfig::with_crypto(Arc::new(server));
         client.transport_config(transport(0, pong));
-        // Bans and limits apply to the address that a peer came from.
+        // Migration is off, because bans and limits apply to the address that a peer came from.
         server
             .transport_config(transport(1, pong))
             .migration(false)
@@ -164,8 +164,8 @@ impl Endpoints {
                 endpoint.wait_idle().await;
             }
         };
-        // The last packets are sent at once. The rest of the time, quinn only waits in case they
-        // are lost.
+        // A short wait is enough: the last packets are sent at once, and after that quinn only
+        // waits in case they are lost.
         let _ = tokio::time::timeout(QUIC_CLOSE, idle).await;
         self.tasks.end().await;
     }
@@ -178,7 +178,8 @@ pub(super) async fn next_incoming(endpoint: &Endpoint) -> Option<quinn::Incoming
         if incoming.remote_address_validated() {
             return Some(incoming);
         }
-        // It fails only for a dial that was repeated already.
+        // The retry makes the dialer prove its address. It fails only for a dial that is a retry
+        // already.
         let _ = incoming.retry();
     }
 }

@@ -71,7 +71,8 @@ impl AsyncWrite for QuicStream {
         cx: &mut Context<'_>,
         buf: &[u8],
     ) -> Poll<io::Result<usize>> {
-        // After the peer has closed, its last messages are still to be read.
+        // A write after the peer's orderly close counts as done, because the peer's last messages
+        // are still to be read.
         let written = AsyncWrite::poll_write(Pin::new(&mut self.send), cx, buf);
         written.map(|written| written.or_else(|error| self.translate(error, buf.len())))
     }

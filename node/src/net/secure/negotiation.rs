@@ -60,7 +60,7 @@ const fn first_bytes(transport: Transport) -> [u8; 2] {
         // A handshake record of version 3.
         Transport::Tls => [0x16, 3],
         Transport::Plain => *b"ru",
-        // Only to ask for the listener's transport.
+        // A node with QUIC dials over TCP only to ask for the listener's transport.
         Transport::Quic => *b"qu",
     }
 }

@@ -94,6 +94,7 @@ pub(super) async fn handshake(
     identity: &Identity,
     direction: Direction,
 ) -> Result<Secured, SecureError> {
+    // The peer's first two bytes, which the negotiation reads ahead of the first record.
     let mut first = Vec::new();
     let mut connection = match direction {
         Direction::Outbound => {
@@ -113,11 +114,12 @@ pub(super) async fn handshake(
         negotiation::write_first(stream, Transport::Tls, &hello).await?;
         first.extend(negotiation::read_listener(stream, Transport::Tls).await?);
     }
+
     let mut left = MAX_TLS_HANDSHAKE;
     while connection.is_handshaking() {
         let record = read_record(stream, &std::mem::take(&mut first), &mut left).await?;
         let processed = process(&mut connection, &record);
-        // After an error this sends the alert.
+        // Flush even after an error, so that the peer gets the alert.
         let flushed = flush(stream, &mut connection).await;
         processed.and(flushed)?;
     }
@@ -166,7 +168,7 @@ async fn flush<S: AsyncWrite + Unpin>(
 
 /// Processes a record, and returns how many bytes of content can be read.
 fn process(connection: &mut Connection, mut record: &[u8]) -> Result<usize, SecureError> {
-    // The peer may have closed the session, after which nothing is read.
+    // `read_tls` returns 0 once the peer has closed the session, which ends the loop.
     while !record.is_empty() && connection.read_tls(&mut record)? > 0 {}
     Ok(connection.process_new_packets()?.plaintext_bytes_to_read())
 }
@@ -187,7 +189,7 @@ impl Session {
         let Some([kind, version, _, high, low]) = bytes.first_chunk::<{ Self::HEADER }>() else {
             return Ok(None);
         };
-        // Change cipher spec, alert, handshake, application data.
+        // The record types 20 to 23 are change cipher spec, alert, handshake and application data.
         if !(20..=23).contains(kind) || *version != 3 {
             return Err(SecureError::UnknownProtocol(*kind, *version));
         }

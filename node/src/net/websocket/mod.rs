@@ -27,6 +27,15 @@ const PING: u8 = 9;
 const PONG: u8 = 10;
 /// The FIN bit of a WebSocket frame, which marks the last frame of a message.
 const LAST: u8 = 0x80;
+/// The bits of a frame's first byte that are reserved for extensions.
+const EXTENSION_BITS: u8 = 0x70;
+/// The bits of a frame's first byte that hold its opcode.
+const OPCODE_BITS: u8 = 0x0f;
+/// The bit of a frame's second byte which says that the payload is masked.
+const MASKED: u8 = 0x80;
+/// The bits of a frame's second byte that hold the payload's length. The values 126 and 127 mean
+/// that it follows in two or eight bytes.
+const LENGTH_BITS: u8 = 0x7f;
 /// Longest header of a frame from a client: two bytes, the length and the mask.
 const HEADER: usize = 2 + 8 + 4;
 /// Longest content of a control frame.
@@ -65,16 +74,17 @@ pub struct WebSocket<S> {
     /// Headers and control frames that are sent before the next content.
     unsent: Vec<u8>,
     /// The number of payload bytes of the current outgoing frame that are still to be sent.
-    outgoing: usize,
+    outgoing_left: usize,
     /// Whether a closing frame was sent, which nothing may follow.
-    is_closing: bool,
+    has_sent_close: bool,
     /// Whether a closing frame has arrived from the client.
-    is_closed: bool,
+    has_received_close: bool,
 }
 
 #[derive(Default)]
 struct Incoming {
     opcode: u8,
+    /// The number of payload bytes that have not been read yet.
     missing: u64,
     mask: [u8; 4],
 }
@@ -86,27 +96,39 @@ impl Incoming {
         else {
             return Err(malformed());
         };
-        let extended = header.get(2..header.len() - 4).unwrap_or_default();
-        let missing = match extended {
-            [] => u64::from(second & 0x7f),
+
+        // A length that doesn't fit into the second byte stands between that byte and the mask.
+        let extended_length = header.get(2..header.len() - 4).unwrap_or_default();
+        let length = match extended_length {
+            [] => u64::from(second & LENGTH_BITS),
             bytes => bytes.iter().fold(0, |length, byte| length << 8 | u64::from(*byte)),
         };
-        let (opcode, is_last) = (first & 0xf, first & LAST != 0);
-        let is_valid = match opcode {
+
+        let opcode = first & OPCODE_BITS;
+        let is_last = first & LAST != 0;
+        let is_supported = match opcode {
             CONTINUATION | BINARY => true,
-            CLOSE | PING | PONG => is_last && missing <= CONTROL,
+            CLOSE | PING | PONG => is_last && length <= CONTROL,
             _ => false,
         };
-        // Clients mask everything, and no extension was agreed on.
-        if !is_valid || second & 0x80 == 0 || first & 0x70 != 0 || missing > u64::MAX / 2 {
+        // Clients must mask every frame, and no extension was agreed on.
+        let is_masked = second & MASKED != 0;
+        let uses_extension = first & EXTENSION_BITS != 0;
+        if !is_supported || !is_masked || uses_extension || length > u64::MAX / 2 {
             return Err(malformed());
         }
-        Ok(Self { opcode, missing, mask: *mask })
+        Ok(Self { opcode, missing: length, mask: *mask })
+    }
+
+    fn is_control(&self) -> bool {
+        self.opcode >= CLOSE
     }
 
     /// Unmasks the next bytes of the frame's payload in place.
     fn unmask(&mut self, content: &mut [u8]) {
-        content.iter_mut().zip(self.mask.iter().cycle()).for_each(|(byte, mask)| *byte ^= mask);
+        for (byte, mask) in content.iter_mut().zip(self.mask.iter().cycle()) {
+            *byte ^= mask;
+        }
         self.mask.rotate_left(content.len() % 4);
         self.missing -= content.len() as u64;
     }
@@ -114,7 +136,7 @@ impl Incoming {
 
 /// Returns the full length of a WebSocket frame header, as far as its `known` first bytes tell.
 fn header_length(known: &[u8]) -> usize {
-    match known.get(1).map(|second| second & 0x7f) {
+    match known.get(1).map(|second| second & LENGTH_BITS) {
         None => 2,
         Some(126) => 2 + 2 + 4,
         Some(127) => HEADER,
@@ -144,9 +166,9 @@ impl<S: AsyncRead + AsyncWrite + Unpin> WebSocket<S> {
                     control: Vec::new(),
                     reply: None,
                     unsent: Vec::new(),
-                    outgoing: 0,
-                    is_closing: false,
-                    is_closed: false,
+                    outgoing_left: 0,
+                    has_sent_close: false,
+                    has_received_close: false,
                 });
             }
             Err(refusal) => refusal,
@@ -168,7 +190,8 @@ impl<S: AsyncRead + AsyncWrite + Unpin> WebSocket<S> {
             let missing = header_length(&self.header) - self.header.len();
             if missing == 0 {
                 self.incoming = Incoming::new(&self.header).inspect_err(|_| {
-                    let is_text = self.header.first().is_some_and(|first| first & 0xf == TEXT);
+                    let is_text =
+                        self.header.first().is_some_and(|first| first & OPCODE_BITS == TEXT);
                     let status = if is_text { UNSUPPORTED_DATA } else { PROTOCOL_ERROR };
                     self.send_reply(cx, CLOSE, status.to_be_bytes().into());
                 })?;
@@ -185,6 +208,22 @@ impl<S: AsyncRead + AsyncWrite + Unpin> WebSocket<S> {
         }
     }
 
+    /// Reads more of the payload of a data frame into `buf`.
+    fn poll_content(
+        &mut self,
+        cx: &mut Context<'_>,
+        buf: &mut ReadBuf<'_>,
+    ) -> Poll<io::Result<()>> {
+        let missing = usize::try_from(self.incoming.missing).unwrap_or(usize::MAX);
+        let most = buf.remaining().min(missing);
+        let mut content = ReadBuf::new(buf.initialize_unfilled_to(most));
+        ready!(Pin::new(&mut self.stream).poll_read(cx, &mut content))?;
+        self.incoming.unmask(content.filled_mut());
+        let count = content.filled().len();
+        buf.advance(count);
+        Poll::Ready(Ok(()))
+    }
+
     /// Reads more of the payload of a control frame, which the stream's reader never sees.
     fn poll_control(&mut self, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
         let mut content = [0; CONTROL as usize];
@@ -198,13 +237,13 @@ impl<S: AsyncRead + AsyncWrite + Unpin> WebSocket<S> {
         Poll::Ready(Ok(()))
     }
 
-    /// Answers a complete control frame.
+    /// Answers the frame that has just been completed, if it is a ping or a close.
     fn answer_control(&mut self, cx: &mut Context<'_>) {
         let content = std::mem::take(&mut self.control);
         match self.incoming.opcode {
             PING => self.send_reply(cx, PONG, content),
             CLOSE => {
-                self.is_closed = true;
+                self.has_received_close = true;
                 // The answer repeats the status code, but not the reason after it.
                 self.send_reply(cx, CLOSE, content.get(..2).unwrap_or_default().into());
             }
@@ -216,19 +255,21 @@ impl<S: AsyncRead + AsyncWrite + Unpin> WebSocket<S> {
     /// before its next frame.
     fn send_reply(&mut self, cx: &mut Context<'_>, opcode: u8, content: Vec<u8>) {
         self.reply = Some((opcode, content));
-        // Otherwise the writer waits, and must remain the one that is woken.
-        if self.outgoing == 0 && self.unsent.is_empty() && !self.is_closing {
+        // Send only if the writer is idle. A writer that waits must remain the one that the stream
+        // wakes.
+        if self.outgoing_left == 0 && self.unsent.is_empty() && !self.has_sent_close {
             self.append_reply();
-            // The writer gets an error again.
+            // An error is ignored here, because the writer's next write gets it again.
             let _ = self.poll_send(cx, &[]);
         }
     }
 
     /// Appends the waiting control frame to what is unsent. No other frame may have begun.
     fn append_reply(&mut self) {
-        if let Some((opcode, content)) = self.reply.take().filter(|_| !self.is_closing) {
+        let Some((opcode, content)) = self.reply.take() else { return };
+        if !self.has_sent_close {
             append_frame(&mut self.unsent, opcode, content.len(), &content);
-            self.is_closing = opcode == CLOSE;
+            self.has_sent_close = opcode == CLOSE;
         }
     }
 
@@ -257,24 +298,19 @@ impl<S: AsyncRead + AsyncWrite + Unpin> AsyncRead for WebSocket<S> {
         buf: &mut ReadBuf<'_>,
     ) -> Poll<io::Result<()>> {
         let this = self.get_mut();
-        while !this.is_closed {
+        // Consume headers and control frames until there is content for the caller.
+        while !this.has_received_close {
             if this.incoming.missing == 0 {
-                if !ready!(this.poll_header(cx))? {
+                let has_header = ready!(this.poll_header(cx))?;
+                if !has_header {
                     break;
                 }
-            } else if this.incoming.opcode >= CLOSE {
+            } else if this.incoming.is_control() {
                 ready!(this.poll_control(cx))?;
             } else {
-                let most = buf
-                    .remaining()
-                    .min(usize::try_from(this.incoming.missing).unwrap_or(usize::MAX));
-                let mut content = ReadBuf::new(buf.initialize_unfilled_to(most));
-                ready!(Pin::new(&mut this.stream).poll_read(cx, &mut content))?;
-                this.incoming.unmask(content.filled_mut());
-                let count = content.filled().len();
-                buf.advance(count);
-                break;
+                return this.poll_content(cx, buf);
             }
+
             if this.incoming.missing == 0 {
                 this.answer_control(cx);
             }
@@ -295,16 +331,16 @@ impl<S: AsyncRead + AsyncWrite + Unpin> AsyncWrite for WebSocket<S> {
         if buf.is_empty() {
             return Poll::Ready(Ok(0));
         }
-        if this.outgoing == 0 {
+        if this.outgoing_left == 0 {
             this.append_reply();
-            if this.is_closing {
+            if this.has_sent_close {
                 return Poll::Ready(Err(ErrorKind::BrokenPipe.into()));
             }
             append_frame(&mut this.unsent, BINARY, buf.len(), &[]);
-            this.outgoing = buf.len();
+            this.outgoing_left = buf.len();
         }
-        let sent = ready!(this.poll_send(cx, &buf[..buf.len().min(this.outgoing)]))?;
-        this.outgoing -= sent;
+        let sent = ready!(this.poll_send(cx, &buf[..buf.len().min(this.outgoing_left)]))?;
+        this.outgoing_left -= sent;
         Poll::Ready(Ok(sent))
     }
 
@@ -314,7 +350,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> AsyncWrite for WebSocket<S> {
 
     fn poll_shutdown(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
         let this = self.get_mut();
-        if this.outgoing == 0 {
+        if this.outgoing_left == 0 {
             this.append_reply();
             this.reply = Some((CLOSE, NORMAL_CLOSURE.to_be_bytes().into()));
             this.append_reply();

@@ -144,7 +144,7 @@ fn request_error(error: &RequestError) -> MapError {
         RequestError::IoError(error) if error.kind() == std::io::ErrorKind::TimedOut => {
             MapError::TimedOut
         }
-        // Its message would be the whole response.
+        // The error's own message is left out, because it would be the whole response.
         RequestError::InvalidResponse(_) => MapError::Failed("an invalid UPnP response".to_owned()),
         other => MapError::Failed(short(&other.to_string())),
     }

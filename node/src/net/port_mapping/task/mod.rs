@@ -96,20 +96,25 @@ impl<G: Gateway, R: Fn(Input) + Send> MappingTask<G, R> {
     /// Keeps the port mapped forever, renewing and retrying as needed. Repeated results are
     /// reported once.
     pub(super) async fn run(&mut self) {
-        let mut retry = MAPPING_RETRY.0;
-        let mut found = false;
-        let mut reported = None;
+        let (shortest_retry, longest_retry) = MAPPING_RETRY;
+        let mut retry = shortest_retry;
+        let mut previous: Option<Result<SocketAddr, MapError>> = None;
         loop {
             let began = Instant::now();
-            let result = self.attempt(found).await;
-            found = result.is_ok();
-            let pause = if found { MAPPING_LEASE / 2 } else { retry };
-            retry = if found { MAPPING_RETRY.0 } else { (retry * 2).min(MAPPING_RETRY.1) };
-            if found {
-                // A permanent mapping is checked as often.
+            // After a failure, the search for the gateway starts over.
+            let knows_gateway = previous.as_ref().is_some_and(Result::is_ok);
+            let result = self.attempt(knows_gateway).await;
+
+            let pause = if result.is_ok() { MAPPING_LEASE / 2 } else { retry };
+            if result.is_ok() {
+                retry = shortest_retry;
+                // A permanent mapping gets the same expiry, because it is checked just as often.
                 self.expires = Some(began + MAPPING_LEASE);
+            } else {
+                retry = (retry * 2).min(longest_retry);
             }
-            if reported.as_ref() != Some(&result) {
+
+            if previous.as_ref() != Some(&result) {
                 (self.report)(match &result {
                     Ok(address) => Input::Mapped { address: *address },
                     Err(error) => Input::MappingFailed(error.to_string()),
@@ -118,7 +123,7 @@ impl<G: Gateway, R: Fn(Input) + Send> MappingTask<G, R> {
             if result.as_ref().is_err_and(MapError::is_answer) {
                 self.report_lost();
             }
-            reported = Some(result);
+            previous = Some(result);
             self.sleep(pause).await;
         }
     }
@@ -147,14 +152,16 @@ impl<G: Gateway, R: Fn(Input) + Send> MappingTask<G, R> {
         }
     }
 
-    async fn attempt(&mut self, found: bool) -> Result<SocketAddr, MapError> {
-        if !found {
+    /// Maps the port or renews its mapping, and returns the external address.
+    async fn attempt(&mut self, knows_gateway: bool) -> Result<SocketAddr, MapError> {
+        if !knows_gateway {
             limited(GATEWAY_SEARCH, self.gateway.find()).await?;
         }
         let external = limited(GATEWAY_REQUEST, self.gateway.external_ip()).await?.to_canonical();
         if !AddressScope::Routable.takes(&SocketAddr::new(external, self.port)) {
             return Err(MapError::SecondGateway(external));
         }
+
         let mut port = self.map().await;
         if matches!(port, Err(MapError::PermanentOnly | MapError::Refused)) && !self.lease.is_zero()
         {
@@ -175,7 +182,8 @@ impl<G: Gateway, R: Fn(Input) + Send> MappingTask<G, R> {
         match limited(GATEWAY_REQUEST, self.gateway.map(port, self.port, self.lease)).await {
             Ok(()) => Ok(port),
             Err(MapError::Taken) => {
-                // The mapping is another machine's and must not be removed.
+                // The port is mapped to another machine. `map_any` forgets it, so that `release`
+                // won't remove that mapping.
                 self.map_any().await
             }
             Err(error) => Err(error),

@@ -85,8 +85,8 @@ async fn exchange(
         if is_dialer == (turn % 2 == 0) {
             let proof: &[u8] = if turn == 0 { &[] } else { &identity.proof };
             let message = write_message(&mut state, proof, length)?;
-            // Header and message in one write: the second of two would wait for an acknowledgment
-            // of the first.
+            // The header and the message go in one write, because a second write would wait for an
+            // acknowledgment of the first.
             if turn == 0 {
                 negotiation::write_first(stream, Transport::Noise, &message).await?;
             } else {
