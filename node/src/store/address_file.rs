@@ -61,19 +61,21 @@ impl AddressFile {
             Place::Memory(saved) => return (lock(saved).clone(), None),
             Place::File(path) => path,
         };
+
         let result = read(path);
         let is_invalid = |error: &Error| {
             matches!(error.kind(), ErrorKind::InvalidData | ErrorKind::UnexpectedEof)
         };
-        self.unreadable
-            .store(result.as_ref().is_err_and(|error| !is_invalid(error)), Ordering::Release);
+        let is_unreadable = result.as_ref().is_err_and(|error| !is_invalid(error));
+        self.unreadable.store(is_unreadable, Ordering::Release);
+
         match result {
             Ok(saved) => (saved, None),
             Err(error) if is_invalid(&error) => (None, Some(set_aside(path, &error))),
             Err(error) => {
                 let warning = format!(
                     "cannot read the address book {}: {error}. This run does not save addresses, \
-                     so that the file is not lost. Make it readable and restart the node",
+                 so that the file is not lost. Make it readable and restart the node",
                     path.display()
                 );
                 (None, Some(warning))

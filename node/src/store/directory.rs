@@ -40,7 +40,8 @@ impl DataDirectory {
             }
             TryLockError::Error(error) => not_writable(format!("it cannot be locked: {error}")),
         })?;
-        // The process id only improves the error message of other processes.
+        // Record the process id. A failure is ignored, because the id only improves the error
+        // message of other processes.
         let _ = lock
             .set_len(0)
             .and_then(|()| lock.rewind())
@@ -162,7 +163,8 @@ fn create_and_sync(
 pub fn replace_file(path: &Path, bytes: &[u8]) -> std::io::Result<()> {
     let mut temporary = path.to_owned().into_os_string();
     temporary.push(".new");
-    // A crash may have left one, which others could read.
+    // Remove a temporary file that a crash may have left, because others may be able to read that
+    // one.
     let _ = std::fs::remove_file(&temporary);
     let mut options = OpenOptions::new();
     options.write(true).create_new(true);
@@ -172,7 +174,7 @@ pub fn replace_file(path: &Path, bytes: &[u8]) -> std::io::Result<()> {
         .open(&temporary)
         .and_then(|mut file| file.write_all(bytes).and_then(|()| sync_file(&file)));
     if let Err(error) = written.and_then(|()| std::fs::rename(&temporary, path)) {
-        // It would only take space on a disk that may be full.
+        // Remove the partial file, which would only take space on a disk that may be full.
         let _ = std::fs::remove_file(&temporary);
         return Err(error);
     }

@@ -48,15 +48,19 @@ pub fn load(path: &Path) -> Result<Option<KeyPair>, StoreError> {
     #[cfg(unix)]
     {
         use std::os::unix::fs::{MetadataExt, PermissionsExt};
-        let others = metadata.mode() & 0o077;
-        // Kubernetes gives the group access to all files of a volume when it mounts it.
-        let is_repaired = || {
-            others & 0o007 == 0 && file.set_permissions(PermissionsExt::from_mode(0o600)).is_ok()
-        };
-        if others != 0 && !is_repaired() {
-            return Err(StoreError::KeyExposed { path: path.to_owned() });
+        let exposed = || StoreError::KeyExposed { path: path.to_owned() };
+        let group_has_access = metadata.mode() & 0o070 != 0;
+        let others_have_access = metadata.mode() & 0o007 != 0;
+        if others_have_access {
+            return Err(exposed());
+        }
+        // Access for the group alone is taken away rather than refused, because Kubernetes grants
+        // it to all files of a volume when it mounts it.
+        if group_has_access {
+            file.set_permissions(PermissionsExt::from_mode(0o600)).map_err(|_| exposed())?;
         }
     }
+
     if metadata.len() > KEY_FILE_BYTES {
         return Err(damaged("it is too long"));
     }
@@ -65,6 +69,7 @@ pub fn load(path: &Path) -> Result<Option<KeyPair>, StoreError> {
             ErrorKind::InvalidData => damaged("it is not a text file"),
             _ => io_error(error),
         })?;
+
     let mut lines =
         text.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with('#'));
     let (Some(line), None) = (lines.next(), lines.next()) else {

@@ -47,14 +47,14 @@ impl Store for MemoryStore {
 
     fn load_without_headers(&mut self) -> Result<Option<Stored>, StoreError> {
         let Some((tip, state)) = self.tip.clone() else { return Ok(None) };
-        let (snapshot, payments) = (self.snapshot.clone(), self.payments.clone());
+
         Ok(Some(Stored {
             headers: Vec::new(),
             tip,
             state,
             first_block: self.first_block,
-            snapshot,
-            payments,
+            snapshot: self.snapshot.clone(),
+            payments: self.payments.clone(),
             finalized: self.finalized,
             protocols: self.protocols.clone(),
         }))
@@ -81,11 +81,14 @@ impl Store for MemoryStore {
             self.headers.remove(&id);
             self.blocks.insert(id, Arc::clone(block));
         }
+
+        // Pruned blocks leave their headers behind.
         if batch.first_block > self.first_block {
             let removed =
                 self.blocks.extract_if(.., |_, block| block.header.height < batch.first_block);
             self.headers.extend(removed.map(|(id, block)| (id, block.header)));
         }
+
         self.tip = Some((batch.tip, batch.state.clone()));
         self.first_block = batch.first_block;
         self.finalized = batch.finalized.or(self.finalized);
@@ -166,17 +169,18 @@ impl SharedStore {
         else {
             return Ok(None);
         };
-        let (mut blocks, mut missing) = (Vec::new(), Vec::new());
+
+        let mut blocks = Vec::new();
+        let mut missing = Vec::new();
         for header in headers {
             match store.block(&header.id())? {
                 Some(block) => blocks.push(block),
                 None => missing.push(header),
             }
         }
-        let (payments, protocols) = (
-            payments.into(),
-            protocols.into_iter().map(|(key, value)| (key, Some(value))).collect(),
-        );
+
+        let payments = payments.into();
+        let protocols = protocols.into_iter().map(|(key, value)| (key, Some(value))).collect();
         Ok(Some(Batch {
             headers: missing,
             blocks,

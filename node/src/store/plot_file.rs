@@ -134,7 +134,8 @@ fn check_sample(file: &mut File, miner: &AccountId, runs: u64) -> io::Result<()>
     let entries = runs * RUN_ENTRIES;
     let count = SAMPLES.min(entries);
     for sample in 0..count {
-        // The middle of each part.
+        // The plot is divided into `count` equal parts, and the entry in the middle of each is
+        // checked.
         let position = (2 * sample + 1) * (entries / count) / 2;
         let entry = read_entry(file, position / RUN_ENTRIES, position % RUN_ENTRIES)?;
         check_entry(miner, &entry).map_err(invalid)?;
@@ -147,23 +148,23 @@ fn check_sample(file: &mut File, miner: &AccountId, runs: u64) -> io::Result<()>
 /// Damaged entries lead the search to a distant place. Its end is right if the entries on both
 /// sides of it are intact.
 fn closest_in(file: &mut File, miner: &AccountId, run: u64, value: u64) -> io::Result<PlotEntry> {
-    let (mut low, mut high) = (0, RUN_ENTRIES);
+    let mut low = 0;
+    let mut high = RUN_ENTRIES;
     let mut before = None;
     while low < high {
         let middle = (low + high) / 2;
         let entry = read_entry(file, run, middle)?;
         if entry.value < value {
-            (low, before) = (middle + 1, Some(entry));
+            low = middle + 1;
+            before = Some(entry);
         } else {
             high = middle;
         }
     }
     let found = read_entry(file, run, low % RUN_ENTRIES)?;
-    before
-        .iter()
-        .chain([&found])
-        .try_for_each(|entry| check_entry(miner, entry))
-        .map_err(invalid)?;
+    for entry in before.iter().chain([&found]) {
+        check_entry(miner, entry).map_err(invalid)?;
+    }
     Ok(found)
 }
 

@@ -13,7 +13,7 @@ pub(crate) struct WriteQueue {
     queued: Option<Box<Queued>>,
     /// The height of the first kept block in the last batch that was committed, or 0 before the
     /// first.
-    first_block: u64,
+    committed_first_block: u64,
 }
 
 struct Queued {
@@ -23,9 +23,9 @@ struct Queued {
     /// The ids of the queued blocks as a set, filled once a second batch is merged. The node sends
     /// unconfirmed blocks again, and each is queued only once.
     known: BTreeSet<BlockId>,
-    /// The old blocks below `first_block` that were queued since it last rose. A commit that raises
-    /// it would remove them too, so they are written again afterwards.
-    history: BTreeMap<BlockId, Arc<Block>>,
+    /// The queued blocks that are below the batch's `first_block`, and were added since that last
+    /// rose. A commit that raises it would remove them too, so they are written again afterwards.
+    old_blocks: BTreeMap<BlockId, Arc<Block>>,
 }
 
 impl Queued {
@@ -49,7 +49,7 @@ impl Queued {
         for block in blocks {
             let id = block.id();
             if block.header.height < self.batch.first_block {
-                self.history.insert(id, Arc::clone(&block));
+                self.old_blocks.insert(id, Arc::clone(&block));
             }
             if self.known.insert(id) {
                 self.ids.push(id);
@@ -59,7 +59,7 @@ impl Queued {
 
         let batch = &mut self.batch;
         if first_block > batch.first_block {
-            self.history.clear();
+            self.old_blocks.clear();
         }
         batch.headers.extend(headers);
         batch.tip = tip;
@@ -82,8 +82,12 @@ impl WriteQueue {
             return queued.join(batch);
         }
         let ids = batch.blocks.iter().map(|block| block.id()).collect();
-        self.queued =
-            Some(Box::new(Queued { batch, ids, known: BTreeSet::new(), history: BTreeMap::new() }));
+        self.queued = Some(Box::new(Queued {
+            batch,
+            ids,
+            known: BTreeSet::new(),
+            old_blocks: BTreeMap::new(),
+        }));
     }
 
     /// Commits the queue with `write`, unless it is empty. Returns the ids of its blocks.
@@ -91,12 +95,14 @@ impl WriteQueue {
         &mut self,
         mut write: impl FnMut(&Batch) -> Result<(), StoreError>,
     ) -> Option<Result<Vec<BlockId>, StoreError>> {
-        let Queued { batch, history, .. } = self.queued.as_deref()?;
+        let Queued { batch, old_blocks, .. } = self.queued.as_deref()?;
         let first_block = batch.first_block;
 
         let mut result = write(batch);
-        if result.is_ok() && first_block > self.first_block && !history.is_empty() {
-            let blocks = history.values().cloned().collect();
+        // Raising the first block has removed all blocks below it, so write those to keep again.
+        let has_pruned = first_block > self.committed_first_block;
+        if result.is_ok() && has_pruned && !old_blocks.is_empty() {
+            let blocks = old_blocks.values().cloned().collect();
             result = write(&Batch {
                 first_block,
                 finalized: batch.finalized,
@@ -107,7 +113,7 @@ impl WriteQueue {
             return Some(Err(error));
         }
 
-        self.first_block = first_block;
+        self.committed_first_block = first_block;
         self.queued.take().map(|queued| Ok(queued.ids))
     }
 }

@@ -70,14 +70,16 @@ impl<R: Read> TextReader<R> {
             [0xef, 0xbb, 0xbf] => (None, 3),
             [0xff, 0xfe, ..] => (Some(u16::from_le_bytes), 2),
             [0xfe, 0xff, ..] => (Some(u16::from_be_bytes), 2),
-            // Without a mark. Text contains no zeros, and the files of this program begin with
-            // ASCII characters.
+            // UTF-16 without a mark shows by a zero byte: text contains no zeros, and the files of
+            // this program begin with ASCII characters.
             [1..=255, 0, ..] => (Some(u16::from_le_bytes), 0),
             [0, 1..=255, ..] => (Some(u16::from_be_bytes), 0),
             _ => (None, 0),
         };
         start.drain(..mark);
-        // One call, because more of a stream may come later.
+
+        // Look for a line ending with a single read, because waiting for more of a stream could
+        // block.
         let mut next = vec![0; FIRST_LINE];
         let length = input.read(&mut next)?;
         start.extend_from_slice(&next[..length]);
@@ -127,10 +129,9 @@ impl<R: Read> Read for TextReader<R> {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         let length = self.read_utf8(buffer)?;
         if self.ends_with_cr {
-            buffer[..length]
-                .iter_mut()
-                .filter(|byte| **byte == b'\r')
-                .for_each(|byte| *byte = b'\n');
+            for byte in buffer[..length].iter_mut().filter(|byte| **byte == b'\r') {
+                *byte = b'\n';
+            }
         }
         Ok(length)
     }

@@ -16,9 +16,10 @@ pub(super) fn open(path: &Path, may_create: bool) -> Result<Database, DatabaseEr
     builder.set_cache_size(CACHE_BYTES);
     let file =
         File::options().read(true).write(true).create(may_create).truncate(false).open(path)?;
-    if file.sync_data().is_err_and(|error| is_unsupported(&error))
-        && (may_create || file.metadata()?.len() > 0)
-    {
+    let lacks_full_sync = file.sync_data().is_err_and(|error| is_unsupported(&error));
+    // A custom backend would turn an empty file into a new database, so without `may_create` such a
+    // file is left to `open`, which refuses it.
+    if lacks_full_sync && (may_create || file.metadata()?.len() > 0) {
         return builder.create_with_backend(WithoutFullSync::new(file)?);
     }
     if may_create { builder.create(path) } else { builder.open(path) }

@@ -38,7 +38,7 @@ impl DiskStore {
         let was_intact = self.run(|_, database| Ok(database.check_integrity()?))?;
         let mut checked = Checked { was_repaired: !was_intact, ..Checked::default() };
 
-        // Verifies headers and accounts.
+        // Loading verifies the headers and the accounts.
         let Some(stored) = self.load()? else { return Ok((checked, 0)) };
         let mut next_on_main = stored.tip;
         let mut holes = 0;
@@ -59,8 +59,8 @@ impl DiskStore {
                 }
                 Some(_) => checked.blocks += 1,
                 None if header.height < stored.first_block => checked.missing += 1,
-                // Pruning removes the blocks of all branches, but only the main chain is fetched
-                // again.
+                // A missing side block is no hole: pruning removes the blocks of all branches, but
+                // only the main chain is fetched again.
                 None if !is_on_main => {}
                 None => holes += 1,
             }
@@ -96,7 +96,7 @@ impl DiskStore {
         let (opener, database) = self.database.get_mut();
         let compact = || {
             let mut opened = database.take().map_or_else(opener, Ok)?;
-            // Each call makes some progress.
+            // Each call compacts a part, and returns whether it has made progress.
             while opened.compact(CompactionMode::Balanced)? {}
             Ok::<_, redb::Error>(())
         };

@@ -83,6 +83,7 @@ impl DiskStore {
                 _ => {}
             }
             let path = temporary.clone();
+            // Opening the store creates the file, and dropping it closes the file again.
             Self::with_opener(Box::new(move || file::open(&path, true)), directory, spec)?;
             std::fs::rename(&temporary, &file).map_err(io_error)?;
             sync_directory(directory).map_err(io_error)?;
@@ -228,23 +229,31 @@ impl DiskStore {
             return Ok(None);
         };
         let Committed { state, first_block, mut snapshot } = read_committed(database)?;
+
         let mut headers: Vec<Header> = Vec::new();
-        let mut root =
+        // Genesis has no stored header, so its state root comes from the chain's parameters.
+        let mut tip_root =
             (tip == self.mark.genesis).then(|| self.genesis_root.unwrap_or_else(|| state.root()));
         for entry in read.open_table(HEADERS)?.iter()? {
             let (key, value) = entry?;
             let (id, header) = layout::decode_header(key.value(), value.value())?;
             if id == tip {
-                root = Some(header.state_root);
+                tip_root = Some(header.state_root);
             }
-            // Without a snapshot, the node only cannot offer one for a while.
-            snapshot = snapshot
-                .filter(|snapshot| snapshot.id != id || snapshot.state.root() == header.state_root);
+            // A snapshot that doesn't match its header is dropped. That is no error: the node only
+            // cannot offer one for a while.
+            if let Some(stored) = &snapshot
+                && stored.id == id
+                && stored.state.root() != header.state_root
+            {
+                snapshot = None;
+            }
             headers.push(header);
         }
-        let root = root
+
+        let tip_root = tip_root
             .ok_or_else(|| damaged(format!("the header of the tip {} is missing", tip.short())))?;
-        if state.root() != root {
+        if state.root() != tip_root {
             return Err(damaged(format!("the accounts do not match the tip {}", tip.short())));
         }
 
@@ -270,7 +279,8 @@ impl DiskStore {
     ) -> Result<(), DatabaseFailure> {
         let mut write = database.begin_write()?;
         // After a crash, redb silently rolls back a damaged last commit, unless a second sync has
-        // proved that it was complete. Blocks can be downloaded again, but nothing else can.
+        // proved that it was complete. Only batches with more than blocks need that sync, because
+        // blocks can be downloaded again.
         write.set_two_phase_commit(
             batch.finalized.is_some() || !batch.protocols.is_empty() || !batch.payments.is_empty(),
         );
@@ -300,8 +310,8 @@ impl DiskStore {
             self.write_header(&mut headers, id, &block.header)?;
         }
 
-        // The cache is small. In any other order, a page would be written out and read back for
-        // each of its blocks.
+        // Insert the blocks in the order of their keys. The cache is small, so in any other order a
+        // page would be written out and read back for each of its blocks.
         by_id.shared_sort_by_key(|(id, _)| *id);
         for (id, block) in by_id {
             blocks.insert(&id.0, layout::encode_block(block).as_slice())?;
