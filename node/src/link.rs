@@ -173,7 +173,7 @@ impl Shaper {
     /// each copy that arrives.
     pub(crate) fn datagram_copies(&mut self) -> [Option<Duration>; 2] {
         let LinkConditions { loss, duplicate, corrupt, cut, .. } = self.conditions;
-        // The receiver cannot decrypt a corrupted one, and drops it.
+        // A corrupted datagram counts as lost, because the receiver cannot decrypt it.
         let is_lost = cut || self.happens(loss, 1) || self.happens(corrupt, 1);
         if loss > 0 {
             self.packets.sent += 1;
@@ -213,7 +213,8 @@ impl Shaper {
             return Duration::ZERO;
         }
         let timeout = MIN_TIMEOUT.max(self.conditions.latency.saturating_mul(3));
-        let (mut lost, mut delay) = (0, Duration::ZERO);
+        let mut lost = 0;
+        let mut delay = Duration::ZERO;
         // All lost packets of a flight are retransmitted together (RFC 6675).
         let mut flight = packets.min(MAX_SIMULATED_PACKETS);
         for retransmission in 0..MAX_RETRANSMISSIONS {

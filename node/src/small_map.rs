@@ -75,7 +75,7 @@ impl<K, V> SmallMap<K, V> {
 
 impl<K: Ord, V> SmallMap<K, V> {
     fn place(&self, key: &K) -> Result<usize, usize> {
-        // The latest key is the most frequent one to be inserted.
+        // Most insertions add a key above all others, which needs no search.
         match self.keys.last() {
             Some(last) if last < key => Err(self.keys.len()),
             _ => self.keys.binary_search(key),
@@ -261,7 +261,8 @@ impl<'de, K: Deserialize<'de> + Ord, V: Deserialize<'de>> Visitor<'de> for MapVi
     }
 
     fn visit_map<A: MapAccess<'de>>(self, mut access: A) -> Result<Self::Value, A::Error> {
-        // Inserting one by one would take quadratic time for a file whose keys descend.
+        // Collect the entries and sort them once. Inserting one by one would take quadratic time
+        // for a file whose keys descend.
         let mut entries = Vec::new();
         while let Some(entry) = access.next_entry()? {
             entries.push(entry);

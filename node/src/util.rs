@@ -44,11 +44,13 @@ impl TokenBucket {
     /// Adds the tokens earned since the last call. Only the time of whole tokens is used up, so
     /// frequent calls do not lower the rate.
     fn refill(&mut self, rate: &Rate, now: Time) {
-        let (count, per) = (rate.count.max(1), (rate.per.as_micros() as u64).max(1));
-        // After so long that the product is too large, the bucket is full.
+        let count = rate.count.max(1);
+        let per = (rate.per.as_micros() as u64).max(1);
+        // The product may saturate, because after that long the bucket is full anyway.
         let earned = (now.since(self.refilled).as_micros() as u64).saturating_mul(count) / per;
         if earned >= self.used {
-            (self.used, self.refilled) = (0, now);
+            self.used = 0;
+            self.refilled = now;
         } else {
             self.used -= earned;
             self.refilled = self.refilled + Duration::from_micros((earned * per).div_ceil(count));
@@ -233,7 +235,8 @@ pub fn escape_unprintable(text: &str) -> Cow<'_, str> {
     if is_printable_ascii(text) {
         return text.into();
     }
-    let (mut escaped, mut copied) = (String::new(), 0);
+    let mut escaped = String::new();
+    let mut copied = 0;
     for (at, character) in text.char_indices().filter(|(_, character)| is_unprintable(*character)) {
         if !matches!(character, '\t' | '\n') && !text[at..].starts_with("\r\n") {
             escaped.push_str(&text[copied..at]);

@@ -17,7 +17,7 @@ pub(super) struct LogEntry {
     pub(super) content: Content,
 }
 
-// The lists grow to a power of two.
+// The two lists of a log grow to a capacity that is a power of two.
 const SLOTS: usize = FIRST_ENTRIES.next_power_of_two() + LATEST_ENTRIES.next_power_of_two();
 const _: () = assert!(
     SLOTS * size_of::<LogEntry>() + (FIRST_ENTRIES + LATEST_ENTRIES) * FRAME_START

@@ -93,8 +93,8 @@ impl Capture {
             closed: Vec::new(),
             captured: 0,
             limits: EntryLimits::for_connections(0),
-            // A node has less than one entry per microsecond, so its numbers stay above those of
-            // its earlier runs.
+            // Numbering starts at the current time in microseconds. A node adds less than one entry
+            // per microsecond, so its numbers stay above those of its earlier runs.
             last_number: now.0,
             pending: Pending::default(),
         }
@@ -129,7 +129,7 @@ impl Capture {
         for log in self.open.values_mut().filter(|log| log.peer == peer) {
             log.stop();
         }
-        self.count();
+        self.recount();
     }
 
     /// Adds a frame, which is only built if its connection is captured.
@@ -180,7 +180,7 @@ impl Capture {
         for log in self.open.values_mut().filter(|log| log.peer == peer) {
             log.push(numbered(&mut self.last_number, now, Note::Joined), self.limits);
         }
-        self.count();
+        self.recount();
     }
 
     fn open(
@@ -203,12 +203,12 @@ impl Capture {
             log.push(numbered(&mut self.last_number, now, note), self.limits);
         }
         self.open.insert(connection, log);
-        self.count();
+        self.recount();
     }
 
     fn end(&mut self, connection: ConnectionId) {
         self.ended = self.open.remove(&connection).filter(ConnectionLog::is_captured);
-        self.count();
+        self.recount();
     }
 
     fn keep_ended(&mut self, now: Time, connection: ConnectionId, note: Note) {
@@ -216,17 +216,18 @@ impl Capture {
         log.push(numbered(&mut self.last_number, now, note), self.limits);
 
         if self.closed.len() == CLOSED_CONNECTIONS {
-            // A banned peer keeps trying, which must not push out the reason for its ban.
+            // Evict a log without evidence first. A banned peer keeps reconnecting, and those
+            // attempts must not push out the log that explains its ban.
             let least_telling = self.closed.iter().position(|log| !log.has_evidence).unwrap_or(0);
             self.closed.remove(least_telling);
         }
         self.closed.push(log);
-        self.count();
+        self.recount();
     }
 
     /// Recounts the captured connections, and trims their logs if each one's share of memory has
     /// changed. Call it whenever their number may have changed.
-    fn count(&mut self) {
+    fn recount(&mut self) {
         let open = match self.scope {
             Scope::All => self.open.len(),
             Scope::Peers(_) => self.open.values().filter(|log| log.is_captured()).count(),
