@@ -64,7 +64,7 @@ impl Unit {
     pub(crate) fn format(self, value: u64) -> String {
         match self {
             Self::Count | Self::Ratio | Self::Node => format::exact(value),
-            // Small shares would all be 0% or 1%.
+            // Shares below 10% get a decimal, since the smallest would all round to 0% or 1%.
             Self::Share if (1..99_500).contains(&value) => format!("{:.1}%", value as f64 / 1e4),
             Self::Share => format!("{:.0}%", value as f64 / 1e4),
             Self::Time => format::millis(Duration::from_micros(value)),

@@ -47,7 +47,8 @@ impl FinalBlocks {
         if first.id != block.id {
             return Some([first, block]);
         }
-        // All nodes begin with the same block.
+        // Agreeing on the genesis block doesn't count as a comparison, since all nodes begin with
+        // it.
         if first.node != block.node && block.height > 0 {
             self.compared_height = self.compared_height.max(Some(block.height));
         }

@@ -17,6 +17,13 @@ struct Bucket {
     offsets: u64,
 }
 
+impl Bucket {
+    /// Returns the mean of the bucket's values, given its lower bound in microseconds.
+    fn mean(&self, lower: u64) -> Duration {
+        Duration::from_micros(lower.saturating_add(self.offsets / self.count))
+    }
+}
+
 /// A log-linear histogram of durations, which uses bounded memory.
 #[derive(Clone, Default)]
 pub struct Histogram {
@@ -57,20 +64,16 @@ impl Histogram {
     pub(super) fn median_with(&self, mut others: Vec<Duration>) -> Option<Duration> {
         others.shared_sort();
         let total = self.count + others.len() as u64;
-        let mean = |lower: u64, bucket: &Bucket| {
-            Duration::from_micros(lower.saturating_add(bucket.offsets / bucket.count))
-        };
-        let mut own = self
-            .buckets
-            .iter()
-            .map(|(lower, bucket)| (mean(*lower, bucket), bucket.count))
-            .peekable();
+
+        // Merge the two ascending lists, in which each value comes with its number of occurrences.
+        let buckets = self.buckets.iter();
+        let mut own = buckets.map(|(lower, bucket)| (bucket.mean(*lower), bucket.count)).peekable();
         let mut others = others.into_iter().map(|value| (value, 1)).peekable();
-        let merged = || {
+        let next_lowest = || {
             own.next_if(|own| others.peek().is_none_or(|other| own <= other))
                 .or_else(|| others.next())
         };
-        lower_median(total, std::iter::from_fn(merged))
+        lower_median(total, std::iter::from_fn(next_lowest))
     }
 
     /// Returns the given percentile by the nearest-rank method, approximated by the mean of the
@@ -78,7 +81,7 @@ impl Histogram {
     pub fn percentile(&self, percent: u64) -> Option<Duration> {
         let buckets = self.buckets.iter().map(|(lower, bucket)| ((lower, bucket), bucket.count));
         let (lower, bucket) = percentile(self.count, percent, buckets)?;
-        Some(Duration::from_micros(lower.saturating_add(bucket.offsets / bucket.count)))
+        Some(bucket.mean(*lower))
     }
 }
 
@@ -93,14 +96,18 @@ fn percentile<T>(
     percent: u64,
     counts: impl IntoIterator<Item = (T, u64)>,
 ) -> Option<T> {
-    let rank = u128::from(total) * u128::from(percent.min(100));
-    let mut rank =
-        u64::try_from(rank.div_ceil(100)).unwrap_or(u64::MAX).max(1).min(total).checked_sub(1)?;
+    if total == 0 {
+        return None;
+    }
+
+    let rank = (u128::from(total) * u128::from(percent.min(100))).div_ceil(100);
+    let rank = u64::try_from(rank).unwrap_or(u64::MAX).clamp(1, total);
+    let mut values_to_skip = rank - 1;
     for (value, count) in counts {
-        if rank < count {
+        if values_to_skip < count {
             return Some(value);
         }
-        rank -= count;
+        values_to_skip -= count;
     }
     None
 }

@@ -271,8 +271,8 @@ impl Network {
 
         let mut ends: Vec<BlockKey> = Vec::new();
         for tip in tips.into_iter().rev() {
-            // The blocks that a chain starts with have no known ancestors, and all nodes share
-            // them.
+            // A tip without a known common ancestor isn't a new branch: only the blocks that a
+            // chain starts with have no known ancestors, and all nodes share them.
             let leads_to = |end: &BlockKey| {
                 history.common_height(*end, tip).is_none_or(|common| common == tip.0)
             };

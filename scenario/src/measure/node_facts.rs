@@ -161,7 +161,8 @@ impl NodeFacts {
         counts: &[KindCount],
         totals: &mut BTreeMap<Cow<'static, str>, KindTotals>,
     ) {
-        // New kinds appear between the known ones.
+        // The previous report lists its kinds in the same order, but lacks the new ones, which may
+        // appear anywhere.
         let mut before = std::mem::take(&mut self.messages).into_iter().peekable();
         for KindCount { kind, count, bytes, sent, .. } in counts {
             let new = KindTotals { sent: *sent, received: *count, bytes: *bytes };

@@ -38,16 +38,22 @@ impl Outcome {
     /// Whether the run has a verdict and it is negative: an expectation was missed, or the nodes do
     /// not agree although there are no expectations or some are undecided.
     pub fn has_failed(&self) -> bool {
-        let is_open = self.count(Verdict::Pending) > 0 || self.lines.is_empty();
-        self.has_verdict && (self.count(Verdict::Missed) > 0 || (is_open && !self.nodes_agree()))
+        if !self.has_verdict {
+            return false;
+        }
+
+        let is_judged_by_tips = self.lines.is_empty() || self.count(Verdict::Pending) > 0;
+        self.count(Verdict::Missed) > 0 || (is_judged_by_tips && !self.nodes_agree())
     }
 
     /// Returns the verdict of the whole run, from the expectations that it could decide. If there
     /// are none, it depends on whether the nodes agree.
     pub fn verdict(&self) -> Verdict {
+        let are_all_pending =
+            !self.lines.is_empty() && self.count(Verdict::Pending) == self.lines.len();
         if self.has_failed() || self.count(Verdict::Missed) > 0 {
             Verdict::Missed
-        } else if !self.has_verdict || self.count(Verdict::Pending) == self.lines.len().max(1) {
+        } else if !self.has_verdict || are_all_pending {
             Verdict::Pending
         } else {
             Verdict::Met

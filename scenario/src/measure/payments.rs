@@ -61,14 +61,20 @@ pub struct FeeBand {
     pub waiting: u64,
 }
 
+#[derive(Clone, Copy)]
+struct PendingPayment {
+    submitted: Time,
+    payer: u32,
+    /// The index of the payment's fee band.
+    band: usize,
+}
+
 /// How long payments wait for a block, grouped into bands by their fees.
 #[derive(Clone, Default)]
 pub struct FeeWaits {
     /// The fee bands, from the lowest fees to the highest. Empty if the preset sets no fees.
     pub bands: Vec<FeeBand>,
-    /// The pending payments, each with when it was submitted, to which node, and the index of its
-    /// fee band.
-    waiting: BTreeMap<TxId, (Time, u32, usize)>,
+    waiting: BTreeMap<TxId, PendingPayment>,
     pub(super) now: Time,
 }
 
@@ -98,18 +104,21 @@ impl FeeWaits {
         else {
             return;
         };
+
         match (status, self.waiting.get(id).copied()) {
             (PaymentStatus::Pending, None) => {
-                // A node repeats the payments that it has stored when it starts.
-                let since = Time(0) + at.since(Time(0) + *age);
-                self.waiting.insert(*id, (since, node, band));
+                // A node that starts reports its stored payments again, so the wait began `age`
+                // before the event.
+                let submitted = Time(0) + at.since(Time(0) + *age);
+                self.waiting.insert(*id, PendingPayment { submitted, payer: node, band });
                 self.bands[band].waiting += 1;
             }
-            (status, Some((since, payer, band))) if payer == node && !status.is_waiting() => {
+            (status, Some(pending)) if pending.payer == node && !status.is_waiting() => {
                 self.waiting.remove(id);
-                self.bands[band].waiting -= 1;
+                let band = &mut self.bands[pending.band];
+                band.waiting -= 1;
                 if matches!(status, PaymentStatus::Confirmed { .. }) {
-                    self.bands[band].waits.add(at.since(since));
+                    band.waits.add(at.since(pending.submitted));
                 }
             }
             _ => {}
@@ -119,8 +128,8 @@ impl FeeWaits {
     /// Stops tracking the pending payments of a node that went down. Nobody will report what
     /// becomes of them, unless the node has stored them.
     pub(super) fn on_node_down(&mut self, node: u32) {
-        for (_, (.., band)) in self.waiting.extract_if(.., |_, (_, payer, _)| *payer == node) {
-            self.bands[band].waiting -= 1;
+        for (_, pending) in self.waiting.extract_if(.., |_, pending| pending.payer == node) {
+            self.bands[pending.band].waiting -= 1;
         }
     }
 
@@ -128,11 +137,10 @@ impl FeeWaits {
     /// time so far: without them, the lowest fees would seem fast while none of them gets into a
     /// block.
     pub(crate) fn median(&self, band: usize) -> Option<Duration> {
-        let waiting = self.waiting.values().filter(|(.., own)| *own == band);
-        self.bands
-            .get(band)?
-            .waits
-            .median_with(waiting.map(|(since, ..)| self.now.since(*since)).collect())
+        let confirmed_waits = &self.bands.get(band)?.waits;
+        let pending = self.waiting.values().filter(|pending| pending.band == band);
+        let waits_so_far = pending.map(|pending| self.now.since(pending.submitted));
+        confirmed_waits.median_with(waits_so_far.collect())
     }
 
     /// Returns the median wait of the payments with the highest fees, including those still

@@ -1,5 +1,10 @@
 //! How long blocks, transactions or published messages take to reach the nodes, and over how many
 //! hops.
+//!
+//! An *item* is any of those, and its *trace* follows it from node to node. It passes a *milestone*
+//! when it has reached 50%, 95% or 100% of the running honest nodes. Only the times of *timed*
+//! items enter the statistics. A block stops being timed if a *competitor* is mined at its height
+//! too soon, so its arrivals are *held back* until that is ruled out.
 
 use super::histogram::{Histogram, lower_median};
 use rumormill_node::proto::Time;
@@ -17,10 +22,10 @@ const MAX_TRACES: usize = 16_384;
 const PERCENTAGES: [u64; 3] = [50, 95, 100];
 
 /// The number of milestones in [`PERCENTAGES`] after which an item has reached almost all nodes.
-const ALMOST_ALL_STAGES: usize = 2;
+const ALMOST_ALL_MILESTONES: usize = 2;
 
 /// The number of most recent blocks that may still get a competitor at their height.
-const UNDECIDED: usize = 16;
+const CONTESTABLE_BLOCKS: usize = 16;
 
 /// The hop count that marks a node which hasn't received the item yet.
 const NOT_REACHED: u8 = u8::MAX;
@@ -38,10 +43,10 @@ struct Trace {
     awaited: Vec<bool>,
     max_hops: u8,
     /// How many of the milestones in [`PERCENTAGES`] the item has reached.
-    stages: usize,
+    milestones: usize,
     /// The arrival times and regions of a block that may still get a competitor, held back until it
     /// is clear whether they count.
-    undecided: Option<Vec<(Duration, usize)>>,
+    held_back: Option<Vec<(Duration, usize)>>,
 }
 
 impl Trace {
@@ -140,35 +145,37 @@ impl Propagation {
         if self.heights.len() > MAX_TRACES {
             self.heights.pop_first();
         }
+
         let is_first = competitor.is_none();
         if let Some(key) = competitor
             && let Some(competitor) = self.traces.get_mut(&key)
-            && competitor.stages < ALMOST_ALL_STAGES
+            && competitor.milestones < ALMOST_ALL_MILESTONES
         {
             competitor.is_timed = false;
-            competitor.undecided = None;
+            competitor.held_back = None;
         }
 
         if let Some(trace) = self.traces.get_mut(&id_prefix(id)) {
             trace.is_timed = is_honest && is_first;
-            trace.undecided = trace.is_timed.then(Vec::new);
-            // Only honest nodes count as reached.
+            trace.held_back = trace.is_timed.then(Vec::new);
+            // Only honest nodes count as reached, so an adversary doesn't count for its own block.
             trace.reached = u32::from(is_honest);
         }
 
-        // Few nodes get a block so late that another one still competes with it.
-        if let Some(position) = self.order.len().checked_sub(UNDECIDED)
+        // A block that is no longer among the most recent is very unlikely to get a competitor, so
+        // its held-back arrivals count.
+        if let Some(position) = self.order.len().checked_sub(CONTESTABLE_BLOCKS)
             && let Some(&old) = self.order.get(position)
         {
-            self.count_arrivals(old);
+            self.count_held_back(old);
         }
     }
 
     /// Adds a block's held-back arrivals to the statistics, once no other block will compete with
     /// it.
-    fn count_arrivals(&mut self, key: u64) {
-        let undecided = self.traces.get_mut(&key).and_then(|trace| trace.undecided.take());
-        for (elapsed, region) in undecided.unwrap_or_default() {
+    fn count_held_back(&mut self, key: u64) {
+        let held_back = self.traces.get_mut(&key).and_then(|trace| trace.held_back.take());
+        for (elapsed, region) in held_back.unwrap_or_default() {
             self.add_arrival(elapsed, region);
         }
     }
@@ -186,6 +193,7 @@ impl Propagation {
         if self.traces.contains_key(&key) {
             return false;
         }
+
         self.created += 1;
         let mut hops = vec![NOT_REACHED; self.nodes];
         if let Some(own) = hops.get_mut(node as usize) {
@@ -193,6 +201,7 @@ impl Propagation {
         }
         let trace = Trace { created: at, is_timed: true, hops, reached: 1, ..Trace::default() };
         self.traces.insert(key, trace);
+
         self.order.push_back(key);
         if self.order.len() > MAX_TRACES
             && let Some(oldest) = self.order.pop_front()
@@ -207,7 +216,7 @@ impl Propagation {
     pub(super) fn on_published(&mut self, id: &[u8; 32], at: Time, node: u32, audience: Vec<bool>) {
         let running = audience.iter().filter(|is_running| **is_running).count() as u32;
         if !self.on_created(id, at, node) {
-            // Several nodes can start the same rumor.
+            // Another node has started the same rumor before, so this counts as an arrival.
             self.on_received(id, at, node, None, running);
         } else if let Some(trace) = self.traces.get_mut(&id_prefix(id)) {
             trace.awaited = audience;
@@ -240,35 +249,35 @@ impl Propagation {
         // An arrival is held back while the block may still get a competitor.
         let elapsed = at.since(trace.created);
         let region = self.regions.get(node as usize).copied().unwrap_or(0);
-        let counts_now = trace.is_timed && trace.undecided.is_none();
-        if let Some(held_back) = &mut trace.undecided {
+        let counts_now = trace.is_timed && trace.held_back.is_none();
+        if let Some(held_back) = &mut trace.held_back {
             held_back.push((elapsed, region));
         }
 
         // Nodes that had the item may have ended, so more nodes than `running` may have been
         // reached.
-        while let Some(percentage) = PERCENTAGES.get(trace.stages)
+        while let Some(percentage) = PERCENTAGES.get(trace.milestones)
             && u64::from(trace.reached) * 100 >= u64::from(running) * percentage
         {
             if trace.is_timed {
-                self.times[trace.stages].add(elapsed);
+                self.times[trace.milestones].add(elapsed);
             }
-            trace.stages += 1;
+            trace.milestones += 1;
             self.reached_95_percent += u64::from(*percentage == 95);
         }
 
-        let is_complete = trace.stages == PERCENTAGES.len();
+        let is_complete = trace.milestones == PERCENTAGES.len();
         let took = (is_complete && trace.is_timed).then_some(elapsed);
         if is_complete {
             if trace.is_timed {
                 *self.hops.get_or_default(trace.max_hops) += 1;
             }
-            // Nodes that join later do not count.
+            // Dropping the hop counts ends the trace, so that nodes that join later don't count.
             trace.hops = Vec::new();
         }
 
-        if trace.stages >= ALMOST_ALL_STAGES {
-            self.count_arrivals(id_prefix(id));
+        if trace.milestones >= ALMOST_ALL_MILESTONES {
+            self.count_held_back(id_prefix(id));
         }
         if counts_now {
             self.add_arrival(elapsed, region);

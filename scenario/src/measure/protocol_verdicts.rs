@@ -87,24 +87,22 @@ impl ProtocolVerdicts {
     ) {
         match event {
             Event::Agreed { protocol, key, value } if self.violation.is_none() => {
-                self.on_claim(
-                    Arc::new((protocol.clone(), key.clone())),
-                    Claim::new(value, node, at),
-                    indices,
-                );
+                let key = Arc::new((protocol.clone(), key.clone()));
+                self.on_claim(key, Claim::new(value, node, at), indices);
             }
             Event::ProtocolFailed { protocol, text, details } if self.error.is_none() => {
                 let name = self.names.of(node);
-                let protocol = sanitize(protocol);
                 let kind = FailureKind::Error(words_of(text.split(':').next().unwrap_or_default()));
                 let mark = FailureMark { at, node, text: self.with_names(text, indices) };
+                let headline = format!("the protocol has failed on {name}");
                 let text = format!("{name} at {}: {}", format_duration(at), mark.text);
-                let failure =
-                    RunFailure::new(at, kind, format!("the protocol has failed on {name}"), text);
-                self.error = Some((
-                    protocol,
-                    RunFailure { details: details.clone(), marks: vec![mark], ..failure },
-                ));
+
+                let failure = RunFailure {
+                    details: details.clone(),
+                    marks: vec![mark],
+                    ..RunFailure::new(at, kind, headline, text)
+                };
+                self.error = Some((sanitize(protocol), failure));
             }
             _ => {}
         }
@@ -135,6 +133,7 @@ impl ProtocolVerdicts {
         self.conflict = Some(self.violation_of(&key, [&first, &second], &HashMap::new()));
     }
 
+    /// Builds the failure for two claims that give `key` different values, the earlier one first.
     fn violation_of(
         &self,
         key: &str,
@@ -145,7 +144,7 @@ impl ProtocolVerdicts {
         let key = self.with_names(key, indices);
         let whole = claims.map(|claim| self.with_names(&claim.value, indices));
         let short = whole.each_ref().map(|value| with_short_ids(value));
-        // Different values must not look equal.
+        // Ids are shown in full if shortening them would make the two values look equal.
         let values = around_difference(if short[0] == short[1] { &whole } else { &short });
 
         let said = |which: usize| {
@@ -164,6 +163,8 @@ impl ProtocolVerdicts {
         }
     }
 
+    /// Stores the first claim of a key. To limit memory, it evicts the oldest key if there are too
+    /// many, and keeps only the start of a long value if there is no room for all of it.
     fn remember(&mut self, key: Key, mut claim: Claim) {
         if let Some(oldest) = self.order.pop_front_if(|_| self.claims.len() == AGREED_KEYS) {
             self.bytes -= self.claims.remove(&oldest).map_or(0, |claim| claim.value.len());

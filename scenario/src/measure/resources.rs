@@ -59,7 +59,9 @@ impl SpeedMeter {
     /// target speed can change, or is `None` while it is paused. The time before a change does not
     /// count, because it says nothing about whether the run keeps up now.
     pub fn add_at(&mut self, target: Option<u32>, real: Duration, run: Duration) -> Option<u32> {
-        if std::mem::replace(&mut self.target, target) != target || target.is_none() {
+        let has_changed = self.target != target;
+        self.target = target;
+        if has_changed || target.is_none() {
             self.intervals.clear();
             return None;
         }
@@ -79,7 +81,7 @@ impl SpeedMeter {
         let run =
             self.intervals.iter().fold(Duration::ZERO, |sum, (_, run)| sum.saturating_add(*run));
         let percent = run.as_micros().saturating_mul(100) / total.as_micros().max(1);
-        // The highest value means full speed.
+        // `u32::MAX` is reserved for full speed, so a measured speed stays below it.
         (total >= MIN_SPEED_TIME)
             .then(|| u32::try_from(percent).unwrap_or(u32::MAX).min(u32::MAX - 1))
     }

@@ -277,7 +277,8 @@ impl RunFacts {
 
     fn copy_for_screen(&self) -> Self {
         let mut copy = self.clone();
-        // Shared tallies would count each event twice, and only reports read them.
+        // The copy gets empty tallies, since shared ones would count each event twice. Only reports
+        // read them.
         copy.events.tallies = Arc::default();
         copy
     }
@@ -382,7 +383,7 @@ impl RunFacts {
         }
 
         if self.block_history.is_full() {
-            // The miner is about to report the new block as its tip.
+            // The new block is kept too, because its miner is about to report it as its tip.
             let tips = self.network.nodes.iter().map(|node| (node.height, node.tip)).chain([key]);
             self.block_history.shrink(&tips.collect());
         }

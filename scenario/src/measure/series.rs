@@ -100,8 +100,10 @@ struct Trace {
 #[derive(Clone, Default)]
 pub struct Series {
     samples: Vec<ChartPoint>,
-    /// How many samples to skip after each one, and how many were skipped since the last.
-    skip: (usize, usize),
+    /// The number of samples to skip after each one that is kept.
+    samples_to_skip: usize,
+    /// The number of samples that were skipped since the last one that was kept.
+    skipped: usize,
     blocks: VecDeque<Trace>,
     transactions: VecDeque<Trace>,
 }
@@ -109,15 +111,16 @@ pub struct Series {
 impl Series {
     /// Adds a sample to the time series. In a long run, most are skipped.
     pub(super) fn add(&mut self, sample: ChartPoint) {
-        let (skip, skipped) = &mut self.skip;
-        if !self.samples.is_empty() && *skipped < *skip {
-            *skipped += 1;
+        if !self.samples.is_empty() && self.skipped < self.samples_to_skip {
+            self.skipped += 1;
             return;
         }
-        *skipped = 0;
+        self.skipped = 0;
         self.samples.push(sample);
+
+        // A full series drops every second sample, and doubles the distance between future ones.
         if self.samples.len() >= SAMPLES {
-            *skip = *skip * 2 + 1;
+            self.samples_to_skip = self.samples_to_skip * 2 + 1;
             let mut position = 0;
             self.samples.retain(|_| {
                 position += 1;
@@ -156,7 +159,8 @@ impl Series {
     }
 
     pub(super) fn on_transaction(&mut self, id: &[u8; 32], at: Time, node: u32, from: Option<u32>) {
-        // Transactions are only drawn in diagrams.
+        // Transactions appear only in diagrams, so arrivals at nodes that no diagram shows are
+        // skipped.
         if node < DIAGRAM_NODES {
             note_arrival(&mut self.transactions, id, at, node, from);
         }
@@ -176,7 +180,7 @@ impl Series {
         let (took, trace) = complete.min_by_key(|(took, _)| took.abs_diff(median))?;
         let mut arrivals: Vec<_> =
             trace.arrivals.iter().filter(|(_, (after, _))| *after <= took).collect();
-        // The miner is the first one, and nodes come after those that they got it from.
+        // Among arrivals at the same time, the miner, which has no sender, comes first.
         arrivals.shared_sort_by_key(|(_, (after, from))| (*after, from.is_some()));
         let count = arrivals.len();
         arrivals.truncate(SPREAD_NODES);
@@ -221,26 +225,24 @@ impl Series {
     /// microseconds that a block took to reach it. Blocks that compete at one height do not count:
     /// a node fetches the second one only when its branch wins.
     fn propagation(&self, honest: &BTreeSet<u32>) -> Vec<(usize, u64)> {
-        let sorted = |block: &Trace| {
-            let arrivals = block.arrivals.iter().filter(|(node, _)| honest.contains(node));
-            let mut times: Vec<_> =
-                arrivals.map(|(_, (after, _))| after.as_micros() as u64).collect();
-            times.sort_unstable();
-            times
-        };
-        let competes = |block: &Trace| {
-            self.blocks.iter().filter(|other| other.height == block.height).count() > 1
-        };
-        let times: Vec<Vec<u64>> =
-            self.blocks.iter().filter(|block| !competes(block)).map(sorted).collect();
-        let reached = |percent: usize| {
-            let count = (honest.len() * percent).div_ceil(100).max(1);
+        let uncontested = self.blocks.iter().filter(|block| !self.has_competitor(block));
+        let delays: Vec<Vec<u64>> = uncontested.map(|block| block.sorted_delays(honest)).collect();
+
+        let mut curve = Vec::new();
+        for percent in (0..=100).step_by(CURVE_STEP) {
+            let nodes = (honest.len() * percent).div_ceil(100).max(1);
             let mut times: Vec<u64> =
-                times.iter().filter_map(|times| times.get(count - 1)).copied().collect();
+                delays.iter().filter_map(|of_block| of_block.get(nodes - 1)).copied().collect();
             times.sort_unstable();
-            Some((percent, *times.get(times.len() / 2)?))
-        };
-        (0..=100).step_by(CURVE_STEP).filter_map(reached).collect()
+            if let Some(median) = times.get(times.len() / 2) {
+                curve.push((percent, *median));
+            }
+        }
+        curve
+    }
+
+    fn has_competitor(&self, block: &Trace) -> bool {
+        self.blocks.iter().filter(|other| other.height == block.height).count() > 1
     }
 }
 
@@ -248,6 +250,14 @@ impl Trace {
     fn diagram(&self) -> Diagram {
         let arrivals = self.arrivals.range(..DIAGRAM_NODES).map(arrival).collect();
         Diagram { id: Hash256(self.id).short(), height: self.height, arrivals }
+    }
+
+    /// Returns how many microseconds the item took to reach each of `nodes`, in ascending order.
+    fn sorted_delays(&self, nodes: &BTreeSet<u32>) -> Vec<u64> {
+        let arrivals = self.arrivals.iter().filter(|(node, _)| nodes.contains(node));
+        let mut delays: Vec<_> = arrivals.map(|(_, (after, _))| after.as_micros() as u64).collect();
+        delays.sort_unstable();
+        delays
     }
 }
 

@@ -114,12 +114,12 @@ fn two_tailed_p_value(t: f64, freedom: u32) -> f64 {
 fn scale_and_rounding(mut values: impl Iterator<Item = f64> + Clone) -> (f64, f64) {
     let largest = values.clone().fold(0.0, |largest: f64, value| largest.max(value.abs()));
     let scale = if largest > 0.0 { largest } else { 1.0 };
-    // Two equal counts do not prove that a third one would be the same: each stands for a range of
-    // one around it.
-    (
-        scale,
-        if values.all(|value| value.fract() == 0.0) { (1.0 / scale).powi(2) / 12.0 } else { 0.0 },
-    )
+
+    // Two equal counts don't prove that a third would be the same. So each integer stands for a
+    // uniform range of width 1 around it, which has a variance of 1/12.
+    let are_integers = values.all(|value| value.fract() == 0.0);
+    let rounding = if are_integers { (1.0 / scale).powi(2) / 12.0 } else { 0.0 };
+    (scale, rounding)
 }
 
 /// Runs Welch's t-test at the 5% significance level, and returns whether chance can explain the

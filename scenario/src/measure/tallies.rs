@@ -79,7 +79,7 @@ impl Tallies {
         let Some(tally) = self.0.get(event.node as usize) else { return false };
         // The position of the event's kind in `KINDS`.
         let kind = match &event.event {
-            // The loss of reputation has a log line.
+            // A loss of reputation is logged, so it must be processed like any other event.
             Event::Reputation { delta: ..0, .. } => return false,
             Event::RoundTrip { .. } => 0,
             Event::Dropped { .. } => 1,

@@ -42,7 +42,7 @@ pub struct Traffic {
 
 impl Traffic {
     pub(super) fn add(&mut self, other: Self) {
-        // The members of a class can report anything.
+        // The sums saturate, because the members of a class can report any number.
         self.messages = self.messages.saturating_add(other.messages);
         self.bytes = self.bytes.saturating_add(other.bytes);
         self.duplicates = self.duplicates.saturating_add(other.duplicates);

@@ -63,13 +63,15 @@ impl Transfers {
         planned: &mut PlannedTransfers,
     ) {
         match event.event {
-            // Statistics are read only for an audience.
+            // The nodes' statistics are requested only when somebody watches, so they must not
+            // affect the counts.
             Event::Statistics { .. } => return,
             Event::BlockMined { height, .. } => self.on_mined(height, event.at),
             Event::TransactionAccepted { from: None, .. } => {
                 self.unanswered = self.unanswered.saturating_sub(1)
             }
-            // The payments of the timeline and of users are no part of the traffic.
+            // A rejection counts only while a transfer of the traffic awaits an answer. Any other
+            // is of a payment from the timeline or a user.
             Event::TransactionRejected { reason, .. } if self.unanswered > 0 => {
                 self.unanswered -= 1;
                 planned.on_rejected(reason);
@@ -79,6 +81,8 @@ impl Transfers {
         self.count.apply(&event.event, node);
     }
 
+    /// Records a block that extends the longest mined chain, and keeps as few milestones as cover
+    /// both [`LAST_BLOCKS`] and [`LAST_TIME`].
     fn on_mined(&mut self, height: u64, at: Time) {
         if self.milestones.back().is_some_and(|last| height <= last.height) {
             return;

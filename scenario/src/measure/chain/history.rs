@@ -102,7 +102,8 @@ impl BlockHistory {
     /// Adds a block. Returns whether it is new.
     pub(crate) fn insert(&mut self, key: BlockKey, block: Block, reward: u64) -> bool {
         let (height, _) = key;
-        // Nobody mines the genesis block, but the members of a class can report anything.
+        // Nobody mines the genesis block, but the members of a class can report anything, so a
+        // block at height 0 is ignored.
         if height == 0 || self.blocks.contains_key(&key) {
             return false;
         }
@@ -116,7 +117,8 @@ impl BlockHistory {
         let credits = Credits::of_block(block.miner, reward);
         self.blocks.insert(key, Entry { block, previous, credits });
 
-        // The events of different processes can overtake each other.
+        // The events of different processes can overtake each other, so the block's children may be
+        // in the index already. Link them to their real parent.
         let children: Vec<_> = self.children(key).collect();
         for child in children {
             self.blocks.entry(child).and_modify(|entry| entry.previous = Some(key));
@@ -154,15 +156,19 @@ impl BlockHistory {
     /// Evicts blocks to make room. The nodes' `tips` stay, since each may yet become the tip of the
     /// main chain.
     pub(crate) fn shrink(&mut self, tips: &SmallSet<BlockKey>) {
+        // If the blocks worth keeping fill more than half of the index, the lowest of them go too.
         let mut wanted = self.recent_or_near_forks();
         let excess = wanted.len().saturating_sub(MAX_BLOCKS / 2);
-        if let Some((height, _)) = wanted.drain(..excess).next_back() {
+        let highest_excess = wanted.drain(..excess).next_back();
+        if let Some((height, _)) = highest_excess {
             self.complete_from = self.complete_from.max(height.saturating_add(1));
         }
 
-        let mut dropped: BTreeMap<BlockKey, Entry> = BTreeMap::new();
+        // Blocks are visited in order of height, so each inherits the link and the credits of an
+        // evicted ancestor that has already inherited those of its own.
+        let mut evicted: BTreeMap<BlockKey, Entry> = BTreeMap::new();
         for (key, mut entry) in std::mem::take(&mut self.blocks) {
-            if let Some(ancestor) = entry.previous.and_then(|previous| dropped.get(&previous)) {
+            if let Some(ancestor) = entry.previous.and_then(|previous| evicted.get(&previous)) {
                 entry.previous = ancestor.previous;
                 entry.credits.add(&ancestor.credits);
             }
@@ -170,7 +176,7 @@ impl BlockHistory {
             if wanted.binary_search(&key).is_ok() || tips.contains(&key) {
                 self.blocks.insert(key, entry);
             } else {
-                dropped.insert(key, entry);
+                evicted.insert(key, entry);
             }
         }
         self.revision += 1;
@@ -209,7 +215,8 @@ impl BlockHistory {
         }
 
         let (below, _) = self.blocks.range(..(key.0, BlockId::default())).next_back()?;
-        // What a newcomer mines before it has the preloaded chain is no part of that.
+        // A block within the preloaded heights isn't taken as the ancestor: a newcomer mined it
+        // before it had the preloaded chain, so it isn't on that chain.
         (below.0 > self.preloaded_height).then_some(*below)
     }
 
@@ -230,7 +237,7 @@ impl BlockHistory {
     }
 
     fn children(&self, (height, id): BlockKey) -> impl Iterator<Item = BlockKey> {
-        // No block has the height 0.
+        // Wrapping around is harmless, because no indexed block has the height 0.
         self.at(height.wrapping_add(1))
             .filter(move |(_, block)| block.parent == id)
             .map(|(key, _)| *key)

@@ -8,7 +8,8 @@
 //! - The *longest mined* chain may be secret, or known only to a node that is down.
 //!
 //! Each keeps running totals. When its tip moves, only the blocks between the old and the new tip
-//! are visited.
+//! are visited. A miner's *credits* are its blocks and their rewards. A *follower* is a running
+//! honest node whose tip counts toward the main chain.
 
 mod history;
 mod miners;
@@ -98,8 +99,8 @@ impl Chains {
     /// Returns how many blocks the main chain has gained since the warm-up, whoever mined them.
     pub(super) fn growth(&self, history: &BlockHistory) -> u64 {
         let earlier = self.earlier_foreign_blocks.max(history.preloaded_height);
-        let of_guests = self.main.foreign_blocks().saturating_sub(earlier);
-        self.main.credits.credited_blocks().saturating_add(of_guests)
+        let guest_blocks = self.main.foreign_blocks().saturating_sub(earlier);
+        self.main.credits.credited_blocks().saturating_add(guest_blocks)
     }
 
     /// Records that an honest node has moved from one tip to another. A node that is down has no

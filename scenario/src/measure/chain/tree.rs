@@ -100,7 +100,8 @@ impl BlockHistory {
             let added: Vec<_> =
                 branch.shown_heights().filter(|height| !heights.contains(height)).collect();
             let added_blocks: usize = added.iter().map(|height| self.at(*height).count()).sum();
-            // Only the longest branch may be incomplete: it can be one of many at the same heights.
+            // A branch that doesn't fit is left out, except the first and longest, which is cut
+            // short: it can be one of many at the same heights.
             if !heights.is_empty() && added_blocks > room {
                 break;
             }
@@ -149,27 +150,19 @@ impl BlockHistory {
     /// only the blocks around the longest branches. Gaps stand for the heights that are left out,
     /// and count the stale blocks there.
     pub fn tree(&self, tips: &TipStatus) -> Vec<TreeRow> {
-        let Some(mut next) = self.first else { return Vec::new() };
+        let Some(mut next_height) = self.first else { return Vec::new() };
         let places = self.places(tips);
         let place = |key: &BlockKey| places.get(key).copied().unwrap_or(Branch::Lost);
-        let gap = |first: u64, end: u64| {
-            let beside = || {
-                self.blocks
-                    .range((first, BlockId::default())..(end, BlockId::default()))
-                    .filter(|(key, _)| place(key) != Branch::Main)
-            };
-            let lost = || (first >= self.complete_from).then(|| beside().count());
-            (first < end).then(|| TreeRow::Gap { first, last: end - 1, lost: lost() })
-        };
+
         let mut rows = Vec::new();
         for height in self.heights(&places) {
             let mut blocks: Vec<_> = self.at(height).collect();
-            blocks.shared_sort_by_key(|(key, block)| (place(key) != Branch::Main, block.at));
             if blocks.is_empty() {
                 continue;
             }
-            rows.extend(gap(next, height));
-            next = height + 1;
+            blocks.shared_sort_by_key(|(key, block)| (place(key) != Branch::Main, block.at));
+
+            rows.extend(self.gap(next_height, height, &places));
             rows.extend(blocks.into_iter().map(|(key, block)| TreeRow::Block {
                 height,
                 id: key.1.short(),
@@ -178,9 +171,23 @@ impl BlockHistory {
                 at_ms: block.at.as_millis() as u64,
                 place: place(key),
             }));
+            next_height = height + 1;
         }
-        rows.extend(gap(next, self.longest_tip.0 + 1));
+        rows.extend(self.gap(next_height, self.longest_tip.0 + 1, &places));
         rows
+    }
+
+    /// Returns the row that stands for the heights `first..end`, or `None` if there are none.
+    fn gap(&self, first: u64, end: u64, places: &SmallMap<BlockKey, Branch>) -> Option<TreeRow> {
+        if first >= end {
+            return None;
+        }
+
+        let blocks = self.blocks.range((first, BlockId::default())..(end, BlockId::default()));
+        let stale = blocks.filter(|(key, _)| places.get(*key) != Some(&Branch::Main));
+        let knows_all_branches = first >= self.complete_from;
+        let lost = knows_all_branches.then(|| stale.count());
+        Some(TreeRow::Gap { first, last: end - 1, lost })
     }
 }
 

@@ -53,7 +53,8 @@ impl Check {
             named => named.contains(node),
         });
         let window = Window::of(expectation);
-        // A block may be on its way at any fixed time. At its end, a run waits for it instead.
+        // At any fixed time, a block may be on its way, so a common tip gets a grace period. At its
+        // end, a run waits for the block instead.
         let may_lapse = expectation.what == What::SameTip && window != Window::AtEnd;
 
         let mut check = Self {
@@ -91,7 +92,8 @@ impl Check {
 
         if matches!(event.event, Event::Started { .. }) && self.subject(facts).includes(event.node)
         {
-            // An earlier agreement did not include this node.
+            // An agreement that has ended didn't include the node that just started, so it earns no
+            // grace period.
             self.streak.forget_if_ended();
             self.update(now, facts);
         }
@@ -134,12 +136,11 @@ impl Check {
         match self.window {
             Window::By(deadline) if deadline < then => self.close_deadline(deadline, facts),
             Window::From(start) => {
+                // Without an event, the expectation can be missed at two moments only: when its
+                // window opens, and when a grace period runs out inside the window.
                 let expiry = self.streak.expiry(self.tolerance).filter(|expiry| *expiry > start);
-                for moment in [Some(start), expiry]
-                    .into_iter()
-                    .flatten()
-                    .filter(|at| now < *at && *at <= then)
-                {
+                let moments = [Some(start), expiry].into_iter().flatten();
+                for moment in moments.filter(|at| now < *at && *at <= then) {
                     self.observe(moment, facts);
                     if !self.is_met(moment, facts) {
                         return self.decide(Verdict::Missed, moment, facts);
@@ -169,7 +170,9 @@ impl Check {
         self.observe(now, facts);
         if self.is_met(now, facts) {
             self.decide(Verdict::Met, now, facts);
-        } else if let Some(status) = planned.and_then(|planned| self.excuse(now, planned, facts)) {
+        } else if let Some(status) =
+            planned.and_then(|planned| self.undecided_status(now, planned, facts))
+        {
             self.status = status;
         } else {
             self.decide(Verdict::Missed, now, facts);
@@ -178,7 +181,12 @@ impl Check {
 
     /// Returns the undecided status for an unmet expectation if the length of the run may be to
     /// blame, or `None` if it is really missed.
-    fn excuse(&self, now: Duration, planned: Duration, facts: &RunFacts) -> Option<Status> {
+    fn undecided_status(
+        &self,
+        now: Duration,
+        planned: Duration,
+        facts: &RunFacts,
+    ) -> Option<Status> {
         let subject = self.subject(facts);
         let is_shortened = now < planned;
         let Probe::Quantity(quantity) = &self.probe else {
@@ -190,15 +198,18 @@ impl Check {
             format!("the limit is for {}", format_duration(planned))
         } else if is_shortened && quantity.is_share_of_blocks() {
             "too few blocks to decide".to_owned()
+        } else if is_shortened && quantity.may_still_hold(subject) {
+            return Some(Status::Open);
         } else {
-            return (is_shortened && quantity.may_still_hold(subject)).then_some(Status::Open);
+            return None;
         };
         Some(Status::Excused { measured: format!("{}: {reason}", self.probe.describe(subject)) })
     }
 
     fn observe(&mut self, now: Duration, facts: &RunFacts) {
         self.streak.record(self.probe.holds(self.subject(facts)), now);
-        // The tolerance is for blocks on their way, and none crosses a partition.
+        // The grace period is for blocks on their way. No block crosses a partition, so a partition
+        // cancels it.
         if !self.tolerance.is_zero() && self.probe.is_partitioned(facts) {
             self.streak.forget_if_ended();
         }

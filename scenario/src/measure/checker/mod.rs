@@ -144,7 +144,7 @@ impl ExpectationChecker {
     pub fn set_faults(&mut self, faults: Vec<PastFault>) {
         self.facts.update(|facts| facts.faults.clone_from(&faults));
         if self.measure_from.is_some() {
-            // The run was too short to measure anything.
+            // The run has ended during its warm-up, so nothing that was measured counts.
             self.end_warm_up();
         }
     }

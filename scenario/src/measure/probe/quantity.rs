@@ -102,6 +102,7 @@ impl Quantity {
         }
     }
 
+    /// Processes an event that reported `traffic`. Returns whether the number may have changed.
     pub(super) fn on_event(
         &mut self,
         &NodeEvent { node, ref event, .. }: &NodeEvent,
@@ -110,35 +111,42 @@ impl Quantity {
     ) -> bool {
         let is_member = subject.includes(node);
         match (&mut self.source, event) {
-            (Source::Run(measure), _) => return affects(event, *measure),
-            // A new block would count as stale until its miner has reported it as its tip.
-            (Source::BlockShare(_), Event::TipChanged { .. }) => {}
+            (Source::Run(measure), _) => affects(event, *measure),
+            // A share is evaluated when a tip changes, not when a block is mined: a new block would
+            // count as stale until its miner has reported it as its tip.
+            (Source::BlockShare(_), Event::TipChanged { .. }) => true,
             (Source::Traffic(_, total), _) if is_member && traffic != Traffic::default() => {
-                total.add(traffic)
+                total.add(traffic);
+                true
             }
             (Source::Reputations(values), Event::Reputation { peer, value, .. })
                 if judges_member(node, peer, subject) =>
             {
-                return values.set((node, *peer), Some((*value).into()));
+                values.set((node, *peer), Some((*value).into()))
             }
+            // A new peer starts at zero, and one that returns keeps its reputation.
             (Source::Reputations(values), Event::NewPeer { peer, .. })
                 if judges_member(node, peer, subject) =>
             {
                 let value = values.values.get(&(node, *peer)).copied().unwrap_or_default();
-                return values.set((node, *peer), Some(value));
+                values.set((node, *peer), Some(value))
             }
             (Source::DeepestReorg(deepest), Event::Reorg { depth, .. }) if is_member => {
-                *deepest = (*deepest).max(*depth)
+                *deepest = (*deepest).max(*depth);
+                true
             }
             (Source::Banned(count), Event::Banned { peer, .. })
                 if judges_member(node, peer, subject) =>
             {
-                *count += 1
+                *count += 1;
+                true
             }
-            (Source::Events { kind, count }, _) if is_member && event.name() == kind => *count += 1,
-            _ => return false,
+            (Source::Events { kind, count }, _) if is_member && event.name() == kind => {
+                *count += 1;
+                true
+            }
+            _ => false,
         }
-        true
     }
 
     pub(super) fn on_node_changed(&mut self, node: u32, subject: Subject<'_>) -> bool {

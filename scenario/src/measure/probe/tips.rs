@@ -33,7 +33,7 @@ impl SameTip {
         let min_height = facts.block_history.preloaded_height + self.min_growth;
         let is_same =
             self.tips.range().is_some_and(|(first, last)| first == last && first.1 >= min_height);
-        // Nodes that cannot reach each other have the same tip only until one of them finds a
+        // A common tip doesn't count across partitions, since it lasts only until a node finds a
         // block.
         is_same && self.partitions(facts) == 1
     }
@@ -89,17 +89,15 @@ impl Synced {
     pub(super) fn describe(&self, facts: &RunFacts) -> String {
         let all = self.heights.values.len();
         let best = facts.network.common_height();
-        match self
-            .heights
-            .values
-            .values()
-            .flatten()
-            .filter(|height| has_caught_up(**height, best))
-            .count()
-        {
-            _ if all == 0 => "no node runs".to_owned(),
-            count if all == count => format!("all {all} synced"),
-            count => format!("{count} of {all} synced"),
+        let heights = self.heights.values.values().flatten();
+        let synced = heights.filter(|height| has_caught_up(**height, best)).count();
+
+        if all == 0 {
+            "no node runs".to_owned()
+        } else if synced == all {
+            format!("all {all} synced")
+        } else {
+            format!("{synced} of {all} synced")
         }
     }
 }

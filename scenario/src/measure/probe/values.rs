@@ -53,12 +53,10 @@ impl NamedValue {
         self.values(subject).flatten().next().is_none()
     }
 
+    /// Returns whether no node has ever set the value, or one of the running nodes never has.
     pub(super) fn is_lacking(&self, subject: Subject<'_>) -> bool {
-        subject
-            .facts
-            .values
-            .setters(&self.name)
-            .is_none_or(|has_set| !subject.running_members().all(has_set))
+        let Some(has_set) = subject.facts.values.setters(&self.name) else { return true };
+        !subject.running_members().all(has_set)
     }
 
     pub(super) fn describe(&self, subject: Subject<'_>) -> String {
@@ -68,15 +66,14 @@ impl NamedValue {
             return "no protocol has set it".to_owned();
         };
 
-        let values = match totals
-            .min
-            .zip(totals.max)
-            .map(|(min, max)| [min, max].map(ProtocolValue::from))
-        {
-            _ if totals.distinct == 1 => subject.facts.format_value(first),
-            Some([min, max]) => format!("{min} to {max}"),
-            None => format!("{} different ones", totals.distinct),
+        let values = if totals.distinct == 1 {
+            subject.facts.format_value(first)
+        } else if let (Some(min), Some(max)) = (totals.min, totals.max) {
+            format!("{} to {}", ProtocolValue::from(min), ProtocolValue::from(max))
+        } else {
+            format!("{} different ones", totals.distinct)
         };
+
         if totals.nodes == all {
             values
         } else {
