@@ -75,8 +75,8 @@ impl Choice {
     pub fn title(self) -> Option<&'static str> {
         match self {
             Self::Preset(name) => {
-                // Parsing all presets would hold up the picker. A test checks that this finds the
-                // same titles.
+                // The title is cut out of the text, because parsing all presets would hold up the
+                // picker. A test checks that both give the same titles.
                 let (_, text) = BUILT_IN.iter().find(|(known, _)| *known == name)?;
                 text.lines().find_map(|line| line.strip_prefix("title = \"")?.strip_suffix('"'))
             }

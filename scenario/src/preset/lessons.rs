@@ -108,6 +108,9 @@ impl Lesson {
         Self::parse(numbered().nth(number)?.1)
     }
 
+    /// Parses a lesson's page, or returns `None` if a part is missing. The parts are, in order: the
+    /// heading, the introduction, the question, the hint, the commands, the table of results, the
+    /// answer and the closing text. HTML comments with changes and a conclusion may follow.
     pub fn parse(&Page { text, speed, figures }: &Page) -> Option<Self> {
         // A checkout may have changed the line endings.
         let blank_line = if text.contains("\r\n") { "\r\n\r\n" } else { "\n\n" };
@@ -115,15 +118,18 @@ impl Lesson {
         let (introduction, rest) = rest.split_once("**Predict**: ")?;
         let (question, rest) = rest.split_once(&format!("{blank_line}**Watch**: "))?;
         let (hint, rest) = rest.split_once(blank_line)?;
+
         let blocks = rest.split("```sh").skip(1).filter_map(|block| block.split("```").next());
         let commands = blocks
             .flat_map(str::lines)
             .filter_map(|line| line.strip_prefix("rumormill "))
             .collect();
+
         let (details, next) = rest.split_once("</details>")?;
-        // The table before it shows what `rumormill lesson` computes.
+        // The answer follows the table of results, which shows what `rumormill lesson` computes.
         let (table, answer) = details.rsplit_once("```")?;
         let (_, numbers) = table.rsplit_once("```text")?;
+
         let mut comments = next.split("<!-- ");
         let next = comments.next()?;
         // The first line of each HTML comment says what it is for.
@@ -132,6 +138,7 @@ impl Lesson {
         let changes = comments.next();
         let first_changes = comments.next();
         let conclusion = comments.next();
+
         let (number, title) = heading.strip_prefix("# Lesson ")?.split_once(": ")?;
         Some(Self {
             number: number.parse().ok()?,
@@ -155,19 +162,24 @@ impl Lesson {
     /// separate. The first cell of a row keeps its indentation. The others are the values before
     /// and after, and then the change and a remark, if there are any.
     pub fn table(&self) -> Vec<Vec<&'static str>> {
-        let row = |(number, line): (usize, &'static str)| {
+        let mut rows = Vec::new();
+        for line in self.numbers.trim_matches(['\r', '\n']).lines() {
             let indentation = line.len() - line.trim_start().len();
             let mut cells: Vec<_> =
                 line.split("  ").map(str::trim).filter(|cell| !cell.is_empty()).collect();
-            match cells.first_mut() {
-                // The heading of a single run has no first cell.
-                Some(_) if number == 0 && indentation > 0 => cells.insert(0, ""),
-                Some(first) => *first = &line[..indentation + first.len()],
-                None => {}
+
+            if let Some(first) = cells.first_mut() {
+                let is_heading = rows.is_empty();
+                if is_heading && indentation > 0 {
+                    // The heading of a single run has no first cell.
+                    cells.insert(0, "");
+                } else {
+                    *first = &line[..indentation + first.len()];
+                }
             }
-            cells
-        };
-        self.numbers.trim_matches(['\r', '\n']).lines().enumerate().map(row).collect()
+            rows.push(cells);
+        }
+        rows
     }
 
     /// Returns the first `KEY=VALUE` setting that the lesson suggests trying in [`Self::next`].
@@ -204,7 +216,7 @@ impl Lesson {
         let change = self.differences(tried).join(" and ");
         let mut second = Vec::new();
         if !tried.is_empty() {
-            // The lesson's own note introduces its own setting.
+            // The lesson's first note introduces the lesson's own setting, so it is replaced.
             let note = toml::Value::from(format!("Now the same run with {change}. What changes?"));
             second.push(format!("timeline.0.note = {note}"));
             second.extend_from_slice(tried);
@@ -239,7 +251,7 @@ impl Lesson {
     fn arguments(&self, command: Option<&'static str>) -> Vec<String> {
         let mut words = command.into_iter().flat_map(words);
         let mut arguments: Vec<_> = words.by_ref().take(2).collect();
-        // The setting of the lesson comes later, and also changes what the page has.
+        // The page's changes come first, so that the command's own `--set` options override them.
         arguments.extend(self.changes.into_iter().flat_map(|changes| ["--set", changes]));
         while let Some(word) = words.next() {
             match word {
@@ -247,13 +259,14 @@ impl Lesson {
                     let first = words.next().and_then(|range| range.split("..").next());
                     arguments.extend(["--seed", first.unwrap_or("1")]);
                 }
-                // The dashboard stays open until the user ends it.
+                // These options and their values are dropped, since the dashboard stays open until
+                // the user ends it.
                 "--report" | "--duration" => drop(words.next()),
                 _ => arguments.push(word),
             }
         }
         let about = format!("about={} {}", self.question, self.hint).replace('\n', " ");
-        // Unlike `--speed`, this lets the story change it.
+        // The speed is set with `--set`, because `--speed` would keep the story from changing it.
         let speed = format!("speed={}", self.speed.trim_end_matches('x'));
         arguments.extend(["--engine", "simulation", "--set", &speed, "--set", &about]);
         arguments.into_iter().map(|argument| argument.replace('\r', "")).collect()

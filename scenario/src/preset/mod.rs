@@ -50,7 +50,8 @@ pub fn preset_change(text: &str) -> Result<String, String> {
             key.replace('[', ".").replace(']', "")
         ));
     }
-    // As a string, the `False` of Python would be true for its program.
+    // Python's `True` and `False` become booleans in parameters. As a string, `False` would be
+    // truthy in the protocol's program.
     let is_param = key.split('.').any(|part| part == "params");
     let value =
         if is_param && matches!(value, "True" | "False") { &value.to_lowercase() } else { value };
@@ -86,38 +87,15 @@ impl Preset {
         if let Some((_, text)) = BUILT_IN.iter().find(|(built_in, _)| *built_in == name) {
             return Ok((*text).to_owned());
         }
+
         let path = Path::new(name);
         let is_path = path.extension().is_some() || path.components().count() > 1 || path.is_file();
-        if is_path {
-            let unreadable =
-                |error| PresetError::NotFound(format!("cannot read the preset {name:?}: {error}"));
-            return read_text(path, MAX_FILE).map_err(unreadable);
+        if !is_path {
+            return Err(unknown_preset(name));
         }
-        let names = BUILT_IN.iter().map(|(name, _)| *name);
-        let lowercase = name.to_lowercase();
-        let mut meant: Vec<_> = names
-            .clone()
-            .filter(|known| name.len() >= MIN_PART && known.contains(&lowercase))
-            .collect();
-        if meant.is_empty() {
-            meant.extend(nearest(name, names));
-        }
-
-        let file = format!("{name}.toml");
-        if Path::new(&file).is_file() {
-            meant.insert(0, &file);
-        }
-
-        let meant: Vec<_> = meant.iter().map(|name| format!("{name:?}")).collect();
-        let hint = if meant.is_empty() {
-            String::new()
-        } else {
-            format!("did you mean {}? ", meant.join(" or "))
-        };
-        Err(PresetError::NotFound(format!(
-            "no preset named {name:?}: {hint}`rumormill preset list` shows the built-in ones, and \
-             the path of a preset file (ending in .toml) works too"
-        )))
+        read_text(path, MAX_FILE).map_err(|error| {
+            PresetError::NotFound(format!("cannot read the preset {name:?}: {error}"))
+        })
     }
 
     /// Returns whether the preset has expectations, none of which the user has written or changed.
@@ -131,7 +109,8 @@ impl Preset {
             return false;
         }
 
-        // A file can have the name of a built-in preset.
+        // A file can have the name of a built-in preset, so the expectations themselves are
+        // compared.
         Self::find_with(&self.name, &self.changes)
             .is_ok_and(|built_in| built_in.expectations == self.expectations)
     }
@@ -169,6 +148,35 @@ impl PresetError {
     pub fn blames_changes(&self) -> bool {
         matches!(self, Self::Wrong { name, .. } if name == ARGUMENTS)
     }
+}
+
+/// Builds the error for a name that is neither a built-in preset nor a path, with suggestions.
+fn unknown_preset(name: &str) -> PresetError {
+    let names = BUILT_IN.iter().map(|(name, _)| *name);
+    let lowercase = name.to_lowercase();
+    let mut meant: Vec<_> = names
+        .clone()
+        .filter(|known| name.len() >= MIN_PART && known.contains(&lowercase))
+        .collect();
+    if meant.is_empty() {
+        meant.extend(nearest(name, names));
+    }
+
+    let file = format!("{name}.toml");
+    if Path::new(&file).is_file() {
+        meant.insert(0, &file);
+    }
+
+    let meant: Vec<_> = meant.iter().map(|name| format!("{name:?}")).collect();
+    let hint = if meant.is_empty() {
+        String::new()
+    } else {
+        format!("did you mean {}? ", meant.join(" or "))
+    };
+    PresetError::NotFound(format!(
+        "no preset named {name:?}: {hint}`rumormill preset list` shows the built-in ones, and \
+         the path of a preset file (ending in .toml) works too"
+    ))
 }
 
 fn subject(name: &str) -> String {

@@ -96,7 +96,8 @@ fn starved_nodes(preset: &Preset) -> BTreeSet<u32> {
             (None, _) => served.insert(node),
         };
     }
-    // If no node is served, there is no chain to be cut off from.
+    // A node is starved only if none of its links serves it. If no node at all is served, there is
+    // no chain to be cut off from.
     starved.retain(|node| !served.is_empty() && !served.contains(node));
 
     for adversaries in &preset.adversaries {
@@ -107,34 +108,51 @@ fn starved_nodes(preset: &Preset) -> BTreeSet<u32> {
     starved
 }
 
+/// Returns the first honest miner that runs from the start, if the chain starts empty and uses
+/// proof of work.
+fn first_miner(preset: &Preset) -> Option<u32> {
+    let mining = preset.nodes.mining.as_ref()?;
+    if mining.seal != Seal::Work || preset.chain.blocks > 0 {
+        return None;
+    }
+
+    (0..preset.nodes.count).find(|&node| {
+        preset.nodes.starts.contains(node)
+            && preset.hash_rate(node).is_some()
+            && preset.attack(node).is_none()
+    })
+}
+
 impl Plan {
     pub fn new(preset: &Preset) -> Self {
         let count = preset.nodes.count;
+        let mining = preset.nodes.mining.as_ref();
+        let seeks_peers = preset.nodes.seek_peers();
+
+        let rules = LinkRules::new(preset);
+        let with_conditions = |(from, to): (u32, u32)| ((from, to), rules.conditions(from, to));
         let edges = preset.edges().into_iter().flat_map(|(a, b)| [(a, b), (b, a)]);
-        let table = LinkRules::new(preset);
-        let conditions = |(from, to): (u32, u32)| ((from, to), table.conditions(from, to));
-        let mut links: BTreeMap<_, _> = edges.map(conditions).collect();
+        let mut links: BTreeMap<_, _> = edges.map(with_conditions).collect();
+
+        // Only a small network has conditions for all pairs. Nodes that look for peers may connect
+        // any of them, so all count as links.
         let mut others = BTreeMap::new();
         if count <= MAX_MESHED {
-            let pairs = (0..count).flat_map(|from| {
-                (0..count).filter(move |to| *to != from).map(move |to| (from, to))
-            });
-            others.extend(pairs.filter(|pair| !links.contains_key(pair)).map(conditions));
-            if preset.nodes.seek_peers() {
+            let pairs = (0..count).flat_map(|from| (0..count).map(move |to| (from, to)));
+            let unlinked =
+                pairs.filter(|&(from, to)| from != to && !links.contains_key(&(from, to)));
+            others.extend(unlinked.map(with_conditions));
+            if seeks_peers {
                 links.append(&mut others);
             }
         }
-        let mining = preset.nodes.mining.as_ref();
-        let searches =
-            mining.is_some_and(|mining| mining.seal == Seal::Work) && preset.chain.blocks == 0;
-        let can_mine = |node: &u32| {
-            preset.nodes.starts.contains(*node)
-                && preset.hash_rate(*node).is_some()
-                && preset.attack(*node).is_none()
-        };
-        // Regions and files give their latencies to single links.
-        let common = preset.links.conditions();
-        let lowest = links.values().map(|link| link.latency).min();
+
+        // Regions and network files give latencies only to single links, so an added link gets at
+        // least the lowest latency of any link.
+        let mut added_links = preset.links.conditions();
+        let lowest_latency = links.values().map(|link| link.latency).min().unwrap_or_default();
+        added_links.latency = added_links.latency.max(lowest_latency);
+
         Self {
             count,
             triggers: preset.triggers.clone(),
@@ -142,16 +160,13 @@ impl Plan {
             names: (0..count).map(|node| preset.node_name(node)).collect(),
             hash_rates: (0..count).map(|node| preset.hash_rate(node).unwrap_or(0)).collect(),
             has_proof_of_work: mining.is_some_and(|mining| mining.seal == Seal::Work),
-            added_links: LinkConditions {
-                latency: common.latency.max(lowest.unwrap_or_default()),
-                ..common
-            },
+            added_links,
             late: (0..count).filter(|node| !preset.nodes.starts.contains(*node)).collect(),
             starved: starved_nodes(preset),
             adversaries: (0..count).filter(|node| preset.attack(*node).is_some()).collect(),
             links,
             others,
-            seeks_peers: preset.nodes.seek_peers(),
+            seeks_peers,
             timeline: preset.timeline.clone(),
             random_faults: preset.random_faults.clone(),
             story: preset.story.clone(),
@@ -162,7 +177,7 @@ impl Plan {
             traffic: preset.traffic.clone(),
             mines: mining.is_some_and(|mining| mining.nodes.iter(count).next().is_some()),
             block_time: mining.map_or(Duration::ZERO, |mining| mining.block_time),
-            first_miner: (0..count).find(|node| searches && can_mine(node)),
+            first_miner: first_miner(preset),
             region_of: (0..count)
                 .map(|node| preset.topology.region_index(node).map_or(0, |index| index + 1))
                 .collect(),

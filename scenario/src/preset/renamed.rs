@@ -1,5 +1,5 @@
-//! What had another name in an earlier release. Those names are accepted for good, but are neither
-//! in the schema nor in the documentation.
+//! The keys, values and modules that had another name in an earlier release. The old names are
+//! accepted for good, but are neither in the schema nor in the documentation.
 
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};

@@ -1,6 +1,9 @@
 //! Checks a TOML document against the schema and converts it to the JSON that serde reads. A
 //! mistake does not end the check: a misspelled name is taken for the nearest one, and a wrong
 //! value is left out.
+//!
+//! A *variant* is one of the forms that a table can take, such as a ring or a mesh for
+//! `[topology]`. Its *tag*, if it has one, is the key that selects it, as in `kind = "ring"`.
 
 use super::names::NodeNames;
 use crate::preset::format::schema::{Variant, is_free_table, keys, names, schema};
@@ -93,19 +96,19 @@ impl<'a> Checker<'a> {
         span: &Span,
         entries: &[KeyValue<'_, '_>],
     ) {
-        for key in variant.required().filter(|key| !entries.iter().any(|entry| entry.key == *key)) {
-            let tag = variant.tag().filter(|(tag, _)| *tag != key);
-            let tag_entry = tag.and_then(|(tag, _)| entries.iter().find(|entry| entry.key == tag));
-            let (span, what) = match (tag, tag_entry) {
-                (Some((tag, name)), Some(entry)) => {
-                    (entry.value.span(), format!("{tag} = {name:?} needs `{key}`"))
-                }
-                _ => (span.clone(), format!("`{key}` is missing in {path}")),
+        for key in missing_keys(variant, entries) {
+            // If the table has a tag, the mistake is shown there, since the tag asks for the key.
+            let missing = if let Some((tag, name)) = variant.tag()
+                && let Some(tag_entry) = find_entry(entries, tag)
+            {
+                Diagnostic::new(tag_entry.value.span(), format!("{tag} = {name:?} needs `{key}`"))
+            } else {
+                Diagnostic::new(span.clone(), format!("`{key}` is missing in {path}"))
             };
             let wanted = variant
                 .property(key)
                 .map_or_else(String::new, |schema| format!("{key}: {}", wanted(schema)));
-            self.report.add(Diagnostic::new(span, what).note(wanted).follows());
+            self.report.add(missing.note(wanted).follows());
         }
     }
 
@@ -121,33 +124,30 @@ impl<'a> Checker<'a> {
         let variants = Variant::all(schema);
         let entries = self.entries(&variants, path, table);
         let Some(variant) = self.variant(&variants, &entries) else { return Map::new() };
+
         let mut converted = Map::new();
         if let Some((tag, name)) = variant.tag() {
             converted.insert(tag.to_owned(), json!(name));
-            if variants.len() > 1
-                && variant.required().any(|key| key == tag)
-                && !entries.iter().any(|entry| entry.key == tag)
-            {
-                let names = variants
-                    .iter()
-                    .filter_map(|variant| Some(variant.tag()?.1))
-                    .collect::<Vec<_>>()
-                    .join(", ");
+
+            // Without its tag, the variant is only a guess, so the other keys aren't checked.
+            let needs_tag = variants.len() > 1 && variant.required().any(|key| key == tag);
+            if needs_tag && find_entry(&entries, tag).is_none() {
+                let names = tag_names(&variants).join(", ");
                 let missing =
                     Diagnostic::new(span.clone(), format!("`{tag}` is missing in {path}"));
                 self.report.add(missing.note(format!("{tag}: one of {names}")).follows());
                 return converted;
             }
         }
+
         self.check_required(variant, path, span, &entries);
         for entry in &entries {
             let Some(property) = variant.property(entry.key) else {
                 self.report.add(misplaced(&variants, variant, entry, &entries));
                 continue;
             };
-            if property.get("const").is_none()
-                && let Some(value) = self.value(property, entry.key, path, entry.value)
-            {
+            let is_tag = property.get("const").is_some();
+            if !is_tag && let Some(value) = self.value(property, entry.key, path, entry.value) {
                 converted.insert(entry.key.to_owned(), value);
             }
         }
@@ -161,26 +161,17 @@ impl<'a> Checker<'a> {
         variants: &[Variant<'static>],
         entries: &[KeyValue<'_, '_>],
     ) -> Option<Variant<'static>> {
-        let tag = variants.iter().find_map(|variant| Some(variant.tag()?.0));
-        let written = tag.and_then(|tag| entries.iter().find(|entry| entry.key == tag));
-        let name = match written {
-            Some(entry) => {
-                let names = variants.iter().filter_map(|variant| Some(variant.tag()?.1)).collect();
-                Some(self.name(names, entry.key, entry.value)?)
-            }
-            None => None,
-        };
-        let candidates = variants
-            .iter()
-            .filter(|variant| name.is_none() || variant.tag().map(|(_, name)| name) == name);
-        candidates.copied().min_by_key(|variant| {
-            let present =
-                entries.iter().filter(|entry| variant.property(entry.key).is_some()).count();
-            let missing = variant
-                .required()
-                .filter(|key| !entries.iter().any(|entry| entry.key == *key))
-                .count();
-            (Reverse(present), missing)
+        let mut candidates = variants.to_vec();
+        if let Some((tag, _)) = variants.iter().find_map(|variant| variant.tag())
+            && let Some(entry) = find_entry(entries, tag)
+        {
+            let written = self.name(tag_names(variants), entry.key, entry.value)?;
+            candidates.retain(|variant| variant.tag().is_some_and(|(_, name)| name == written));
+        }
+
+        candidates.into_iter().min_by_key(|variant| {
+            let present = entries.iter().filter(|entry| variant.property(entry.key).is_some());
+            (Reverse(present.count()), missing_keys(*variant, entries).len())
         })
     }
 
@@ -227,7 +218,7 @@ impl<'a> Checker<'a> {
 
         let path = key_path(table_path, key);
         let converted = match (Unit::of(schema), value.get_ref()) {
-            // These three report their own mistakes.
+            // These three kinds of value report their own mistakes.
             (Some(Unit::Nodes), DeValue::String(_) | DeValue::Array(_)) => {
                 return self.nodes(schema, value);
             }
@@ -342,6 +333,23 @@ fn is_table(schema: &Value) -> bool {
     schema["type"] == "object" || schema.get("oneOf").is_some()
 }
 
+fn find_entry<'e, 'd, 'i>(
+    entries: &'e [KeyValue<'d, 'i>],
+    key: &str,
+) -> Option<&'e KeyValue<'d, 'i>> {
+    entries.iter().find(|entry| entry.key == key)
+}
+
+/// Returns the keys that `variant` requires and `entries` lack.
+fn missing_keys(variant: Variant<'static>, entries: &[KeyValue<'_, '_>]) -> Vec<&'static str> {
+    variant.required().filter(|key| find_entry(entries, key).is_none()).collect()
+}
+
+/// Returns the values that a table's tag can have, such as `ring` and `mesh` for `kind`.
+fn tag_names(variants: &[Variant<'static>]) -> Vec<&'static str> {
+    variants.iter().filter_map(|variant| variant.tag()).map(|(_, name)| name).collect()
+}
+
 /// Returns whether `schema` allows an array with `length` items.
 fn allows_array(schema: &Value, length: usize) -> bool {
     let bound = |name: &str| schema[name].as_u64().map(|bound| bound as usize);
@@ -407,7 +415,8 @@ fn right_place(key: &str, path: &str, variants: &[Variant<'static>]) -> Option<S
         return Some(format!("it belongs inside `{}`", tables.join("` or `")));
     }
 
-    // TOML puts a key that follows a table into that table.
+    // In TOML, a key after a table header belongs to that table, so this may be a top-level key
+    // that was written too late.
     let is_top_level =
         schema()["properties"].get(key).is_some_and(|property| !wanted(property).contains("table"));
     is_top_level.then(|| "a top-level key must come before the first [table]".to_owned())
@@ -449,24 +458,17 @@ fn misplaced(
     entry: &KeyValue<'_, '_>,
     entries: &[KeyValue<'_, '_>],
 ) -> Diagnostic {
-    let properties = variant.properties().filter(|(_, property)| property.get("const").is_none());
-    let allowed: Vec<_> = properties.map(|(key, _)| key).collect();
+    // The owners are the variants that do have the key.
     let owners: Vec<_> =
-        variants.iter().filter(|other| other.property(entry.key).is_some()).collect();
+        variants.iter().copied().filter(|other| other.property(entry.key).is_some()).collect();
     let beside = match variant.tag() {
         Some((tag, name)) => format!("{tag} = {name:?}"),
-        None => {
-            let is_own = |own: &&KeyValue<'_, '_>| variant.property(own.key).is_some();
-            let conflicts = |own: &&KeyValue<'_, '_>| {
-                is_own(own) && owners.iter().all(|owner| owner.property(own.key).is_none())
-            };
-            let own = entries.iter().find(conflicts).or_else(|| entries.iter().find(is_own));
-            own.map_or_else(String::new, |own| format!("`{}`", own.key))
-        }
+        None => conflicting_key(variant, &owners, entries)
+            .map_or_else(String::new, |key| format!("`{key}`")),
     };
-
     let problem = format!("`{}` cannot be used with {beside}", entry.key);
     let mut diagnostic = Diagnostic::new(entry.key_span.clone(), problem);
+
     let selects_a_variant = variants.iter().any(|other| other.required().next() == Some(entry.key));
     if selects_a_variant && variant.tag().is_none() {
         diagnostic = diagnostic.label("use a separate entry; several can have the same time");
@@ -477,8 +479,23 @@ fn misplaced(
         diagnostic = diagnostic.label(format!("remove it, or set {tag} = {name:?} too"));
     }
 
+    let properties = variant.properties().filter(|(_, property)| property.get("const").is_none());
+    let allowed: Vec<_> = properties.map(|(key, _)| key).collect();
     let allowed = if allowed.is_empty() { "no other key".to_owned() } else { allowed.join(", ") };
     diagnostic.note(format!("allowed: {allowed}"))
+}
+
+/// Returns the key among `entries` that makes a table this `variant` and not one of `others`: the
+/// first that only `variant` has, or else the first that it has at all.
+fn conflicting_key(
+    variant: Variant<'_>,
+    others: &[Variant<'_>],
+    entries: &[KeyValue<'_, '_>],
+) -> Option<&'static str> {
+    let keys = entries.iter().map(|entry| entry.key);
+    let own: Vec<_> = keys.filter(|key| variant.property(key).is_some()).collect();
+    let exclusive = own.iter().find(|key| others.iter().all(|other| other.property(key).is_none()));
+    exclusive.or(own.first()).copied()
 }
 
 /// Describes in words which values a schema allows, such as `an integer, 1 to 8`.
@@ -486,6 +503,7 @@ pub(crate) fn wanted(schema: &Value) -> String {
     if let Some(names) = names(schema) {
         return format!("one of {}", names.join(", "));
     }
+
     let unit = Unit::of(schema);
     let bound = |key: &str| {
         let magnitude = schema[key].as_f64()?;
@@ -496,36 +514,38 @@ pub(crate) fn wanted(schema: &Value) -> String {
         (Some(minimum), None) => format!(", at least {minimum}"),
         _ => String::new(),
     };
+
     let kind = match (unit, schema["type"].as_str()) {
         (Some(unit), _) => unit.example().to_owned(),
         (None, Some("integer")) => "an integer".to_owned(),
         (None, Some("number")) => "a number".to_owned(),
         (None, Some("boolean")) => "true or false".to_owned(),
         (None, Some("string")) => "a string".to_owned(),
-        (None, Some("array")) => match &schema["items"] {
-            items if items["type"] == "array" => {
-                "pairs of nodes such as [[\"n0\", \"n1\"], [\"n1\", \"n2\"]]".to_owned()
-            }
-            items if Unit::of(items) == Some(Unit::Node) => {
-                "a pair of nodes such as [\"n0\", \"n1\"]".to_owned()
-            }
-            items
-                if let (Some(names), Some(most)) = (names(items), schema["maxItems"].as_u64()) =>
-            {
-                format!("an array with up to {most} of {}", names.join(", "))
-            }
-            items if items["type"] == "string" && Unit::of(items).is_none() => {
-                "an array of strings".to_owned()
-            }
-            items if Unit::of(items).is_some() => {
-                "an array of groups such as [[\"n0..n5\"], [\"n6\", \"n8\"]]".to_owned()
-            }
-            _ => schema["maxItems"].as_u64().map_or_else(
-                || "an array of tables".to_owned(),
-                |most| format!("an array of at most {most} tables"),
-            ),
-        },
+        (None, Some("array")) => wanted_array(schema),
         _ => "a table".to_owned(),
     };
     kind + &range
+}
+
+/// Describes in words which arrays a schema allows.
+fn wanted_array(schema: &Value) -> String {
+    let items = &schema["items"];
+    let item_unit = Unit::of(items);
+    let max_items = schema["maxItems"].as_u64();
+
+    if items["type"] == "array" {
+        "pairs of nodes such as [[\"n0\", \"n1\"], [\"n1\", \"n2\"]]".to_owned()
+    } else if item_unit == Some(Unit::Node) {
+        "a pair of nodes such as [\"n0\", \"n1\"]".to_owned()
+    } else if let (Some(names), Some(most)) = (names(items), max_items) {
+        format!("an array with up to {most} of {}", names.join(", "))
+    } else if item_unit.is_some() {
+        "an array of groups such as [[\"n0..n5\"], [\"n6\", \"n8\"]]".to_owned()
+    } else if items["type"] == "string" {
+        "an array of strings".to_owned()
+    } else if let Some(most) = max_items {
+        format!("an array of at most {most} tables")
+    } else {
+        "an array of tables".to_owned()
+    }
 }

@@ -101,6 +101,7 @@ impl<'d, 'i> Reader<'d, 'i> {
         let timeline = self.read_timeline(nodes.as_ref(), joins.unwrap_or_default(), edges);
         let expectations = self.read_expectations(measure_from, &adversaries);
         let Tuning { relay, sync, reputation, discovery, timing } = self.read_tuning();
+
         let stem = std::path::Path::new(file_name).file_stem().unwrap_or_default();
         let title = self.read("title").unwrap_or_else(|| stem.to_string_lossy().into_owned());
         let about = self.read("about").unwrap_or_default();
@@ -135,7 +136,7 @@ impl<'d, 'i> Reader<'d, 'i> {
             stage: self.read_stage(),
             needs_protocol: self.read("needs_protocol"),
             main_panel: self.read("main_panel"),
-            // The stages of reading fill these.
+            // The `read` module fills in these fields afterwards.
             name: String::new(),
             changes: Vec::new(),
             warnings: Vec::new(),
@@ -159,7 +160,7 @@ impl<'d, 'i> Reader<'d, 'i> {
     }
 
     fn nodes_of(&self, adversaries: &[Adversaries]) -> Selection {
-        let selections: Vec<_> = adversaries.iter().map(|some| &some.nodes).collect();
+        let selections: Vec<_> = adversaries.iter().map(|entry| &entry.nodes).collect();
         Selection::union(&selections, self.count())
     }
 
@@ -224,21 +225,25 @@ impl<'d, 'i> Reader<'d, 'i> {
     /// Checks and converts the value of a top-level key. Returns `None` if it is missing or has
     /// mistakes.
     fn read<T: DeserializeOwned>(&self, key: &'static str) -> Option<T> {
-        let node = self.top_level(key)?;
-        self.convert(node, |checker| checker.value(self.schema.property(key)?, key, "", node))
+        let written = self.top_level(key)?;
+        self.convert(written, |checker| checker.value(self.schema.property(key)?, key, "", written))
     }
 
     /// Reads a top-level array of tables, skipping those with mistakes. Each result comes with its
     /// TOML table.
     fn read_list<T: DeserializeOwned>(&self, key: &'static str) -> Vec<(T, &'d SpannedValue<'i>)> {
-        let Some(node) = self.top_level(key) else { return Vec::new() };
-        let Some(tables) = node.get_ref().as_array() else {
+        let Some(written) = self.top_level(key) else { return Vec::new() };
+        let Some(tables) = written.get_ref().as_array() else {
+            // Read the value only to report that it isn't an array.
             self.read::<Value>(key);
             return Vec::new();
         };
-        let read = |node: &'d SpannedValue<'i>| {
+        let read = |written: &'d SpannedValue<'i>| {
             let items = &self.schema.property(key)?["items"];
-            Some((self.convert(node, |checker| checker.item(items, key, key, node))?, node))
+            Some((
+                self.convert(written, |checker| checker.item(items, key, key, written))?,
+                written,
+            ))
         };
         tables.iter().filter_map(read).collect()
     }
@@ -267,19 +272,21 @@ impl<'d, 'i> Reader<'d, 'i> {
             .flat_map(|list| list.iter())
     }
 
+    /// Runs `check` on a value, and deserializes the JSON that it returns. Returns `None` if the
+    /// check has found a mistake, or couldn't resolve a selection of nodes.
     fn convert<T: DeserializeOwned>(
         &self,
-        node: &SpannedValue<'_>,
+        written: &SpannedValue<'_>,
         check: impl FnOnce(&Checker<'_>) -> Option<Value>,
     ) -> Option<T> {
-        let mistakes = self.report.len();
+        let earlier_mistakes = self.report.len();
         let checker = Checker::new(self.report, &self.names);
         let value = check(&checker)?;
-        if self.report.len() > mistakes || checker.unresolved.get() {
+        if self.report.len() > earlier_mistakes || checker.unresolved.get() {
             return None;
         }
         T::deserialize(value)
-            .map_err(|error| self.report.add(Diagnostic::new(node.span(), error.to_string())))
+            .map_err(|error| self.report.add(Diagnostic::new(written.span(), error.to_string())))
             .ok()
     }
 }

@@ -62,7 +62,10 @@ impl NodeNames {
     ) -> Option<Selection> {
         let texts: Vec<_> =
             value.get_ref().as_array().map_or_else(|| vec![value], |list| list.iter().collect());
-        let mut selected = Some(Vec::new());
+
+        // An unresolved name doesn't end the loop, so that the mistakes in later ones are reported.
+        let mut ranges = Vec::new();
+        let mut has_unresolved = false;
         for text in texts {
             let Some(names) = text.get_ref().as_str() else {
                 report.add(self.unknown(text.span(), &describe(text.get_ref())));
@@ -70,20 +73,22 @@ impl NodeNames {
             };
             let clamped = OnceCell::new();
             for name in names.split(',').map(str::trim) {
-                match self.ranges(report, text, name, &clamped) {
+                match self.resolve_name(report, text, name, &clamped) {
                     Some(Selection::All) => return Some(Selection::All),
-                    Some(Selection::Some(more)) => {
-                        if let Some(ranges) = &mut selected {
-                            ranges.extend(more);
-                        }
-                    }
-                    None => selected = None,
+                    Some(Selection::Some(more)) => ranges.extend(more),
+                    None => has_unresolved = true,
                 }
             }
         }
-        let selection = Selection::of(selected?);
-        if let Some(count) =
-            self.count.filter(|count| !may_be_empty && self.complete && selection.size(*count) == 0)
+        if has_unresolved {
+            return None;
+        }
+
+        let selection = Selection::of(ranges);
+        if !may_be_empty
+            && self.complete
+            && let Some(count) = self.count
+            && selection.size(count) == 0
         {
             let empty =
                 Diagnostic::new(value.span(), format!("none of the {count} nodes is selected"));
@@ -105,7 +110,7 @@ impl NodeNames {
 
     /// Resolves `name`, one of the comma-separated names in `text`, to its nodes. `clamped` caches
     /// the text without the nodes that don't exist, for all its names.
-    fn ranges(
+    fn resolve_name(
         &self,
         report: &Report,
         text: &SpannedValue<'_>,

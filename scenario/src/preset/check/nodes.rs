@@ -5,7 +5,7 @@ use super::names::NodeNames;
 use super::rules::adds_up_to_100_percent;
 use super::{Reader, items, key_span, value_span};
 use crate::limits::{MAX_NODE_NAME, MAX_SIMULATED_NODES};
-use crate::preset::{Group, Nodes, Preset, TimelineEntry};
+use crate::preset::{Nodes, Preset, TimelineEntry};
 use crate::values::Selection;
 use crate::values::toml_errors::{Diagnostic, Report};
 use rumormill_node::link::MILLION;
@@ -19,102 +19,121 @@ const TRIES_OF_WEAKEST: f64 = 10.0;
 impl Reader<'_, '_> {
     /// Counts the nodes and defines the names of groups.
     pub(super) fn name_groups(&mut self) {
-        let Some(node) = self.top_level("nodes") else { return };
-        // Other names are not defined yet: what is wrong with this table is reported when it is
-        // read.
+        let Some(written) = self.top_level("nodes") else { return };
+
+        // This first pass over `[nodes]` discards its mistakes, because the names that the table
+        // may use aren't defined yet. `read_nodes` reports them.
         let ignored = Report::default();
         let names = NodeNames::default();
         let checker = Checker::new(&ignored, &names);
         let nodes = self
             .schema
             .property("nodes")
-            .and_then(|schema| checker.value(schema, "nodes", "", node))
+            .and_then(|schema| checker.value(schema, "nodes", "", written))
             .unwrap_or_default();
         let groups = nodes["group"].as_array().map(Vec::as_slice).unwrap_or_default();
+
+        // After a mistake, the number of nodes is known only if `count` is valid and is all of
+        // them.
         self.names.complete = ignored.is_empty();
-        if !self.names.complete && (nodes.get("count").is_none() || !groups.is_empty()) {
+        let has_plain_count = nodes.get("count").is_some() && groups.is_empty();
+        if !self.names.complete && !has_plain_count {
             return;
         }
-        let count = |table: &Value| table["count"].as_u64().unwrap_or_default() as u32;
-        let mut total = count(&nodes);
-        if let Some(network) = &self.network {
-            if total > 0 && total != network.count() {
-                let label = format!(
-                    "the file of the topology has {} nodes: remove `count`",
-                    network.count()
-                );
-                self.mistake(value_span(node, "count"), "`count` does not fit the topology", label);
-            }
-            total = network.count();
-        } else if self
-            .top_level("topology")
-            .is_some_and(|table| table.get_ref().get("file").is_some())
-        {
-            // The network file couldn't be read, which has been reported.
+
+        let Some(mut total) = self.count_ungrouped(&nodes, written) else {
             self.names.complete = false;
             return;
-        }
-        for (group, table) in groups.iter().zip(items(Some(node), "group")) {
+        };
+        for (group, table) in groups.iter().zip(items(Some(written), "group")) {
             let first = total;
-            let name = group["name"].as_str().unwrap_or_default();
-            total = total.saturating_add(count(group));
-            if matches!(name, "honest" | "adversaries")
-                || !self.names.add(name, Selection::of_range(first..total))
-            {
-                let label = "wanted: letters, digits, - and _; not the name of a node or another \
-                             group, nor `honest` or `adversaries`";
-                self.mistake(
-                    value_span(table, "name"),
-                    format!("a group cannot be named {name:?}"),
-                    label,
-                );
-            }
+            total = total.saturating_add(count_in(group));
+            self.name_group(group, table, Selection::of_range(first..total));
         }
-        self.name_nodes(groups, node, total);
+        self.name_nodes(groups, written, total);
+
+        // An invalid count stays unknown, because later checks take time and memory for each node.
+        self.names.count = self.check_count(total, written);
+    }
+
+    /// Returns the number of nodes outside of groups, which a network file decides if there is one.
+    /// Returns `None` if that file couldn't be read, which has been reported.
+    fn count_ungrouped(&self, nodes: &Value, written: &SpannedValue<'_>) -> Option<u32> {
+        let count = count_in(nodes);
+        let Some(network) = &self.network else {
+            let names_file = self
+                .top_level("topology")
+                .is_some_and(|table| table.get_ref().get("file").is_some());
+            return (!names_file).then_some(count);
+        };
+
+        if count > 0 && count != network.count() {
+            let label =
+                format!("the file of the topology has {} nodes: remove `count`", network.count());
+            self.mistake(value_span(written, "count"), "`count` does not fit the topology", label);
+        }
+        Some(network.count())
+    }
+
+    /// Defines a group's name for its `nodes`, or reports that the name isn't allowed.
+    fn name_group(&mut self, group: &Value, table: &SpannedValue<'_>, nodes: Selection) {
+        let name = group["name"].as_str().unwrap_or_default();
+        let is_reserved = matches!(name, "honest" | "adversaries");
+        let was_added = !is_reserved && self.names.add(name, nodes);
+        if !was_added {
+            let what = format!("a group cannot be named {name:?}");
+            let label = "wanted: letters, digits, - and _; not the name of a node or another \
+                     group, nor `honest` or `adversaries`";
+            self.mistake(value_span(table, "name"), what, label);
+        }
+    }
+
+    /// Returns `total` if the engine can run that many nodes, and otherwise reports the mistake.
+    fn check_count(&self, total: u32, written: &SpannedValue<'_>) -> Option<u32> {
+        let span = value_span(written, "count");
         let (maximum, reason) = self.engine.max_nodes();
         if total == 0 {
-            self.mistake(
-                value_span(node, "count"),
-                "there are no nodes",
-                "`count` must be at least 1",
-            );
-        } else if total > maximum {
-            let what = format!(
-                "{total} nodes, but engine = \"{}\" runs {maximum} at most",
-                self.engine.into_str()
-            );
-            self.mistake(value_span(node, "count"), what, reason);
+            self.mistake(span, "there are no nodes", "`count` must be at least 1");
+            return None;
         }
-        // Later checks take time and memory for each node.
-        self.names.count = Some(total).filter(|total| (1..=maximum).contains(total));
+        if total > maximum {
+            let engine = self.engine.into_str();
+            let what = format!("{total} nodes, but engine = \"{engine}\" runs {maximum} at most");
+            self.mistake(span, what, reason);
+            return None;
+        }
+        Some(total)
     }
 
     /// Defines the names that groups give to their individual nodes. The groups' nodes are the last
     /// ones of `total`.
     fn name_nodes(&mut self, groups: &[Value], nodes: &SpannedValue<'_>, total: u32) {
-        let count = |group: &Value| group["count"].as_u64().unwrap_or_default() as u32;
-        let mut first = total.saturating_sub(groups.iter().map(count).fold(0, u32::saturating_add));
+        let grouped = groups.iter().map(count_in).fold(0, u32::saturating_add);
+        let mut first = total.saturating_sub(grouped);
         for (group, table) in groups.iter().zip(items(Some(nodes), "group")) {
+            let count = count_in(group);
             for (position, written) in (0..).zip(items(Some(table), "names")) {
+                if position >= count {
+                    let label = "remove this name, or raise `count`";
+                    self.mistake(written.span(), "the group has more names than nodes", label);
+                    continue;
+                }
+
+                // The only node of a group may have the group's name, which selects it already.
                 let name = written.get_ref().as_str().unwrap_or_default();
-                let is_group = count(group) == 1 && group["name"] == name;
-                if position >= count(group) {
-                    self.mistake(
-                        written.span(),
-                        "the group has more names than nodes",
-                        "remove this name, or raise `count`",
-                    );
-                } else if name.len() > MAX_NODE_NAME
-                    || !is_group && !self.names.add(name, first.saturating_add(position).into())
-                {
+                let is_group_name = count == 1 && group["name"] == name;
+                let node = first.saturating_add(position);
+                let is_defined = name.len() <= MAX_NODE_NAME
+                    && (is_group_name || self.names.add(name, node.into()));
+                if !is_defined {
                     let label = format!(
                         "wanted: up to {MAX_NODE_NAME} letters, digits, - and _; not the name of \
-                         another node or a group"
+                     another node or a group"
                     );
                     self.mistake(written.span(), format!("a node cannot be named {name:?}"), label);
                 }
             }
-            first = first.saturating_add(count(group));
+            first = first.saturating_add(count);
         }
     }
 
@@ -127,7 +146,8 @@ impl Reader<'_, '_> {
         }
         self.check_groups(&nodes);
 
-        // `name_groups` has reported this. What follows takes time and memory for each node.
+        // `name_groups` has reported that there are too many nodes. Stop here, because the rest
+        // takes time and memory for each node.
         let total =
             nodes.groups.iter().map(|group| group.count).fold(nodes.count, u32::saturating_add);
         if total > MAX_SIMULATED_NODES {
@@ -168,45 +188,50 @@ impl Reader<'_, '_> {
             let label = "select nodes, add a group with mining = true, or remove it";
             self.mistake(key_span(table, "mining"), "no node mines", label);
         }
-        let with_power =
-            |(group, table): (&Group, _)| group.hash_power.map(|power| (u64::from(power), table));
-        let groups: Vec<_> = nodes
-            .groups
-            .iter()
-            .zip(items(self.top_level("nodes"), "group"))
-            .filter_map(with_power)
+        self.check_hash_power(nodes);
+    }
+
+    /// Checks that the groups' shares of the hash power add up to 100%, or to less if there are
+    /// other miners.
+    fn check_hash_power(&self, nodes: &Nodes) {
+        let groups = nodes.groups.iter().zip(items(self.top_level("nodes"), "group"));
+        let tables: Vec<_> = groups
+            .filter(|(group, _)| group.hash_power.is_some())
+            .map(|(_, table)| table)
             .collect();
-        let (sum, others) = nodes.hash_power();
-        if others == 0 && adds_up_to_100_percent(sum, groups.len()) {
+        let Some(last_table) = tables.last() else { return };
+
+        let (sum, other_miners) = nodes.hash_power();
+        if other_miners == 0 && adds_up_to_100_percent(sum, tables.len()) {
             return;
         }
-        let problem = match (sum.cmp(&u64::from(MILLION)), others) {
+        let problem = match (sum.cmp(&u64::from(MILLION)), other_miners) {
             (Ordering::Greater, _) => "more than 100%",
             (Ordering::Equal, 1..) => "100%, and nothing is left for the other miners",
             (Ordering::Less, 0) => "less than 100%, but there are no other miners",
             _ => return,
         };
-        if let Some((_, table)) = groups.last() {
-            self.mistake(
-                value_span(table, "hash_power"),
-                format!("the `hash_power` of all groups is {problem}"),
-                "wanted: 100%, or less if there are other miners",
-            );
-        }
+        self.mistake(
+            value_span(last_table, "hash_power"),
+            format!("the `hash_power` of all groups is {problem}"),
+            "wanted: 100%, or less if there are other miners",
+        );
     }
 
     /// Warns if rounding gives a node a different share of the hash power than the preset says.
     pub(super) fn check_hash_rates(&self, preset: &Preset) {
         let Some((node, rate)) = preset.weakest_miner() else { return };
         let rounded = preset.hash_rate(node).unwrap_or_default() as f64;
-        if let (true, Some(mining), Some(table)) =
-            ((rounded / rate - 1.0).abs() > 0.1, &preset.nodes.mining, self.top_level("nodes"))
+        let relative_error = (rounded / rate - 1.0).abs();
+
+        if relative_error > 0.1
+            && let Some(mining) = &preset.nodes.mining
+            && let Some(table) = self.top_level("nodes")
         {
             let needed = (mining.tries_per_second as f64 * TRIES_OF_WEAKEST / rate).ceil();
-            let what = format!(
-                "{} should make {rate:.2} hashes per second, and makes {rounded}",
-                preset.node_name(node)
-            );
+            let name = preset.node_name(node);
+            let what =
+                format!("{name} should make {rate:.2} hashes per second, and makes {rounded}");
             let label = format!(
                 "set tries_per_second = {needed}, so that all shares of the hash power are right"
             );
@@ -214,4 +239,9 @@ impl Reader<'_, '_> {
                 .add(Diagnostic::new(key_span(table, "mining"), what).label(label).warning());
         }
     }
+}
+
+/// Returns the `count` of `[nodes]` or of a group, or 0 if it is missing.
+fn count_in(table: &Value) -> u32 {
+    table["count"].as_u64().unwrap_or_default() as u32
 }

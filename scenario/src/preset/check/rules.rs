@@ -36,7 +36,8 @@ impl Reader<'_, '_> {
             )
             .label(label)
             .follows();
-            // Nothing is left of a period that begins after the end.
+            // Only the end of a period can be clamped to the run. Nothing is left of one that
+            // begins after it.
             let is_beginning = matches!(key, "at" | "from");
             self.report.add(if is_beginning { late } else { late.clamped(exact::duration(end)) });
         }
@@ -138,10 +139,10 @@ impl Reader<'_, '_> {
         from: Option<Duration>,
         expectations: &[(Expectation, &SpannedValue<'_>)],
     ) {
-        let (Some(from), Some(node)) = (from, self.top_level("measure_from")) else { return };
+        let (Some(from), Some(written)) = (from, self.top_level("measure_from")) else { return };
         if let Some(end) = self.duration.filter(|end| from >= *end) {
             self.mistake(
-                node.span(),
+                written.span(),
                 "nothing is measured",
                 format!("the run ends at {}", exact::duration(end)),
             );
@@ -158,7 +159,7 @@ impl Reader<'_, '_> {
     }
 
     pub(super) fn check_adversaries(&self, adversaries: &[(Adversaries, &SpannedValue<'_>)]) {
-        let selections: Vec<_> = adversaries.iter().map(|(some, _)| &some.nodes).collect();
+        let selections: Vec<_> = adversaries.iter().map(|(entry, _)| &entry.nodes).collect();
         for Overlap { node, later, .. } in Selection::overlaps(&selections, self.count()) {
             let what = format!("n{node} is an adversary twice");
             self.mistake(
@@ -168,9 +169,9 @@ impl Reader<'_, '_> {
             );
         }
 
-        for (some, table) in adversaries {
-            if let AttackKind::DoubleSpend { attempt, .. } = &some.attack
-                && some.nodes.contains(attempt.victim)
+        for (entry, table) in adversaries {
+            if let AttackKind::DoubleSpend { attempt, .. } = &entry.attack
+                && entry.nodes.contains(attempt.victim)
             {
                 self.mistake(
                     value_span(table, "victim"),
@@ -178,10 +179,12 @@ impl Reader<'_, '_> {
                     "choose another node",
                 );
             }
-            let AttackKind::SelfishMining { strategy, .. } = &some.attack else { continue };
+
+            let AttackKind::SelfishMining { strategy, .. } = &entry.attack else { continue };
             for (private, (row, text)) in items(Some(table), "strategy").zip(strategy).enumerate() {
                 for (cell, what, label) in strategy::mistakes(private, text) {
-                    // A quotation mark comes first.
+                    // The cell's position is relative to the row's text, which begins after the
+                    // quotation mark.
                     let start = row.span().start + 1;
                     self.mistake(start + cell.start..start + cell.end, what, label);
                 }
@@ -195,59 +198,73 @@ impl Reader<'_, '_> {
         table: &SpannedValue<'_>,
         adversaries: &Selection,
     ) {
-        let Expectation { what, at_least, at_most, nodes, by, from } = expectation;
+        self.check_expectation_time(expectation, table);
+        self.check_expectation_bounds(expectation, table);
+        if let Some(name) = expectation.what.value_name()
+            && let Err(error) = rumormill_node::proto::ProtocolValue::from(0).check(name)
+        {
+            let what = "no protocol can set this value";
+            self.mistake(value_span(table, "name"), what, error.to_string());
+        }
+        self.check_expectation_nodes(expectation, table, adversaries);
+    }
+
+    fn check_expectation_time(&self, expectation: &Expectation, table: &SpannedValue<'_>) {
+        let Expectation { by, from, .. } = *expectation;
         if let Some(time) = by {
-            self.check_within_run(table, "by", *time);
+            self.check_within_run(table, "by", time);
         }
         if let Some(time) = from {
-            self.check_within_run(table, "from", *time);
+            self.check_within_run(table, "from", time);
         }
+
         if by.is_some() && from.is_some() {
             let label =
                 "`by`: evaluated once, at that time; `from`: at every moment from that time";
             self.mistake(key_span(table, "from"), "`by` and `from` cannot be used together", label);
         }
         if by.is_none() && self.top_level("duration").is_none() {
+            let what = "this is evaluated at the end of the run, but the run has no end";
             let label = "add a `duration` to the preset, or a `by` to this expectation";
-            self.mistake(
-                table.span(),
-                "this is evaluated at the end of the run, but the run has no end",
-                label,
-            );
+            self.mistake(table.span(), what, label);
         }
-        match (at_least, at_most, what.unit()) {
+    }
+
+    fn check_expectation_bounds(&self, expectation: &Expectation, table: &SpannedValue<'_>) {
+        match (expectation.at_least, expectation.at_most, expectation.what.unit()) {
             (None, None, Some(unit)) => {
                 let label = format!("wanted: at_least or at_most, {}", unit.example());
                 self.mistake(value_span(table, "what"), "this expectation has no bound", label);
             }
             (Some(least), Some(most), _) if least > most => {
+                let label = "wanted: at most the value of `at_most`";
                 self.mistake(
                     value_span(table, "at_least"),
                     "`at_least` is more than `at_most`",
-                    "wanted: at most the value of `at_most`",
+                    label,
                 );
             }
             _ => {}
         }
-        if let Some(Err(error)) =
-            what.value_name().map(|name| rumormill_node::proto::ProtocolValue::from(0).check(name))
-        {
-            self.mistake(
-                value_span(table, "name"),
-                "no protocol can set this value",
-                error.to_string(),
-            );
+    }
+
+    fn check_expectation_nodes(
+        &self,
+        expectation: &Expectation,
+        table: &SpannedValue<'_>,
+        adversaries: &Selection,
+    ) {
+        let nodes = &expectation.nodes;
+        if *nodes == Selection::All {
+            return;
         }
-        if *nodes != Selection::All && what.is_global() {
+
+        if expectation.what.is_global() {
+            let what = "`nodes` has no effect on this measurement";
             let label = "it covers the whole network: remove `nodes`";
-            self.mistake(
-                key_span(table, "nodes"),
-                "`nodes` has no effect on this measurement",
-                label,
-            );
+            self.mistake(key_span(table, "nodes"), what, label);
         }
-        if *nodes != Selection::All
-            && matches!(what, What::SameTip | What::Synced)
+        if matches!(expectation.what, What::SameTip | What::Synced)
             && let Some(node) = nodes.first_common(adversaries, self.count())
         {
             let what = format!("n{node} is an adversary, so it need not agree with the others");

@@ -35,40 +35,57 @@ pub(super) type Pair<'n> = ([&'n str; 2], &'static str);
 /// Finds the pairs of similar names, ordered by the later name of each. Takes linear time in the
 /// number of names.
 pub(super) fn similar_names<'n>(names: impl Iterator<Item = &'n str>) -> Vec<Pair<'n>> {
-    let mut names: Vec<_> = names.collect();
     let mut seen = HashSet::new();
-    names.retain(|name| seen.insert(*name));
-    let mut spellings = HashMap::new();
-    let mut variants = HashMap::new();
+    let mut first_spellings = HashMap::new();
+    let mut typos = TypoIndex::default();
     let mut pairs = Vec::new();
     for name in names {
+        if !seen.insert(name) {
+            continue;
+        }
         let words = words(name);
-        let key = words.concat();
-        if key.is_empty() {
+        if words.is_empty() {
             continue;
         }
-        let other = *spellings.entry(key.clone()).or_insert(name);
-        if other != name {
-            pairs.push(([other, name], difference(other, name)));
-            continue;
+
+        let first = *first_spellings.entry(words.concat()).or_insert(name);
+        if first != name {
+            pairs.push(([first, name], difference(first, name)));
+        } else if let Some(other) = typos.add(name, &words) {
+            pairs.push(([other, name], "differ in only one letter"));
         }
-        // Two names that differ in one letter are equal without it. This is the symmetric delete
-        // algorithm.
+    }
+    pairs
+}
+
+/// Finds names that differ in one letter with the symmetric delete algorithm: such names are equal
+/// once that letter is deleted.
+#[derive(Default)]
+struct TypoIndex<'n> {
+    /// For each normalized name and each of its [`deletions`], the first name that had it, and
+    /// whether the deleted letter was the last of a word.
+    variants: HashMap<String, (&'n str, bool)>,
+}
+
+impl<'n> TypoIndex<'n> {
+    /// Adds a name that consists of `name_words`. Returns an earlier name that differs from it in
+    /// one letter, if there is one.
+    fn add(&mut self, name: &'n str, name_words: &[String]) -> Option<&'n str> {
+        let normalized = name_words.concat();
         let mut similar = None;
-        for (variant, is_last) in deletions(&words).chain([(key.clone(), false)]) {
-            let (other, other_is_last) = *variants.entry(variant).or_insert((name, is_last));
-            // `relaya` and `relayb` belong to a series.
+        for (variant, is_last) in deletions(name_words).chain([(normalized.clone(), false)]) {
+            let (other, other_is_last) = *self.variants.entry(variant).or_insert((name, is_last));
+            // Names that differ in a last letter, such as `relaya` and `relayb`, are a series.
             let is_series = is_last && other_is_last;
             if other != name
                 && !is_series
-                && strsim::osa_distance(&self::words(other).concat(), &key) == 1
+                && strsim::osa_distance(&words(other).concat(), &normalized) == 1
             {
                 similar.get_or_insert(other);
             }
         }
-        pairs.extend(similar.map(|other| ([other, name], "differ in only one letter")));
+        similar
     }
-    pairs
 }
 
 fn difference(first: &str, other: &str) -> &'static str {
@@ -97,26 +114,41 @@ fn difference(first: &str, other: &str) -> &'static str {
 /// Splits a name into its words and numbers, in lower case and without accents and leading zeros. A
 /// number ends with a point, so that `1-11` and `11-1` stay different.
 fn words(name: &str) -> Vec<String> {
-    // pandas writes 7.0 in a column of numbers that has an empty cell.
-    let name =
-        name.strip_suffix(".0").filter(|number| number.parse::<u64>().is_ok()).unwrap_or(name);
+    // An integer may end in `.0`: pandas writes 7.0 in a column of numbers that has an empty cell.
+    let name = match name.strip_suffix(".0") {
+        Some(number) if number.parse::<u64>().is_ok() => number,
+        _ => name,
+    };
+
     let characters: Vec<_> = name.chars().map(narrow).collect();
-    let is_one_word = |a: &char, b: &char| {
-        a.is_ascii_digit() && b.is_ascii_digit()
-            || a.is_alphabetic() && b.is_alphabetic() && !(a.is_lowercase() && b.is_uppercase())
-    };
-    let plain = |c: char| {
-        ACCENTED
-            .iter()
-            .find(|letters| !c.is_ascii() && letters.contains(c))
-            .and_then(|letters| letters.chars().next())
-            .unwrap_or(c)
-    };
-    let word = |word: &[char]| {
-        let text: String = word.iter().flat_map(|c| c.to_lowercase()).map(plain).collect();
-        if word[0].is_ascii_digit() { format!("{}.", text.trim_start_matches('0')) } else { text }
-    };
-    characters.chunk_by(is_one_word).filter(|word| word[0].is_alphanumeric()).map(word).collect()
+    characters
+        .chunk_by(|previous, next| continues_word(*previous, *next))
+        .filter(|word| word[0].is_alphanumeric())
+        .map(normalize)
+        .collect()
+}
+
+/// Returns whether two adjacent characters are in the same word or number. In camel case, an
+/// uppercase letter begins a new word.
+fn continues_word(previous: char, next: char) -> bool {
+    let are_digits = previous.is_ascii_digit() && next.is_ascii_digit();
+    let are_letters = previous.is_alphabetic() && next.is_alphabetic();
+    let is_camel_case = previous.is_lowercase() && next.is_uppercase();
+    are_digits || (are_letters && !is_camel_case)
+}
+
+/// Writes a word in lower case without accents, or a number without leading zeros and with a point.
+fn normalize(word: &[char]) -> String {
+    let text: String = word.iter().flat_map(|c| c.to_lowercase()).map(without_accent).collect();
+    if word[0].is_ascii_digit() { format!("{}.", text.trim_start_matches('0')) } else { text }
+}
+
+fn without_accent(c: char) -> char {
+    if c.is_ascii() {
+        return c;
+    }
+    let forms = ACCENTED.iter().find(|forms| forms.contains(c));
+    forms.and_then(|forms| forms.chars().next()).unwrap_or(c)
 }
 
 /// Converts a fullwidth character, as East Asian keyboards type it, to its ASCII form.

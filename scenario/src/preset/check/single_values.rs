@@ -18,46 +18,50 @@ use toml::de::{DeTable, DeValue};
 /// # Errors
 /// If the fault is invalid. The message says what is wrong with it.
 pub fn read_fault(text: &str, nodes: u32) -> Result<TimedFault, String> {
-    let line = format!("fault = {{ {text} }}");
-    let line = if DeTable::parse(&line).is_ok() {
-        line
-    } else {
-        let pair = |word: &str| {
-            let (key, value) = word
-                .split_once('=')
-                .ok_or_else(|| format!("{word:?}: write KEY=VALUE, as in kill=n3 for=20s"))?;
-            let is_plain = matches!(
-                key,
-                "confirmations" | "give_up" | "one_way" | "cut" | "random_partition" | "mine"
-            );
-            Ok(format!(
-                "{key} = {}",
-                if is_plain { value.to_owned() } else { toml::Value::from(value).to_string() }
-            ))
-        };
-        let pairs = text.split_whitespace().map(pair).collect::<Result<Vec<_>, String>>()?;
-        format!("fault = {{ {} }}", pairs.join(", "))
-    };
+    let mut line = format!("fault = {{ {text} }}");
+    if DeTable::parse(&line).is_err() {
+        let pairs: Result<Vec<_>, _> = text.split_whitespace().map(short_form_to_toml).collect();
+        line = format!("fault = {{ {} }}", pairs?.join(", "));
+    }
     let document = DeTable::parse(&line).map_err(|error| error.message().to_owned())?;
-    let is_added =
-        document.get_ref().get("fault").is_some_and(|fault| fault.get_ref().get("add").is_some());
+    let written = document.get_ref().get("fault");
+
+    // A fault that adds a node names one more than the run has.
+    let adds_node = written.is_some_and(|fault| fault.get_ref().get("add").is_some());
+    let names = NodeNames::of_run(nodes.saturating_add(adds_node.into()));
     let report = Report::default();
-    let names = NodeNames::of_run(nodes.saturating_add(is_added.into()));
-    let fault = document
-        .get_ref()
-        .get("fault")
-        .and_then(|fault| Checker::new(&report, &names).value(fault_schema(), "fault", "", fault));
-    let fault: TimedFault = match fault {
+    let checker = Checker::new(&report, &names);
+    let converted = written.and_then(|fault| checker.value(fault_schema(), "fault", "", fault));
+    let fault: TimedFault = match converted {
         Some(fault) if report.is_empty() => {
             TimedFault::deserialize(fault).map_err(|error| error.to_string())?
         }
         _ => return Err(report.sentences()),
     };
+
+    // All keys of a link fault are optional, so a text without any fault is read as one.
     match fault.kind {
         Fault::Link { change, .. } if change == LinkChange::default() => {
             Err("the fault itself is missing, such as kill=n3".to_owned())
         }
         _ => Ok(fault),
+    }
+}
+
+/// Converts one `KEY=VALUE` of a fault's short form to TOML, with quotes around a string.
+fn short_form_to_toml(word: &str) -> Result<String, String> {
+    let Some((key, value)) = word.split_once('=') else {
+        return Err(format!("{word:?}: write KEY=VALUE, as in kill=n3 for=20s"));
+    };
+
+    let is_number_or_boolean = matches!(
+        key,
+        "confirmations" | "give_up" | "one_way" | "cut" | "random_partition" | "mine"
+    );
+    if is_number_or_boolean {
+        Ok(format!("{key} = {value}"))
+    } else {
+        Ok(format!("{key} = {}", toml::Value::from(value)))
     }
 }
 

@@ -79,46 +79,63 @@ impl<'d, 'i> Reader<'d, 'i> {
     ) -> WrittenTimeline<'d, 'i> {
         let mut parts = WrittenTimeline::default();
         for (item, table) in items {
-            let (TimelineItem::When(Trigger { scene, .. })
-            | TimelineItem::Random { scene, .. }
-            | TimelineItem::Once { scene, .. }) = &item;
-            if let Some(written) = table.get_ref().get("stage") {
-                self.check_stage(&scene.stage, written);
-            }
-            let when =
-                if let TimelineItem::When(trigger) = &item { trigger.when } else { When::Time };
-            self.check_claims("if", &scene.claims, when, table);
-            let (at, fault, name, scene) = match item {
-                TimelineItem::Random { enabled: false, .. } => continue,
+            self.check_scene(&item, table);
+            match item {
+                TimelineItem::When(trigger) => parts.triggers.push((trigger, table)),
+                TimelineItem::Random { enabled: false, .. } => {}
                 TimelineItem::Random { fault, name, scene, .. } => {
-                    let at = fault.at;
+                    self.add_moment(&mut parts, Moment { at: fault.at, scene }, name, table);
                     parts.random.push((fault, table));
-                    (at, None, name, scene)
-                }
-                TimelineItem::When(trigger) => {
-                    parts.triggers.push((trigger, table));
-                    continue;
                 }
                 TimelineItem::Once { fault: None, name: None, scene, .. }
                     if scene == Scene::default() =>
                 {
-                    self.mistake(
-                        table.span(),
-                        "nothing happens in this entry",
-                        "add a `fault` or a `note`",
-                    );
-                    continue;
+                    let label = "add a `fault` or a `note`";
+                    self.mistake(table.span(), "nothing happens in this entry", label);
                 }
-                TimelineItem::Once { at, fault, name, scene } => (at, fault, name, scene),
-            };
-            if let Some(note) = &scene.note {
-                self.check_variables(note, None, &value_span(table, "note"));
+                TimelineItem::Once { at, fault, name, scene } => {
+                    self.add_moment(&mut parts, Moment { at, scene }, name, table);
+                    if let Some(fault) = fault {
+                        parts.faults.push((TimelineEntry { at, fault }, table));
+                    }
+                }
             }
-            parts.triggers.extend(name.map(|name| (Trigger::named_time(name, at), table)));
-            parts.faults.extend(fault.map(|fault| (TimelineEntry { at, fault }, table)));
-            parts.story.extend((scene != Scene::default()).then_some(Moment { at, scene }));
         }
         parts
+    }
+
+    /// Checks the panels and the claims of a timeline entry's scene.
+    fn check_scene(&self, item: &TimelineItem, table: &SpannedValue<'_>) {
+        let (scene, when) = match item {
+            TimelineItem::When(trigger) => (&trigger.scene, trigger.when),
+            TimelineItem::Random { scene, .. } | TimelineItem::Once { scene, .. } => {
+                (scene, When::Time)
+            }
+        };
+        if let Some(written) = table.get_ref().get("stage") {
+            self.check_stage(&scene.stage, written);
+        }
+        self.check_claims("if", &scene.claims, when, table);
+    }
+
+    /// Checks the note of an entry with a fixed time, and adds its scene to the story. If the entry
+    /// has a name, it also becomes a trigger, so that others can wait for it.
+    fn add_moment(
+        &self,
+        parts: &mut WrittenTimeline<'d, 'i>,
+        moment: Moment,
+        name: Option<String>,
+        table: &'d SpannedValue<'i>,
+    ) {
+        if let Some(note) = &moment.scene.note {
+            self.check_variables(note, None, &value_span(table, "note"));
+        }
+        if let Some(name) = name {
+            parts.triggers.push((Trigger::named_time(name, moment.at), table));
+        }
+        if moment.scene != Scene::default() {
+            parts.story.push(moment);
+        }
     }
 
     /// Checks the faults of all timeline entries: timed, random and triggered.
@@ -163,43 +180,38 @@ impl<'d, 'i> Reader<'d, 'i> {
             .collect();
         let is_in_cycle = find_cycles(&awaited);
 
-        // An entry with a mistake is missing among `triggers`, but its name is no further mistake.
-        let written: SmallSet<_> = self
+        // An entry with a mistake is missing among `triggers`. Its name still counts as defined, so
+        // that references to it aren't reported too.
+        let defined: SmallSet<_> = self
             .timeline_tables()
             .filter_map(|entry| entry.get_ref().get("name")?.get_ref().as_str())
             .collect();
-        let names: Vec<_> =
+        let suggestions: Vec<_> =
             triggers.iter().filter_map(|(trigger, _)| trigger.name.as_deref()).collect();
+
         for (position, (trigger, table)) in triggers.iter().enumerate() {
             for (key, other) in [("after", &trigger.after), ("before", &trigger.before)] {
-                if let Some(other) = other.as_deref().filter(|other| !written.contains(other)) {
+                if let Some(other) = other.as_deref()
+                    && !defined.contains(&other)
+                {
+                    let span = value_span(table, key);
                     let what = format!("no entry is named {other:?}");
-                    self.report.add(
-                        Diagnostic::unknown(
-                            value_span(table, key),
-                            what,
-                            other,
-                            names.iter().copied(),
-                        )
-                        .follows(),
-                    );
+                    let unknown =
+                        Diagnostic::unknown(span, what, other, suggestions.iter().copied());
+                    self.report.add(unknown.follows());
                 }
             }
+
             if is_in_cycle[position] {
-                self.mistake(
-                    value_span(table, "after"),
-                    "this entry never occurs",
-                    "`after` leads back to it",
-                );
+                let label = "`after` leads back to it";
+                self.mistake(value_span(table, "after"), "this entry never occurs", label);
             }
-            if let Some(name) =
-                trigger.name.as_deref().filter(|name| first_named.get(name) != Some(&position))
+
+            if let Some(name) = trigger.name.as_deref()
+                && first_named.get(name) != Some(&position)
             {
-                self.mistake(
-                    value_span(table, "name"),
-                    format!("two entries are named {name:?}"),
-                    "choose another name",
-                );
+                let what = format!("two entries are named {name:?}");
+                self.mistake(value_span(table, "name"), what, "choose another name");
             }
             self.check_trigger(trigger, table);
         }
@@ -240,7 +252,7 @@ impl<'d, 'i> Reader<'d, 'i> {
                 let label = "put `repeat` on an entry that comes `after` this one";
                 self.mistake(key_span(table, "repeat"), "an alternative begins only once", label);
             }
-            // Otherwise the story would decide what happens to the network.
+            // A fault in an alternative would let the story decide what happens to the network.
             if storyline != Storyline::Script && trigger.fault.is_some() {
                 let label = "move it to an entry that neither has `what_if` nor comes `after` one";
                 self.mistake(key_span(table, "fault"), "an alternative cannot have a fault", label);
@@ -302,36 +314,37 @@ impl<'d, 'i> Reader<'d, 'i> {
         }
     }
 
-    /// Checks the placeholders in a text. `when` is `None` for a note at a fixed time, where
-    /// releases have accepted any braces.
+    /// Checks the placeholders in a text. `when` is `None` for a note at a fixed time. Earlier
+    /// releases accepted any braces there, so an unknown name is only a warning.
     fn check_variables(&self, text: &str, when: Option<When>, span: &Span) {
         let of_event = when.unwrap_or_default().variables();
         let is_known =
             |name: &&str| Variable::named(name).is_some_and(|known| known.is_available(of_event));
         let known = Variable::names().filter(is_known);
+
+        // `fill` only serves to visit the names in braces, so nothing is replaced.
         fill(text, |name| {
+            if is_known(&name) {
+                return None;
+            }
+
+            // Braces around anything else than a word or a misspelled variable are plain text.
             let is_word = !name.is_empty()
                 && name.bytes().all(|byte| byte.is_ascii_lowercase() || byte == b'_');
-            if !is_known(&name) && (is_word || nearest(name.trim(), known.clone()).is_some()) {
+            if is_word || nearest(name.trim(), known.clone()).is_some() {
                 let what = format!("there is no value `{name}` here");
                 let unknown =
                     Diagnostic::unknown(span.clone(), what, name.trim(), known.clone()).follows();
-                self.report.add(if is_word && when.is_some() {
-                    unknown
-                } else {
-                    unknown.warning()
-                });
+                let is_error = is_word && when.is_some();
+                self.report.add(if is_error { unknown } else { unknown.warning() });
             }
             None
         });
 
         if let Some((variable, word)) = doubled_unit(text) {
             let what = format!("`{{{}}}` brings its own noun or unit", variable.name());
-            self.report.add(
-                Diagnostic::new(span.clone(), what)
-                    .label(format!("remove the {word:?} after it"))
-                    .warning(),
-            );
+            let label = format!("remove the {word:?} after it");
+            self.report.add(Diagnostic::new(span.clone(), what).label(label).warning());
         }
     }
 
@@ -403,68 +416,62 @@ impl<'d, 'i> Reader<'d, 'i> {
         table: &SpannedValue<'_>,
         context: &FaultContext<'_>,
     ) {
-        for objection in fault.problems(context) {
-            match objection {
-                FaultProblem::CannotBeUndone => {
-                    let label = if fault.kind.is_edit() {
-                        "remove `for`"
-                    } else {
-                        "remove `for`, and add a `kill` or a `leave`"
-                    };
-                    self.mistake(key_span(table, "for"), "this fault cannot be undone", label);
-                }
-                FaultProblem::RunsFromStart(node) => {
-                    let label = "leave it out of `starts` in [nodes], or use `restart`";
-                    self.mistake(
-                        value_span(table, "join"),
-                        format!("n{node} runs from the start and cannot join"),
-                        label,
-                    );
-                }
-                FaultProblem::ChangesNothing => {
-                    let label = format!(
-                        "wanted: one of {}",
-                        keys(&Variant::all(fault_schema())).join(", ")
-                    );
-                    self.mistake(table.span(), "this entry has no fault", label);
-                }
-                FaultProblem::NoLink { from, to } => {
-                    let key = if table.get_ref().get("to").is_some() { "to" } else { "from" };
-                    let label = "wanted: nodes that the topology links";
-                    self.mistake(
-                        value_span(table, key),
-                        format!("no link goes from {from} to {to}"),
-                        label,
-                    );
-                }
-                FaultProblem::CanBeBypassed => {
-                    let what = "nodes that look for peers would connect around this partition";
-                    let label = format!(
-                        "remove peer_exchange and kademlia, or use at most {MAX_MESHED} nodes"
-                    );
-                    self.mistake(key_span(table, "partition"), what, label);
-                }
-                FaultProblem::InTwoGroups { node, group } => {
-                    let span = items(Some(table), "partition")
-                        .nth(group)
-                        .map_or(table.span(), |group| group.span());
-                    self.mistake(
-                        span,
-                        format!("n{node} is in two groups of the partition"),
-                        "a node can be in one group",
-                    );
-                }
-                FaultProblem::Value(key, what, label) => {
-                    self.mistake(value_span(table, key), what, label)
-                }
-                FaultProblem::SeparatesNothing => {
-                    let label = "wanted: two groups, or one without all nodes";
-                    self.mistake(
-                        value_span(table, "partition"),
-                        "this partition separates no nodes",
-                        label,
-                    );
-                }
+        for problem in fault.problems(context) {
+            self.report_fault_problem(problem, fault, table);
+        }
+    }
+
+    fn report_fault_problem(
+        &self,
+        problem: FaultProblem<'_>,
+        fault: &TimedFault,
+        table: &SpannedValue<'_>,
+    ) {
+        match problem {
+            FaultProblem::CannotBeUndone => {
+                let label = if fault.kind.is_edit() {
+                    "remove `for`"
+                } else {
+                    "remove `for`, and add a `kill` or a `leave`"
+                };
+                self.mistake(key_span(table, "for"), "this fault cannot be undone", label);
+            }
+            FaultProblem::RunsFromStart(node) => {
+                let what = format!("n{node} runs from the start and cannot join");
+                let label = "leave it out of `starts` in [nodes], or use `restart`";
+                self.mistake(value_span(table, "join"), what, label);
+            }
+            FaultProblem::ChangesNothing => {
+                let keys = keys(&Variant::all(fault_schema())).join(", ");
+                self.mistake(
+                    table.span(),
+                    "this entry has no fault",
+                    format!("wanted: one of {keys}"),
+                );
+            }
+            FaultProblem::NoLink { from, to } => {
+                let key = if table.get_ref().get("to").is_some() { "to" } else { "from" };
+                let what = format!("no link goes from {from} to {to}");
+                self.mistake(value_span(table, key), what, "wanted: nodes that the topology links");
+            }
+            FaultProblem::CanBeBypassed => {
+                let what = "nodes that look for peers would connect around this partition";
+                let label =
+                    format!("remove peer_exchange and kademlia, or use at most {MAX_MESHED} nodes");
+                self.mistake(key_span(table, "partition"), what, label);
+            }
+            FaultProblem::InTwoGroups { node, group } => {
+                let written = items(Some(table), "partition").nth(group).unwrap_or(table);
+                let what = format!("n{node} is in two groups of the partition");
+                self.mistake(written.span(), what, "a node can be in one group");
+            }
+            FaultProblem::Value(key, what, label) => {
+                self.mistake(value_span(table, key), what, label)
+            }
+            FaultProblem::SeparatesNothing => {
+                let what = "this partition separates no nodes";
+                let label = "wanted: two groups, or one without all nodes";
+                self.mistake(value_span(table, "partition"), what, label);
             }
         }
     }

@@ -46,16 +46,15 @@ impl Reader<'_, '_> {
         };
         file.clone_from(network);
         let hash = network.hash().to_string();
-        if let (Some(expected), Some(table)) =
-            (sha256.replace(hash.clone()), self.top_level("topology"))
-            && !expected.eq_ignore_ascii_case(&hash)
-        {
+        let has_changed =
+            sha256.as_ref().is_some_and(|expected| !expected.eq_ignore_ascii_case(&hash));
+        *sha256 = Some(hash);
+
+        if has_changed && let Some(table) = self.top_level("topology") {
             let what = "the network has changed since this preset was written";
-            self.report.add(
-                Diagnostic::new(value_span(table, "sha256"), what)
-                    .label("remove this hash")
-                    .warning(),
-            );
+            let warning =
+                Diagnostic::new(value_span(table, "sha256"), what).label("remove this hash");
+            self.report.add(warning.warning());
         }
     }
 
@@ -63,7 +62,8 @@ impl Reader<'_, '_> {
         self.names.complete &= topology.is_some();
         if let Some(network) = &self.network {
             for Region { name, nodes } in network.regions() {
-                // Some names, such as those with spaces, can't be used to select nodes.
+                // A name that can't select nodes, such as one with spaces, is left undefined
+                // without a mistake.
                 let _ = self.names.add(name, nodes.clone());
             }
         }
@@ -96,7 +96,7 @@ impl Reader<'_, '_> {
         let table = self.top_level("topology")?;
         let count = self.names.count?;
 
-        // This comes first, because what follows takes time for each link.
+        // The number of links is checked first, because the other checks take time for each link.
         let max_links = topology.max_links(count)
             + additional.iter().map(|links| links.max_links(count)).sum::<u64>();
         if max_links > MAX_LINKS {
@@ -219,38 +219,37 @@ impl Reader<'_, '_> {
     ) {
         let names: Vec<&str> = regions.iter().map(|region| &*region.name).collect();
         let existing: SmallSet<&str> = names.iter().copied().collect();
-        for (entry, table) in latencies.iter().zip(items(Some(table), "latency")) {
+        for (entry, written) in latencies.iter().zip(items(Some(table), "latency")) {
             if let Some(name) = entry.between.iter().find(|name| !existing.contains(&name.as_str()))
             {
+                let what = format!("there is no region {name:?}");
                 let label = format!("regions: {}", names.join(", "));
-                self.mistake(
-                    value_span(table, "between"),
-                    format!("there is no region {name:?}"),
-                    label,
-                );
+                self.mistake(value_span(written, "between"), what, label);
             }
         }
 
         let known = KnownLatencies::new(latencies);
-        for (position, (region, table)) in
-            regions.iter().zip(items(Some(table), "region")).enumerate()
-        {
+        let tables = items(Some(table), "region");
+        for (position, (region, written)) in regions.iter().zip(tables).enumerate() {
             let name = &region.name;
+            let span = value_span(written, "name");
             if !known.has_region(name) {
                 let what = format!("there is no region {name:?}");
-                self.report.add(
-                    Diagnostic::unknown(value_span(table, "name"), what, name, REGIONS).follows(),
-                );
+                self.report.add(Diagnostic::unknown(span, what, name, REGIONS).follows());
                 continue;
             }
 
-            let has_pairs = region.nodes.size(self.count()) > 1;
-            let mut others = regions[..position].iter().chain(has_pairs.then_some(region));
-            if let Some(other) = others
-                .find(|other| known.has_region(&other.name) && !known.has_pair(name, &other.name))
-            {
+            // Each pair is checked at its later region. One with several nodes is paired with
+            // itself.
+            let has_several_nodes = region.nodes.size(self.count()) > 1;
+            let others =
+                if has_several_nodes { &regions[..=position] } else { &regions[..position] };
+            let lacks_latency = |other: &&Region| {
+                known.has_region(&other.name) && !known.has_pair(name, &other.name)
+            };
+            if let Some(other) = others.iter().find(lacks_latency) {
                 let what = format!("the latency between {name:?} and {:?} is missing", other.name);
-                self.mistake(value_span(table, "name"), what, "add a [[topology.latency]]");
+                self.mistake(span, what, "add a [[topology.latency]]");
             }
         }
     }
@@ -282,7 +281,7 @@ impl Reader<'_, '_> {
             return Links::default();
         };
         self.check_links(&links, table);
-        // Nodes that look for peers can get any link.
+        // No rule is surely unused if nodes look for peers, since they can make any link.
         if !seek_peers && let Some(edges) = edges {
             self.warn_of_unused_rules(&links.between, &Neighbors::new(edges, self.count()), table);
         }

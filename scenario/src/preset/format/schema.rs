@@ -1,6 +1,9 @@
 //! The JSON schema of preset files, derived from the types in
 //! [`file_format`](crate::preset::model::file_format). Editors complete and check with it, and so
 //! do [`check`](crate::preset::check) and [`write`](super::write).
+//!
+//! A *variant* is one of the forms that a table can take, such as a ring or a mesh for
+//! `[topology]`. Its *tag*, if it has one, is the key that selects it, as in `kind = "ring"`.
 
 use crate::preset::model::tuning::Tuning;
 use crate::preset::{DRAW_TABLE, Preset};
@@ -72,34 +75,9 @@ pub(crate) fn fault_schema() -> &'static Value {
 fn simplify(schema: &mut Value) {
     let Some(object) = schema.as_object_mut() else { return };
     object.shift_remove("format");
-    if let Some(Value::Array(options)) = object.get_mut("anyOf") {
-        options.retain(|option| option["type"] != "null");
-        if let [Value::Object(only)] = options.as_mut_slice() {
-            let only = std::mem::take(only);
-            object.shift_remove("anyOf");
-            for (key, value) in only {
-                object.entry(key).or_insert(value);
-            }
-        }
-    }
-    if let Some(Value::Array(types)) = object.get_mut("type") {
-        types.retain(|name| name != "null");
-        if let [only] = types.as_slice() {
-            object["type"] = only.clone();
-        }
-    }
-    if let Some(Value::Array(names)) = object.get_mut("enum") {
-        names.retain(|name| !name.is_null());
-    }
-    let is_plain =
-        |default: &Value| !default.is_null() && !default.is_object() && !default.is_array();
-    if let Some(default) = object.shift_remove("default").filter(is_plain) {
-        let unit = Unit::of(&Value::Object(object.clone()));
-        object.insert(
-            "default".to_owned(),
-            unit.map_or(default.clone(), |unit| json!(unit.text(&default))),
-        );
-    }
+    remove_null(object);
+    simplify_default(object);
+
     if let Some(items) = object.get_mut("items") {
         simplify(items);
     }
@@ -108,56 +86,122 @@ fn simplify(schema: &mut Value) {
     }
 }
 
+/// Removes `null`, which TOML doesn't have, from the values that a schema allows. A choice that is
+/// left with one option is replaced by that option.
+fn remove_null(schema: &mut Map<String, Value>) {
+    if let Some(Value::Array(options)) = schema.get_mut("anyOf") {
+        options.retain(|option| option["type"] != "null");
+        if let [Value::Object(only)] = options.as_mut_slice() {
+            let only = std::mem::take(only);
+            schema.shift_remove("anyOf");
+            for (key, value) in only {
+                schema.entry(key).or_insert(value);
+            }
+        }
+    }
+
+    if let Some(Value::Array(types)) = schema.get_mut("type") {
+        types.retain(|name| name != "null");
+        if let [only] = types.as_slice() {
+            schema["type"] = only.clone();
+        }
+    }
+
+    if let Some(Value::Array(names)) = schema.get_mut("enum") {
+        names.retain(|name| !name.is_null());
+    }
+}
+
+/// Rewrites a schema's default as a file would have it, with its unit. A default that is null, a
+/// table or an array is removed.
+fn simplify_default(schema: &mut Map<String, Value>) {
+    let Some(default) = schema.shift_remove("default") else { return };
+    if default.is_null() || default.is_object() || default.is_array() {
+        return;
+    }
+
+    let written = match Unit::of(&Value::Object(schema.clone())) {
+        Some(unit) => json!(unit.text(&default)),
+        None => default,
+    };
+    schema.insert("default".to_owned(), written);
+}
+
 fn is_table(schema: &Map<String, Value>) -> bool {
     let options =
         ["oneOf", "anyOf"].into_iter().filter_map(|key| schema.get(key)?.as_array()).flatten();
     schema.contains_key("properties") || options.filter_map(Value::as_object).any(is_table)
 }
 
+/// Rewrites the schema of a table as its only variant, or as a flat `oneOf` of all its variants.
 fn simplify_table(schema: &mut Map<String, Value>) {
-    let about = ["$schema", "title", "description"].map(|key| (key, schema.shift_remove(key)));
+    // Annotations describe the whole table, so they are set aside and not copied to each variant.
+    let annotations =
+        ["$schema", "title", "description"].map(|key| (key, schema.shift_remove(key)));
     let mut variants = variants(std::mem::take(schema));
-    for variant in &mut variants {
-        variant.insert("additionalProperties".to_owned(), json!(false));
-        let description = variant.get("description").cloned();
-        let properties =
-            variant.get_mut("properties").and_then(Value::as_object_mut).into_iter().flatten();
-        for (position, (_, property)) in properties.enumerate() {
-            simplify(property);
-            // A variant such as `kill = "n3"` is described by its key.
-            if let (0, None, Some(description)) =
-                (position, property.get("description"), &description)
-            {
-                property["description"] = description.clone();
-            }
+    variants.iter_mut().for_each(simplify_variant);
+
+    for (key, value) in annotations {
+        if let Some(value) = value {
+            schema.insert(key.to_owned(), value);
         }
     }
-    schema.extend(about.into_iter().filter_map(|(key, value)| Some((key.to_owned(), value?))));
-    match <[_; 1]>::try_from(variants) {
-        Ok([only]) => schema.extend(only),
-        Err(variants) => drop(schema.insert("oneOf".to_owned(), Value::from(variants))),
+    if variants.len() == 1 {
+        schema.extend(variants.remove(0));
+    } else {
+        schema.insert("oneOf".to_owned(), Value::from(variants));
+    }
+}
+
+/// Forbids unknown keys in one variant of a table, and simplifies the schemas of its keys.
+fn simplify_variant(variant: &mut Map<String, Value>) {
+    variant.insert("additionalProperties".to_owned(), json!(false));
+    let description = variant.get("description").cloned();
+    let Some(Value::Object(properties)) = variant.get_mut("properties") else { return };
+    properties.values_mut().for_each(simplify);
+
+    // The first key stands for its variant, as in `kill = "n3"`, so it gets the variant's
+    // description unless it has its own.
+    if let Some(description) = description
+        && let Some(first) = properties.values_mut().next()
+        && first.get("description").is_none()
+    {
+        first["description"] = description;
     }
 }
 
 /// Splits the schema of a table into its variants, and adds the keys that they share to each.
 fn variants(mut table: Map<String, Value>) -> Vec<Map<String, Value>> {
-    let options = ["oneOf", "anyOf"].into_iter().find_map(|key| table.shift_remove(key));
+    let options = table.shift_remove("oneOf").or_else(|| table.shift_remove("anyOf"));
     let Some(Value::Array(options)) = options else { return vec![table] };
-    let with_shared = |mut variant: Map<String, Value>| {
-        for (key, shared) in &table {
-            match (variant.get_mut(key), shared) {
-                (Some(Value::Object(own)), Value::Object(shared)) => own.extend(shared.clone()),
-                (Some(Value::Array(own)), Value::Array(shared)) => own.extend(shared.clone()),
-                (Some(_), _) => {}
-                (None, shared) => drop(variant.insert(key.clone(), shared.clone())),
+
+    // An option can be a choice itself.
+    let mut all = Vec::new();
+    for option in options {
+        if let Value::Object(option) = option {
+            all.extend(variants(option));
+        }
+    }
+
+    for variant in &mut all {
+        add_shared(variant, &table);
+    }
+    all
+}
+
+/// Adds the keywords that all variants of a table share to one of them. Objects and arrays, such as
+/// `properties` and `required`, are joined. Of any other keyword, the variant keeps its own value.
+fn add_shared(variant: &mut Map<String, Value>, table: &Map<String, Value>) {
+    for (keyword, shared) in table {
+        match (variant.get_mut(keyword), shared) {
+            (Some(Value::Object(own)), Value::Object(shared)) => own.extend(shared.clone()),
+            (Some(Value::Array(own)), Value::Array(shared)) => own.extend(shared.clone()),
+            (Some(_), _) => {}
+            (None, shared) => {
+                variant.insert(keyword.clone(), shared.clone());
             }
         }
-        variant
-    };
-    let options = options
-        .into_iter()
-        .filter_map(|option| if let Value::Object(option) = option { Some(option) } else { None });
-    options.flat_map(variants).map(with_shared).collect()
+    }
 }
 
 /// One variant of a table in the schema.

@@ -55,55 +55,73 @@ impl TimelineEntry {
 /// Writes the keys of a table, then the tables in it. Lists of tables have a header each, as have
 /// the tables at the top; others are written inline.
 fn write_table(text: &mut String, path: &str, schema: &Value, table: &Map<String, Value>) {
-    let has_header = |key: &str, value: &Value| match value {
-        Value::Array(list) => list.first().is_some_and(Value::is_object),
-        _ if is_free_table(property(schema, table, key)) => false,
-        value => {
-            value.is_object() && path.is_empty() && Unit::of(property(schema, table, key)).is_none()
-        }
-    };
-    for (key, value) in table.iter().filter(|(key, value)| !has_header(key, value)) {
-        if let Some(value) = inline(property(schema, table, key), value) {
+    let is_top_level = path.is_empty();
+    let mut sections = Vec::new();
+    for (key, value) in table {
+        let key_schema = property(schema, table, key);
+        if has_header(key_schema, value, is_top_level) {
+            sections.push((key, key_schema, value));
+        } else if let Some(value) = inline(key_schema, value) {
             text.push_str(&format!("{key} = {value}\n"));
         }
     }
-    for (key, value) in table.iter().filter(|(key, value)| has_header(key, value)) {
-        let property = property(schema, table, key);
-        let path = if path.is_empty() { key.clone() } else { format!("{path}.{key}") };
-        if let Value::Object(table) = value {
+
+    for (key, key_schema, value) in sections {
+        let path = if is_top_level { key.clone() } else { format!("{path}.{key}") };
+        write_section(text, &path, key_schema, value);
+    }
+}
+
+/// Returns whether a value is written under a `[header]` or `[[header]]`, rather than inline.
+fn has_header(schema: &Value, value: &Value, is_top_level: bool) -> bool {
+    match value {
+        Value::Array(list) => list.first().is_some_and(Value::is_object),
+        // A value with a unit, such as a duration, can be an object in JSON.
+        Value::Object(_) => is_top_level && !is_free_table(schema) && Unit::of(schema).is_none(),
+        _ => false,
+    }
+}
+
+/// Writes a table under its header unless it is empty, or each table of an array under its own.
+fn write_section(text: &mut String, path: &str, schema: &Value, value: &Value) {
+    match value {
+        Value::Object(table) => {
             let mut body = String::new();
-            write_table(&mut body, &path, property, table);
+            write_table(&mut body, path, schema, table);
             if !body.is_empty() {
                 text.push_str(&format!("\n[{path}]\n{body}"));
             }
         }
-        for table in value.as_array().into_iter().flatten().filter_map(Value::as_object) {
-            text.push_str(&format!("\n[[{path}]]\n"));
-            write_table(text, &path, &property["items"], table);
+        Value::Array(list) => {
+            for table in list.iter().filter_map(Value::as_object) {
+                text.push_str(&format!("\n[[{path}]]\n"));
+                write_table(text, path, &schema["items"], table);
+            }
         }
+        _ => {}
     }
 }
 
-/// Returns the schema of `key`, from the variant of `schema` that matches `table`.
+/// Returns the schema of `key`, from the variant of `schema` that matches `table`: among those with
+/// the key and the table's tag, the one that lacks the fewest of the table's keys.
 fn property<'s>(schema: &'s Value, table: &Map<String, Value>, key: &str) -> &'s Value {
     let variants = Variant::all(schema);
     if let [only] = variants.as_slice() {
         return only.property(key).unwrap_or(&Value::Null);
     }
 
-    let is_variant = |variant: &Variant<'_>| {
+    let tag_matches = |variant: &Variant<'_>| {
         variant.tag().is_none_or(|(tag, name)| table.get(tag).is_some_and(|value| value == name))
     };
-    let unknown = |variant: &Variant<'_>| {
-        table
-            .iter()
-            .filter(|(key, value)| !value.is_null() && variant.property(key).is_none())
-            .count()
+    let unknown_keys = |variant: &Variant<'_>| {
+        let present = table.iter().filter(|(_, value)| !value.is_null());
+        present.filter(|(key, _)| variant.property(key).is_none()).count()
     };
-    let variants = variants
+    let best = variants
         .into_iter()
-        .filter(|variant| is_variant(variant) && variant.property(key).is_some());
-    variants.min_by_key(unknown).and_then(|variant| variant.property(key)).unwrap_or(&Value::Null)
+        .filter(|variant| tag_matches(variant) && variant.property(key).is_some())
+        .min_by_key(unknown_keys);
+    best.and_then(|variant| variant.property(key)).unwrap_or(&Value::Null)
 }
 
 /// Formats a value as inline TOML, or returns `None` if it can be omitted because it is empty or

@@ -223,6 +223,7 @@ fn set_bound_units(schema: &mut schemars::Schema) {
         schema.get_mut("oneOf").and_then(|variants| variants.as_array_mut()).into_iter().flatten()
     {
         let tag = &variant["properties"]["what"]["const"];
+        // Build a `What` from the tag to learn its unit. Some variants need a `kind` or a `name`.
         let measured = serde_json::json!({ "what": tag, "kind": "", "name": "" });
         let Some(unit) = serde_json::from_value::<What>(measured).ok().and_then(|what| what.unit())
         else {

@@ -135,7 +135,8 @@ pub enum Fault {
         #[schemars(schema_with = "node")]
         node: u32,
     },
-    // It comes last, because a fault with any keys would pass for one without changes.
+    // `Link` must be the last variant: all its keys are optional, so serde would take any other
+    // untagged fault for it.
     /// The conditions of links change.
     #[serde(untagged)]
     Link {

@@ -170,45 +170,19 @@ impl TimedFault {
         if self.duration.is_some() && !self.kind.can_be_undone() {
             problems.push(FaultProblem::CannotBeUndone);
         }
-        if let Some((node, _)) = self.kind.pair().filter(|(first, second)| first == second) {
+        if let Some((node, other)) = self.kind.pair()
+            && node == other
+        {
             let key = if matches!(self.kind, Fault::DoubleSpend { .. }) { "victim" } else { "to" };
-            problems.push(FaultProblem::Value(
-                key,
-                format!("n{node} is named twice"),
-                "wanted: two different nodes",
-            ));
+            let what = format!("n{node} is named twice");
+            problems.push(FaultProblem::Value(key, what, "wanted: two different nodes"));
         }
         if self.kind.is_partition() && nodes.count > MAX_MESHED && context.seek_peers {
             problems.push(FaultProblem::CanBeBypassed);
         }
+        problems.extend(self.mining_problem(nodes));
+
         match &self.kind {
-            Fault::HashPower { .. }
-                if nodes.mining.as_ref().is_none_or(|mining| mining.seal != Seal::Work) =>
-            {
-                let what = "only miners with proof of work can change their speed".to_owned();
-                problems.push(FaultProblem::Value(
-                    "hash_power",
-                    what,
-                    "use seal = \"work\" in `mining` of [nodes]",
-                ));
-            }
-            Fault::Mine { .. }
-                if nodes.mining.as_ref().is_some_and(|mining| mining.seal != Seal::Work) =>
-            {
-                let what = "only a block with proof of work can be mined on request".to_owned();
-                problems.push(FaultProblem::Value(
-                    "mine",
-                    what,
-                    "use seal = \"work\" in `mining` of [nodes]",
-                ));
-            }
-            Fault::DoubleSpend { .. } if nodes.mining.is_none() => {
-                problems.push(FaultProblem::Value(
-                    "double_spend",
-                    "no node mines".to_owned(),
-                    "add `mining` to [nodes]",
-                ));
-            }
             Fault::Join(joining) => {
                 let running = joining.first_common(&nodes.starts, nodes.count);
                 problems.extend(running.map(FaultProblem::RunsFromStart));
@@ -216,32 +190,52 @@ impl TimedFault {
             Fault::Link { change, .. } if *change == LinkChange::default() => {
                 problems.push(FaultProblem::ChangesNothing)
             }
+            // Nodes that look for peers can make any link.
             Fault::Link { from, to, .. } if !context.seek_peers => {
                 let has_link =
                     context.neighbors.as_ref().is_none_or(|neighbors| neighbors.has_link(from, to));
-                problems.extend((!has_link).then_some(FaultProblem::NoLink { from, to }));
+                if !has_link {
+                    problems.push(FaultProblem::NoLink { from, to });
+                }
             }
             Fault::RandomPartition { groups } if *groups > nodes.count => {
                 let what = format!("{} nodes cannot form {groups} groups", nodes.count);
-                problems.push(FaultProblem::Value(
-                    "random_partition",
-                    what,
-                    "wanted: at most the number of nodes",
-                ));
+                let label = "wanted: at most the number of nodes";
+                problems.push(FaultProblem::Value("random_partition", what, label));
             }
             Fault::Partition { groups } => {
                 let selections: Vec<_> = groups.iter().collect();
                 for Overlap { node, later, .. } in Selection::overlaps(&selections, nodes.count) {
                     problems.push(FaultProblem::InTwoGroups { node, group: later });
                 }
-                if groups.is_empty()
-                    || groups.iter().any(|group| group.size(nodes.count) == nodes.count)
-                {
+
+                let one_has_all = groups.iter().any(|group| group.size(nodes.count) == nodes.count);
+                if groups.is_empty() || one_has_all {
                     problems.push(FaultProblem::SeparatesNothing);
                 }
             }
             _ => {}
         }
         problems
+    }
+
+    /// Returns why the fault is impossible with the way in which `nodes` mine, if it is.
+    fn mining_problem(&self, nodes: &Nodes) -> Option<FaultProblem<'static>> {
+        const USE_WORK: &str = "use seal = \"work\" in `mining` of [nodes]";
+
+        let seal = nodes.mining.as_ref().map(|mining| mining.seal);
+        let (key, what, label) = match self.kind {
+            Fault::HashPower { .. } if seal != Some(Seal::Work) => {
+                ("hash_power", "only miners with proof of work can change their speed", USE_WORK)
+            }
+            Fault::Mine { .. } if seal.is_some_and(|seal| seal != Seal::Work) => {
+                ("mine", "only a block with proof of work can be mined on request", USE_WORK)
+            }
+            Fault::DoubleSpend { .. } if seal.is_none() => {
+                ("double_spend", "no node mines", "add `mining` to [nodes]")
+            }
+            _ => return None,
+        };
+        Some(FaultProblem::Value(key, what.to_owned(), label))
     }
 }

@@ -627,16 +627,17 @@ impl Preset {
     /// Returns the number of the /16 network that holds a node's simulated address, or `None` for
     /// the private one. A group with its own `networks` does not share them.
     pub fn network(&self, node: u32) -> Option<u32> {
-        let all = self.nodes.settings.networks;
-        let Some((first, own)) =
-            self.group(node).and_then(|group| Some((group.first, group.settings.networks?)))
-        else {
-            return Some(node % all?.max(1));
-        };
-        let earlier = self.nodes.groups.iter().take_while(|group| group.first < first);
-        let taken: u32 =
-            all.into_iter().chain(earlier.filter_map(|group| group.settings.networks)).sum();
-        Some(taken + (node - first) % own.max(1))
+        let shared = self.nodes.settings.networks;
+        if let Some(group) = self.group(node)
+            && let Some(own) = group.settings.networks
+        {
+            // A group's networks come after the shared ones and those of earlier groups.
+            let earlier = self.nodes.groups.iter().take_while(|other| other.first < group.first);
+            let of_earlier: u32 = earlier.filter_map(|other| other.settings.networks).sum();
+            let first_network = shared.unwrap_or(0) + of_earlier;
+            return Some(first_network + (node - group.first) % own.max(1));
+        }
+        Some(node % shared?.max(1))
     }
 
     /// The attack of a node, if it is an adversary.

@@ -22,7 +22,8 @@ impl Preset {
         let power = HashPower::new(self, mining);
         let groups = &self.nodes.groups;
         let rates = mining.nodes.iter(self.nodes.count).filter_map(|node| {
-            // Groups follow each other up to the last node.
+            // Groups are sorted and have no gaps up to the last node, so the last group that starts
+            // at or before the node contains it.
             let group = groups[..groups.partition_point(|group| group.first <= node)].last();
             Some((node, power.rate(node, group)?))
         });
@@ -58,7 +59,8 @@ impl<'p> HashPower<'p> {
             return (share > 0.0).then_some(share * self.total as f64);
         }
 
-        // Shares that were rounded are scaled.
+        // If the groups are the only miners, their rounded shares may not add up to 100%, so their
+        // sum counts as the whole.
         let whole = if self.others == 0 { self.of_groups } else { u64::from(MILLION) };
         let (power, nodes) = match group {
             Some(Group { hash_power: Some(power), count, .. }) => {

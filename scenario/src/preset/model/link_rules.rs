@@ -37,30 +37,35 @@ impl<'p> LinkRules<'p> {
     /// override all but the rules.
     pub(crate) fn conditions(&self, from: u32, to: u32) -> LinkConditions {
         let Preset { links, topology, seed, engine, .. } = self.preset;
-        let mut conditions = links.conditions();
         let pair = (from.min(to), from.max(to));
+
+        let mut conditions = links.conditions();
         if let Some(latency) = topology.latency(from, to) {
             conditions.latency = latency;
         }
         if let Some(spread) = links.spread {
             conditions.latency = links.distribution.draw(conditions.latency, spread, pair, *seed);
         }
+
         if let Some(file) = topology.file() {
             conditions = file.apply(conditions, from, to);
-            // In a simulation, all peers of the receiver share its download.
+            // On sockets, the receiver's download rate limits each link. A simulation shares it
+            // among all the receiver's peers instead.
             if *engine == EngineKind::Sockets {
                 let download = file.node(to).and_then(|node| node.download);
                 conditions.bandwidth = conditions.bandwidth.into_iter().chain(download).min();
             }
         }
-        let mut rules: Vec<_> =
+
+        // The rules apply in the order of the file, whichever index has them.
+        let mut positions: Vec<_> =
             self.pairs.get(&pair).into_iter().flatten().chain(&self.general).collect();
-        rules.sort_unstable();
-        for LinkRule { from: senders, to: receivers, one_way, profile, change } in
-            rules.iter().map(|rule| &links.between[**rule])
-        {
-            if connects(senders, receivers, *one_way, (from, to)) {
-                conditions = change.apply(profile.map_or(conditions, Profile::conditions));
+        positions.sort_unstable();
+        for position in positions {
+            let rule = &links.between[*position];
+            if connects(&rule.from, &rule.to, rule.one_way, (from, to)) {
+                conditions =
+                    rule.change.apply(rule.profile.map_or(conditions, Profile::conditions));
             }
         }
         conditions
@@ -96,7 +101,8 @@ pub enum Profile {
 impl Profile {
     /// Returns the profile's conditions for one direction of a link.
     pub fn conditions(self) -> LinkConditions {
-        // Microseconds, bytes per second, and packets in a million.
+        // The times are in microseconds, the bandwidth is in bytes per second, and the rest is in
+        // parts per million.
         let (latency, jitter, bandwidth, loss, reorder, duplicate) = match self {
             // Switched Ethernet: a round trip takes a few tenths of a millisecond.
             Self::Lab => (200, 50, 125_000_000, 0, 0, 0),

@@ -50,7 +50,8 @@ impl Preset {
                 bandwidth,
             }
         };
-        // With groups, a name in the file can be that of another node.
+        // The file's names are used only if groups add no nodes, since one of those could have the
+        // same name.
         let file = self.topology.file().filter(|file| file.count() == self.nodes.count);
         let name = |index| Some(file?.node(index)?.name.clone());
         let node = |index| formats::Node {

@@ -1,7 +1,6 @@
 //! The strategy of a selfish mining pool: a table with an action for each state of the race between
 //! the two branches.
 
-use std::cmp::Ordering;
 use std::ops::Range;
 
 /// A move of a selfish mining pool in its race against the public chain.
@@ -37,21 +36,26 @@ pub(crate) enum Fork {
 /// States and actions are those of Sapirshtein, Sompolinsky and Zohar, "Optimal Selfish Mining
 /// Strategies in Bitcoin" (2016).
 pub(crate) fn action(table: &[String], private: u64, public: u64, fork: Fork) -> Action {
-    let position = |length: u64| usize::try_from(length).unwrap_or(usize::MAX);
-    let cell =
-        table.get(position(private)).and_then(|row| row.split_whitespace().nth(position(public)));
-    let letter =
-        cell.and_then(|cell| cell.as_bytes().get(if cell.len() == 1 { 0 } else { fork as usize }));
-    match (letter, private.cmp(&public)) {
-        (Some(b'a'), _) => Action::Adopt,
-        (Some(b'o'), _) => Action::Override,
-        (Some(b'm'), _) => Action::Match,
-        (Some(b'w'), _) => Action::Wait,
-        (_, Ordering::Less) => Action::Adopt,
+    match letter(table, private, public, fork) {
+        Some(b'a') => Action::Adopt,
+        Some(b'o') => Action::Override,
+        Some(b'm') => Action::Match,
+        Some(b'w') => Action::Wait,
+        // The remaining arms are the default strategy.
+        _ if private < public => Action::Adopt,
         _ if public == 0 => Action::Wait,
         _ if private == public + 1 => Action::Override,
         _ => Action::Match,
     }
+}
+
+/// Looks up the letter for a state of the race. A cell has either one letter, or one for each
+/// [`Fork`].
+fn letter(table: &[String], private: u64, public: u64, fork: Fork) -> Option<u8> {
+    let row = table.get(usize::try_from(private).ok()?)?;
+    let cell = row.split_whitespace().nth(usize::try_from(public).ok()?)?;
+    let position = if cell.len() == 1 { 0 } else { fork as usize };
+    cell.as_bytes().get(position).copied()
 }
 
 /// Finds the invalid cells in a row of a strategy table. Yields each one's position in the text,
@@ -62,24 +66,31 @@ pub(crate) fn mistakes(
 ) -> impl Iterator<Item = (Range<usize>, String, &'static str)> {
     let cells = row.split_whitespace().enumerate();
     cells.filter_map(move |(public, cell)| {
-        let problem = |letter| match letter {
-            '*' | 'w' => None,
-            'a' => (private >= public).then_some("`a` (adopt) needs a longer public branch"),
-            'o' => (private <= public).then_some("`o` (override) needs a longer private branch"),
-            'm' => (private < public || public == 0)
-                .then_some("`m` (match) needs a private branch that is not shorter"),
-            _ => Some("wanted: a (adopt), o (override), m (match), w (wait) or * (default)"),
-        };
-        let wrong_length = !matches!(cell.chars().count(), 1 | 3);
-        let length = wrong_length.then_some(
-            "wanted: a, o, m, w or *, or three of them for irrelevant, relevant and active",
-        );
-        let label = length.or_else(|| cell.chars().find_map(problem))?;
+        let label = cell_problem(cell, private, public)?;
         let start = cell.as_ptr() as usize - row.as_ptr() as usize;
         let what = format!(
             "wrong action {cell:?} for a private branch of {private} and a public one of {public}"
         );
         Some((start..start + cell.len(), what, label))
+    })
+}
+
+/// Returns why `cell` is invalid for branches of these lengths, or `None` if it is valid.
+fn cell_problem(cell: &str, private: usize, public: usize) -> Option<&'static str> {
+    if !matches!(cell.chars().count(), 1 | 3) {
+        return Some(
+            "wanted: a, o, m, w or *, or three of them for irrelevant, relevant and active",
+        );
+    }
+
+    cell.chars().find_map(|letter| match letter {
+        'a' if private >= public => Some("`a` (adopt) needs a longer public branch"),
+        'o' if private <= public => Some("`o` (override) needs a longer private branch"),
+        'm' if private < public || public == 0 => {
+            Some("`m` (match) needs a private branch that is not shorter")
+        }
+        'a' | 'o' | 'm' | 'w' | '*' => None,
+        _ => Some("wanted: a (adopt), o (override), m (match), w (wait) or * (default)"),
     })
 }
 

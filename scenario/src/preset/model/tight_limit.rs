@@ -41,7 +41,8 @@ impl Tuning {
         let batches = payments_per_second.min(most_batches);
         let needed = (periodic + blocks_per_second * MESSAGES_PER_BLOCK + batches).ceil() as u64;
 
-        // A second's worth of messages can arrive at once.
+        // The burst limit needs the same value as the rate, since a second's worth of messages can
+        // arrive at once.
         let limits = [
             ("message_rate", self.relay.message_rate),
             ("message_burst", self.relay.message_burst),

@@ -84,7 +84,7 @@ pub(crate) struct Publication {
 
 /// Draws the time to the next event of a Poisson process whose mean interval is `mean` seconds.
 pub(crate) fn exponential(random: &mut impl Rng, mean: f64) -> Duration {
-    // `random` is below 1, so the logarithm is finite.
+    // The random number is below 1, so the logarithm is finite.
     Duration::try_from_secs_f64(-(1.0 - random.random::<f64>()).ln() * mean)
         .unwrap_or(Duration::MAX)
 }
@@ -103,7 +103,8 @@ pub(crate) fn payments(
         return Box::new(std::iter::empty());
     }
     let fees = traffic.min_fee.min(traffic.max_fee)..=traffic.max_fee;
-    // Other users of the same seed get other numbers.
+    // The constant gives payments their own random numbers, apart from other users of the same
+    // seed.
     let mut random = ChaCha8Rng::seed_from_u64(seed ^ u64::from_le_bytes(*b"payments"));
     Box::new(std::iter::repeat_with(move || {
         let gap = exponential(&mut random, per_second.recip());

@@ -1,6 +1,7 @@
-//! Parameters of nodes. Presets and `node.toml` have the same tables, and
-//! [`SharedKey`](crate::preset::SharedKey) makes them variables and arguments of a single node. A
-//! default that depends on the profile or is no value of the key stands in words in `x-default`.
+//! The tuning parameters of nodes. Presets and `node.toml` have the same tables, and
+//! [`SharedKey`](crate::preset::SharedKey) turns their keys into environment variables and
+//! arguments of a single node. If a default depends on the profile, or can't be written as a value
+//! of its key, `x-default` describes it in words.
 
 use crate::limits::{
     BURST_SECONDS, MAX_CONNECTIONS, MAX_LATENCY, MAX_MESSAGE_LIMIT, MAX_SEND_BANDWIDTH,
@@ -262,10 +263,16 @@ pub struct Timing {
     pub idle: Option<Duration>,
 }
 
+/// Overwrites `target` with the converted `value` of a key, if that key is set.
 fn set<T, V>(target: &mut T, value: Option<V>, convert: impl FnOnce(V) -> T) {
     if let Some(value) = value {
         *target = convert(value);
     }
+}
+
+/// Converts a bandwidth to a node's limit, which is `None` if it is unlimited.
+fn as_limit(rate: u64) -> Option<u64> {
+    (rate != UNLIMITED).then_some(rate)
 }
 
 /// Applies `changes` to an ascending array of values, and moves the unchanged values as far as
@@ -292,54 +299,52 @@ fn ascending<T: Copy + Ord>(range: (T, T), first: Option<T>, last: Option<T>) ->
 }
 
 /// Whether both values are set, and the second one is less than the first.
-fn descend<T: PartialOrd>(first: Option<T>, second: Option<T>) -> bool {
+fn is_descending<T: PartialOrd>(first: Option<T>, second: Option<T>) -> bool {
     first.zip(second).is_some_and(|(first, second)| second < first)
 }
 
 impl Tuning {
     /// Yields each pair of keys whose values must ascend but don't, with the name of their table.
     pub fn wrong_orders(&self) -> impl Iterator<Item = (&'static str, [&'static str; 2])> {
-        let Self { reputation, discovery, timing, .. } = self;
-        let orders = [
-            (
-                "reputation",
-                ["disconnect_after", "ban_after"],
-                descend(reputation.disconnect_after, reputation.ban_after),
-            ),
-            (
-                "reputation",
-                ["first_ban", "second_ban"],
-                descend(reputation.first_ban, reputation.second_ban),
-            ),
-            (
-                "reputation",
-                ["second_ban", "later_bans"],
-                descend(reputation.second_ban, reputation.later_bans),
-            ),
-            (
-                "reputation",
-                ["first_ban", "later_bans"],
-                descend(reputation.first_ban, reputation.later_bans),
-            ),
-            (
-                "discovery",
-                ["first_retry", "longest_retry"],
-                descend(discovery.first_retry, discovery.longest_retry),
-            ),
-            (
-                "timing",
-                ["shortest_timeout", "longest_timeout"],
-                descend(timing.shortest_timeout, timing.longest_timeout),
-            ),
-        ];
-        orders.into_iter().filter(|(.., wrong)| *wrong).map(|(table, keys, _)| (table, keys))
+        let Reputation { disconnect_after, ban_after, first_ban, second_ban, later_bans } =
+            self.reputation;
+        let Discovery { first_retry, longest_retry, .. } = self.discovery;
+        let Timing { shortest_timeout, longest_timeout, .. } = self.timing;
+
+        let mut wrong = Vec::new();
+        if is_descending(disconnect_after, ban_after) {
+            wrong.push(("reputation", ["disconnect_after", "ban_after"]));
+        }
+        if is_descending(first_ban, second_ban) {
+            wrong.push(("reputation", ["first_ban", "second_ban"]));
+        }
+        if is_descending(second_ban, later_bans) {
+            wrong.push(("reputation", ["second_ban", "later_bans"]));
+        }
+        if is_descending(first_ban, later_bans) {
+            wrong.push(("reputation", ["first_ban", "later_bans"]));
+        }
+        if is_descending(first_retry, longest_retry) {
+            wrong.push(("discovery", ["first_retry", "longest_retry"]));
+        }
+        if is_descending(shortest_timeout, longest_timeout) {
+            wrong.push(("timing", ["shortest_timeout", "longest_timeout"]));
+        }
+        wrong.into_iter()
     }
 
     /// Applies the tuning to a node's configuration. Keys that aren't set keep the profile's
     /// values.
     pub fn apply(&self, config: &mut Config) {
-        let Self { relay, sync, reputation, discovery, timing } = self;
-        let limit = |rate| Some(rate).filter(|rate| *rate != UNLIMITED);
+        self.apply_relay(config);
+        self.apply_sync(config);
+        self.apply_thresholds(config);
+        self.apply_times(config);
+        self.apply_limits(&mut config.limits);
+    }
+
+    fn apply_relay(&self, config: &mut Config) {
+        let relay = &self.relay;
         if !is_automatic(&relay.fan_out) {
             config.relay.fan_out = relay.fan_out as usize;
             config.has_explicit_fan_out = true;
@@ -348,8 +353,12 @@ impl Tuning {
         config.relay.announce_transactions = relay.transactions == TransactionRelay::Announce;
         config.relay.mesh = relay.mesh as usize;
         config.has_explicit_delay |= relay.delay.is_some();
-        set(&mut config.bandwidth.total, relay.bandwidth, limit);
-        set(&mut config.bandwidth.peer, relay.peer_bandwidth, limit);
+        set(&mut config.bandwidth.total, relay.bandwidth, as_limit);
+        set(&mut config.bandwidth.peer, relay.peer_bandwidth, as_limit);
+    }
+
+    fn apply_sync(&self, config: &mut Config) {
+        let sync = &self.sync;
         set(&mut config.sync.mode, sync.mode, |mode| match mode {
             SyncMode::Full => proto::SyncMode::Full,
             SyncMode::Snapshot => proto::SyncMode::Snapshot,
@@ -357,23 +366,33 @@ impl Tuning {
         set(&mut config.sync.parallel_downloads, sync.parallel_downloads, |count| count as usize);
         set(&mut config.sync.retry, sync.retry, |time| time);
         set(&mut config.sync.initial_download, sync.initial_download, |blocks| blocks);
-        set(&mut config.sync.bandwidth, sync.bandwidth, limit);
+        set(&mut config.sync.bandwidth, sync.bandwidth, as_limit);
         set(&mut config.sync.keep_blocks, sync.keep_blocks, Some);
+    }
+
+    /// Sets the reputations at which a peer is disconnected and banned.
+    fn apply_thresholds(&self, config: &mut Config) {
         // Nodes count reputation in hundredths of a point, and their thresholds are negative.
-        let mut points = [-config.reputation.disconnect, -config.reputation.ban];
-        set_ascending(
-            &mut points,
-            [reputation.disconnect_after, reputation.ban_after]
-                .map(|points| Some(points? as i32 * 100)),
-        );
-        (config.reputation.disconnect, config.reputation.ban) = (-points[0], -points[1]);
+        let changes = [self.reputation.disconnect_after, self.reputation.ban_after]
+            .map(|points| Some(points? as i32 * 100));
+        let mut losses = [-config.reputation.disconnect, -config.reputation.ban];
+        set_ascending(&mut losses, changes);
+
+        let [disconnect, ban] = losses;
+        config.reputation.disconnect = -disconnect;
+        config.reputation.ban = -ban;
+    }
+
+    /// Sets the timeouts and intervals, whose keys are spread over several tables.
+    fn apply_times(&self, config: &mut Config) {
+        let Self { relay, reputation, discovery, timing, .. } = self;
         let times = &mut config.timing;
-        set_ascending(
-            &mut times.bans,
-            [reputation.first_ban, reputation.second_ban, reputation.later_bans],
-        );
+
+        let bans = [reputation.first_ban, reputation.second_ban, reputation.later_bans];
+        set_ascending(&mut times.bans, bans);
         times.redial = ascending(times.redial, discovery.first_retry, discovery.longest_retry);
         times.request = ascending(times.request, timing.shortest_timeout, timing.longest_timeout);
+
         for (target, time) in [
             (&mut times.announce, relay.delay),
             (&mut times.peer_exchange, discovery.exchange_interval),
@@ -388,7 +407,6 @@ impl Tuning {
             set(target, time, |time| time);
         }
         set(&mut times.feeler, discovery.feeler_interval, Some);
-        self.apply_limits(&mut config.limits);
     }
 
     fn apply_limits(&self, limits: &mut proto::Limits) {

@@ -125,7 +125,8 @@ fn record(picks: &[Pick<'_, '_>], sources: &Sources<'_>) -> Draws {
         picks.iter().filter(|pick| pick.disables()).map(|pick| pick.list.entry()).collect();
     for Pick { list, value } in picks {
         draws.lists.push(list.line(&list.values, sources));
-        // How often a fault occurs says nothing if it is turned off.
+        // The other values of a disabled entry, such as how often its fault occurs, have no effect
+        // and aren't listed.
         if list.is_switch() || !disabled.contains(&list.entry()) {
             draws.drawn.push(list.line(value, sources));
         }

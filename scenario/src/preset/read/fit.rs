@@ -5,6 +5,7 @@
 //! are never touched. The ordinary checks find the conflicts, and each gets the first [`Remedy`]
 //! that applies to it.
 //!
+//! A *conflict* is a mistake that the checks find in the preset's own text after the changes.
 //! A remedy can cause or cure other conflicts: a skipped entry leaves those that wait for it
 //! without their event. So the stage works in rounds, until a check finds nothing that it can
 //! resolve. That check has the result, and without conflicts it is the only one.
@@ -22,15 +23,23 @@ use toml::de::{DeArray, DeTable, DeValue};
 /// The arrays of a built-in preset whose entries may be adjusted to fit `--set`. A mistake in one
 /// of them can cause mistakes in those after it.
 const ADJUSTABLE_ARRAYS: [AdjustableArray; 5] = [
-    AdjustableArray { path: &["topology", "link"], entry: Some("link"), keys: &["from", "to"] },
-    AdjustableArray { path: &["adversary"], entry: None, keys: &[] },
-    AdjustableArray { path: &["nodes", "group"], entry: None, keys: &["joins"] },
+    AdjustableArray {
+        path: &["topology", "link"],
+        noun: Some("link"),
+        clampable_keys: &["from", "to"],
+    },
+    AdjustableArray { path: &["adversary"], noun: None, clampable_keys: &[] },
+    AdjustableArray { path: &["nodes", "group"], noun: None, clampable_keys: &["joins"] },
     AdjustableArray {
         path: &["timeline"],
-        entry: Some("timeline entry"),
-        keys: &["until", "nodes", "payers", "fault"],
+        noun: Some("timeline entry"),
+        clampable_keys: &["until", "nodes", "payers", "fault"],
     },
-    AdjustableArray { path: &["expect"], entry: Some("expectation"), keys: &["by", "nodes"] },
+    AdjustableArray {
+        path: &["expect"],
+        noun: Some("expectation"),
+        clampable_keys: &["by", "nodes"],
+    },
 ];
 
 /// The keys that can be dropped from an entry to resolve a conflict, because it still makes sense
@@ -60,7 +69,7 @@ pub(super) fn fit(draft: &mut Draft<'_>) -> Option<Preset> {
 
         if !adjustments.resolve_round(draft, &conflicts) {
             draft.report.add_all(found.into_diagnostics());
-            return preset.map(|preset| adjustments.note_in(preset, draft));
+            return preset.map(|preset| adjustments.add_warning_to(preset, draft));
         }
     }
 }
@@ -130,6 +139,7 @@ fn update_claims(original: &DeTable<'_>, changed: &mut DeTable<'_>) {
         let old = old.get_ref();
         let Some(note) = old.get("note") else { continue };
         let DeValue::Table(entry) = new.get_mut() else { continue };
+        // A value that no change has replaced still has its position in the file.
         let is_kept =
             |key: &str| entry.get(key).map(Spanned::span) == old.get(key).map(Spanned::span);
         if !is_kept("if") {
@@ -178,8 +188,9 @@ fn follow_confirmations<'i>(original: &DeTable<'i>, changed: &mut DeTable<'i>) {
             continue;
         }
 
-        // A threshold that the user has set is written elsewhere, so it isn't found.
-        if let Some(value) = find(new, &threshold.span()) {
+        // The threshold is looked up by its position in the file, so one that the user has replaced
+        // isn't found, and stays.
+        if let Some(value) = find_by_span(new, &threshold.span()) {
             value.clone_from(after.get_ref());
         }
     }
@@ -198,9 +209,9 @@ fn integer(value: &SpannedValue<'_>) -> Option<u64> {
 struct AdjustableArray {
     path: &'static [&'static str],
     /// The noun for an entry of this array in warnings, or `None` if its entries can't be skipped.
-    entry: Option<&'static str>,
+    noun: Option<&'static str>,
     /// The keys of an entry whose values can be clamped to resolve a conflict.
-    keys: &'static [&'static str],
+    clampable_keys: &'static [&'static str],
 }
 
 /// A way to resolve a conflict between a built-in preset and `--set`, from the mildest to the
@@ -246,7 +257,7 @@ impl AdjustableArray {
     ) -> Vec<Fix<'c>> {
         let mut fixes = Vec::new();
         for (index, entry) in entries.iter_mut().enumerate() {
-            let spans = spans(entry);
+            let spans = all_spans(entry);
             let is_untouched = spans.iter().all(|span| sources.origin(span) == Origin::File);
             let mut own =
                 conflicts.iter().copied().filter(|conflict| spans.contains(&conflict.span));
@@ -275,9 +286,9 @@ impl AdjustableArray {
         }
 
         if let Some(clamped) = &conflict.clamped {
-            for key in self.keys {
+            for key in self.clampable_keys {
                 if let Some(value) =
-                    table.get_mut(*key).and_then(|value| find(value, &conflict.span))
+                    table.get_mut(*key).and_then(|value| find_by_span(value, &conflict.span))
                     && value.as_str() != Some(clamped)
                 {
                     return Some(Remedy::Clamp(clamped.clone()));
@@ -285,8 +296,9 @@ impl AdjustableArray {
             }
         }
 
-        // Otherwise the mistake may be in the user's change, and skipping the entry would hide it.
-        if is_untouched { self.entry.map(Remedy::Skip) } else { None }
+        // An entry that the user has changed is never skipped: the mistake may be in that change,
+        // and skipping would hide it.
+        if is_untouched { self.noun.map(Remedy::Skip) } else { None }
     }
 }
 
@@ -344,7 +356,7 @@ impl Adjustments {
                 format!("`{key}` is skipped")
             }
             Remedy::Clamp(clamped) => {
-                if let Some(value) = find(&mut entries.as_mut()[index], &conflict.span) {
+                if let Some(value) = find_by_span(&mut entries.as_mut()[index], &conflict.span) {
                     *value = DeValue::String(clamped.clone().into());
                 }
                 format!("the value becomes {clamped:?}")
@@ -358,13 +370,14 @@ impl Adjustments {
             }
         };
 
-        // If clamping has left nothing of a value, its first conflict is the cause.
+        // A value that is adjusted again, because clamping has left nothing of it, keeps the cause
+        // of its first conflict.
         let first = self.by_position.remove(&conflict.span.start);
         let cause = first.map_or_else(|| conflict.what.clone(), |first| first.cause);
         self.by_position.insert(conflict.span.start, Adjustment { cause, effect });
     }
 
-    fn note_in(&self, mut preset: Preset, draft: &Draft<'_>) -> Preset {
+    fn add_warning_to(&self, mut preset: Preset, draft: &Draft<'_>) -> Preset {
         if !self.by_position.is_empty() {
             preset.warnings.push(self.warning(draft.sources));
             preset.skipped_expectations = self.skipped_expectations(draft).unwrap_or_default();
@@ -404,14 +417,14 @@ impl Adjustments {
 }
 
 /// Returns the span of a TOML value, and of every key and value nested in it.
-fn spans(value: &SpannedValue<'_>) -> Vec<Span> {
+fn all_spans(value: &SpannedValue<'_>) -> Vec<Span> {
     let mut all = vec![value.span()];
     match value.get_ref() {
-        DeValue::Array(items) => all.extend(items.iter().flat_map(spans)),
+        DeValue::Array(items) => all.extend(items.iter().flat_map(all_spans)),
         DeValue::Table(table) => {
             for (key, value) in table {
                 all.push(key.span());
-                all.extend(spans(value));
+                all.extend(all_spans(value));
             }
         }
         _ => {}
@@ -420,13 +433,16 @@ fn spans(value: &SpannedValue<'_>) -> Vec<Span> {
 }
 
 /// Finds the TOML value with exactly this span, in `value` or nested inside it.
-fn find<'d, 'i>(value: &'d mut SpannedValue<'i>, span: &Span) -> Option<&'d mut DeValue<'i>> {
+fn find_by_span<'d, 'i>(
+    value: &'d mut SpannedValue<'i>,
+    span: &Span,
+) -> Option<&'d mut DeValue<'i>> {
     if value.span() == *span {
         return Some(value.get_mut());
     }
     match value.get_mut() {
-        DeValue::Array(items) => items.iter_mut().find_map(|item| find(item, span)),
-        DeValue::Table(table) => table.iter_mut().find_map(|(_, value)| find(value, span)),
+        DeValue::Array(items) => items.iter_mut().find_map(|item| find_by_span(item, span)),
+        DeValue::Table(table) => table.iter_mut().find_map(|(_, value)| find_by_span(value, span)),
         _ => None,
     }
 }

@@ -84,6 +84,8 @@ fn switch_variant(table: &mut DeTable<'_>, changes: &DeTable<'_>, variants: &[Va
             .filter(|(key, _)| variant.property(key.get_ref()).is_some())
             .collect();
     }
+
+    // Without its event, the entry's note can't name that event's values.
     if replaces_event
         && let Some(DeValue::String(note)) = table.get_mut("note").map(Spanned::get_mut)
     {
@@ -128,7 +130,7 @@ impl<'t> ArrayOfTables<'_, 't> {
         // Only one entry is looked at, so that the time to change an entry doesn't grow with the
         // array.
         if self.entries.first().is_some_and(|entry| !entry.get_ref().is_table()) {
-            return self.report_other_entries();
+            return self.report_not_tables();
         }
         if !for_all.is_empty() {
             self.merge_into_all(&for_all);
@@ -148,11 +150,11 @@ impl<'t> ArrayOfTables<'_, 't> {
             }
         }
         if self.entries.iter().any(|entry| !entry.get_ref().is_table()) {
-            return self.report_other_entries();
+            return self.report_not_tables();
         }
 
-        // Where only some entries have a table, such as the faults of a timeline, the others don't
-        // get a part of one.
+        // If some entries have a table, such as the `fault` of a timeline entry, a change inside it
+        // skips the other entries, which would get an incomplete table.
         let needs_table: Vec<bool> = changes
             .iter()
             .map(|(key, value)| value.get_ref().is_table() && self.any_has(key))
@@ -188,7 +190,7 @@ impl<'t> ArrayOfTables<'_, 't> {
                         .label(label),
                 );
             }
-            (Some(_), _) => self.report_other_entries(),
+            (Some(_), _) => self.report_not_tables(),
             (None, _) => {
                 let label = last.map_or("the list is empty".to_owned(), |last| {
                     format!("its entries are numbered 0 to {last}")
@@ -203,7 +205,7 @@ impl<'t> ArrayOfTables<'_, 't> {
         }
     }
 
-    fn report_other_entries(&self) {
+    fn report_not_tables(&self) {
         let name = self.name.get_ref();
         let mistake =
             Diagnostic::new(self.name.span(), format!("`{name}` is not an array of tables"));

@@ -67,7 +67,8 @@ impl Converter<'_> {
         }
 
         let converted = self.convert(written, original.get_ref());
-        // `True` arrives as `true`, so a string may have lost its spelling.
+        // A boolean gets a warning even if it was converted: `True` arrives as `true`, so the
+        // string may have lost its spelling.
         if converted.is_none() || written.get_ref().is_bool() {
             let label = format!("the protocol gets {}", converted.as_ref().unwrap_or(value));
             let what =
