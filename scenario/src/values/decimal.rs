@@ -25,24 +25,24 @@ impl Decimal {
         if whole.is_empty() && fraction.is_empty() {
             return None;
         }
-        let mut number = Self::new(
-            0,
-            exponent.parse::<i32>().ok()?.checked_sub(fraction.len().try_into().ok()?)?,
-        );
+
+        let decimals = i32::try_from(fraction.len()).ok()?;
+        let mut number = Self::new(0, exponent.parse::<i32>().ok()?.checked_sub(decimals)?);
         for digit in whole.chars().chain(fraction.chars()) {
             let digit = digit.to_digit(10)?;
             if number.digits < 10_u128.pow(PRECISION - 1) {
                 number.digits = number.digits * 10 + u128::from(digit);
             } else {
+                // A digit beyond the precision is dropped, and only scales the number.
                 number.exponent = number.exponent.checked_add(1)?;
             }
         }
-        let is_finite =
-            |magnitude: u32| number.exponent.saturating_add_unsigned(magnitude) < f64::MAX_10_EXP;
-        number
-            .digits
-            .checked_ilog10()
-            .map_or(Some(Self::new(0, 0)), |magnitude| is_finite(magnitude).then_some(number))
+
+        if number.is_zero() {
+            return Some(Self::new(0, 0));
+        }
+        let magnitude = number.exponent.saturating_add_unsigned(number.digits.ilog10());
+        (magnitude < f64::MAX_10_EXP).then_some(number)
     }
 
     pub(crate) fn is_zero(self) -> bool {
@@ -71,7 +71,7 @@ impl Decimal {
 
     /// Converts the number to the nearest `f64`.
     pub(crate) fn to_f64(self) -> f64 {
-        // Multiplying by a power of ten would round twice.
+        // The number goes through text, because multiplying by a power of ten would round twice.
         format!("{}e{}", self.digits, self.exponent).parse().unwrap_or(f64::INFINITY)
     }
 }

@@ -27,19 +27,23 @@ fn scaled(value: u64, gap: &str, max_tenths: u128, units: [&str; 6]) -> String {
     if value < 1000 {
         return format!("{value}{gap}{}", units[0]);
     }
+
+    // The next unit begins at 999.5, which would otherwise be rounded to four digits.
     let mut scale = 1000_u64;
-    let mut unit = 1;
-    // 999.5 would be rounded to four digits.
-    while unit < units.len() - 1 && value >= scale.saturating_mul(1000) - scale / 2 {
+    let mut position = 1;
+    while position < units.len() - 1 && value >= scale.saturating_mul(1000) - scale / 2 {
         scale = scale.saturating_mul(1000);
-        unit += 1;
+        position += 1;
     }
-    let tenths = ((u128::from(value) * 10 + u128::from(scale) / 2) / u128::from(scale)).max(10);
+    let unit = units[position];
+
+    let value = u128::from(value);
+    let scale = u128::from(scale);
+    let tenths = ((value * 10 + scale / 2) / scale).max(10);
     if tenths < max_tenths {
-        format!("{}.{}{gap}{}", tenths / 10, tenths % 10, units[unit])
+        format!("{}.{}{gap}{unit}", tenths / 10, tenths % 10)
     } else {
-        let whole = (u128::from(value) + u128::from(scale) / 2) / u128::from(scale);
-        format!("{whole}{gap}{}", units[unit])
+        format!("{}{gap}{unit}", (value + scale / 2) / scale)
     }
 }
 
@@ -90,12 +94,13 @@ pub fn format_duration(duration: Duration) -> String {
 pub(crate) fn measured(time: Duration) -> String {
     let seconds = time.as_secs_f64();
     let (number, unit) = if seconds < 0.999_5 { (seconds * 1e3, "ms") } else { (seconds, "s") };
-    let decimals = usize::from(number < 99.95) + usize::from(number < 9.995);
+    if number >= 99.95 {
+        return format!("{number:.0} {unit}");
+    }
+
+    let decimals = if number < 9.995 { 2 } else { 1 };
     let text = format!("{number:.decimals$}");
-    format!(
-        "{} {unit}",
-        if decimals > 0 { text.trim_end_matches('0').trim_end_matches('.') } else { &text }
-    )
+    format!("{} {unit}", text.trim_end_matches('0').trim_end_matches('.'))
 }
 
 /// Cuts a duration to a whole number of `unit`, a fraction of a second.

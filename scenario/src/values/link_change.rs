@@ -84,7 +84,11 @@ impl LinkChange {
 
 impl fmt::Display for LinkChange {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let cut = self.cut.map(|cut| if cut { "cut" } else { "restore" }.to_owned());
+        let mut changes = Vec::new();
+        if let Some(cut) = self.cut {
+            changes.push(if cut { "cut" } else { "restore" }.to_owned());
+        }
+
         let values = [
             ("latency", self.latency.map(format_duration)),
             ("jitter", self.jitter.map(format_duration)),
@@ -94,10 +98,12 @@ impl fmt::Display for LinkChange {
             ("duplicate", self.duplicate.map(exact::share)),
             ("corrupt", self.corrupt.map(exact::share)),
         ];
-        let values =
-            values.into_iter().filter_map(|(name, value)| Some(format!("{name} {}", value?)));
-        let changes: Vec<String> = cut.into_iter().chain(values).collect();
-        f.write_str(if changes.is_empty() { "no change" } else { "" })?;
-        f.write_str(&changes.join(", "))
+        for (name, value) in values {
+            if let Some(value) = value {
+                changes.push(format!("{name} {value}"));
+            }
+        }
+
+        if changes.is_empty() { f.write_str("no change") } else { f.write_str(&changes.join(", ")) }
     }
 }

@@ -32,7 +32,7 @@ pub(crate) fn time_unit(name: &str) -> Option<Decimal> {
     let seconds = |count| Decimal::new(count, 9);
     Some(match name {
         "ns" | "nsec" | "nanos" | "nanosecond" | "nanoseconds" => Decimal::new(1, 0),
-        // The micro sign, and the Greek letter.
+        // Both the micro sign and the Greek letter mu are accepted.
         "us" | "\u{b5}s" | "\u{3bc}s" | "usec" | "micros" | "microsecond" | "microseconds" => {
             Decimal::new(1, 3)
         }
@@ -42,7 +42,7 @@ pub(crate) fn time_unit(name: &str) -> Option<Decimal> {
         "h" | "hr" | "hrs" | "hour" | "hours" => seconds(3_600),
         "d" | "day" | "days" => seconds(86_400),
         "w" | "wk" | "wks" | "week" | "weeks" => seconds(7 * 86_400),
-        // 30.44 days, and 365.25 days.
+        // A month has 30.44 days, and a year 365.25.
         "M" | "month" | "months" => seconds(2_630_016),
         "y" | "yr" | "yrs" | "year" | "years" => seconds(31_557_600),
         _ => return None,
@@ -94,43 +94,60 @@ pub fn parse_duration(text: &str) -> Option<Duration> {
     if text == "0" {
         return Some(Duration::ZERO);
     }
-    let mut nanos = 0_u128;
-    let mut rest = text;
-    loop {
-        let (number, behind) = split_unit(rest);
-        let (unit, behind) =
-            behind.split_at(behind.find(|c: char| !c.is_alphabetic()).unwrap_or(behind.len()));
-        // Spaces may group the digits: "1 500 ms".
-        let number = Decimal::parse(&number.replace(char::is_whitespace, ""))?;
-        nanos = nanos.checked_add(number.times(time_unit(unit)?).round()?)?;
-        if behind.is_empty() {
-            return Some(Duration::new(
-                (nanos / NANOS_PER_SECOND).try_into().ok()?,
-                (nanos % NANOS_PER_SECOND) as u32,
-            ));
-        }
-        rest = behind;
+
+    let (mut nanos, mut rest) = parse_duration_part(text)?;
+    while !rest.is_empty() {
+        let (more, after) = parse_duration_part(rest)?;
+        nanos = nanos.checked_add(more)?;
+        rest = after;
     }
+
+    let seconds = u64::try_from(nanos / NANOS_PER_SECOND).ok()?;
+    Some(Duration::new(seconds, (nanos % NANOS_PER_SECOND) as u32))
+}
+
+/// Parses the first number and unit of a duration. Returns their nanoseconds, and the remaining
+/// text.
+fn parse_duration_part(text: &str) -> Option<(u128, &str)> {
+    let (number, rest) = split_unit(text);
+    let unit_length = rest.find(|c: char| !c.is_alphabetic()).unwrap_or(rest.len());
+    let (unit, rest) = rest.split_at(unit_length);
+
+    // Spaces may group the digits, as in "1 500 ms".
+    let number = Decimal::parse(&number.replace(char::is_whitespace, ""))?;
+    Some((number.times(time_unit(unit)?).round()?, rest))
 }
 
 /// Parses a time in a run, such as `1:10`, `1:10.25`, `1:02:03` or `70s`.
 pub fn parse_moment(text: &str) -> Option<Duration> {
+    const MAX_DECIMALS: usize = 6;
+
     if !text.contains(':') {
         return parse_duration(text);
     }
-    let (text, fraction) = text.split_once('.').unwrap_or((text, "0"));
-    let number = |part: &str| {
-        part.parse::<u64>().ok().filter(|_| part.bytes().all(|byte| byte.is_ascii_digit()))
-    };
-    let mut parts = text.split(':').map(number);
-    let first = parts.next()??;
-    let seconds = parts.try_fold(first, |sum, part| {
-        sum.checked_mul(60)?.checked_add(part.filter(|part| *part < 60)?)
-    })?;
-    let micros =
-        number(fraction)? * 10_u64.pow(6_u32.checked_sub(u32::try_from(fraction.len()).ok()?)?);
-    (text.matches(':').count() <= 2)
-        .then(|| Duration::from_secs(seconds).saturating_add(Duration::from_micros(micros)))
+    let (clock, fraction) = text.split_once('.').unwrap_or((text, "0"));
+    if clock.matches(':').count() > 2 || fraction.len() > MAX_DECIMALS {
+        return None;
+    }
+
+    // Only the first part may be 60 or more.
+    let mut parts = clock.split(':');
+    let mut seconds = parse_digits(parts.next()?)?;
+    for part in parts {
+        let part = parse_digits(part).filter(|part| *part < 60)?;
+        seconds = seconds.checked_mul(60)?.checked_add(part)?;
+    }
+
+    let micros = parse_digits(fraction)? * 10_u64.pow((MAX_DECIMALS - fraction.len()) as u32);
+    Some(Duration::from_secs(seconds).saturating_add(Duration::from_micros(micros)))
+}
+
+/// Parses an integer that consists only of digits, without a sign.
+fn parse_digits(text: &str) -> Option<u64> {
+    if !text.bytes().all(|byte| byte.is_ascii_digit()) {
+        return None;
+    }
+    text.parse().ok()
 }
 
 /// Parses a size such as `64 MB` or `1.5 MiB` into bytes.

@@ -33,8 +33,8 @@ fn resolve(base: &Path, path: &Path, home: Option<&Path>) -> (PathBuf, Option<St
         return (expanded, None);
     }
 
-    // In full, because a shell would take `~` in a command that moves or removes it for the home
-    // directory.
+    // The warning gives the absolute path, because a shell would expand a leading `~` in a command
+    // that moves or removes the directory.
     let literal = absolute(&literal).unwrap_or(literal);
     let mut warning = format!(
         "using {}, because a directory named ~ exists there. To use your home directory instead, \

@@ -28,7 +28,7 @@ impl PeerAddress {
     pub fn socket_address(&self) -> Option<SocketAddr> {
         match self.host.parse() {
             Ok(ip) => Some(SocketAddr::new(ip, self.port)),
-            // The system knows the number of the interface. This asks no name server.
+            // The system resolves the interface's name to its number, without asking a name server.
             Err(_) if self.host.contains('%') => {
                 (self.host.as_str(), self.port).to_socket_addrs().ok()?.next()
             }
@@ -61,65 +61,26 @@ impl FromStr for PeerAddress {
             })?;
             return Ok(Self { id: Some(id), ..address.parse()? });
         }
-        // The dashboard calls a node on this machine `:8080`.
+
+        // A bare port means this machine, as does `:8080`, which is the dashboard's name for it.
         let port = text.strip_prefix(':').unwrap_or(text);
         if !port.is_empty() && port.bytes().all(|byte| byte.is_ascii_digit()) {
             return format!("{}:{port}", Ipv4Addr::LOCALHOST).parse();
         }
+
         if let Some(error) = missing_brackets(text) {
             return Err(error);
         }
         let Some((host, port)) = text.rsplit_once(':') else {
-            return Err(if text.is_empty() {
-                format!("empty: {PEER_FORMAT}")
-            } else {
-                format!("the port is missing: {PEER_FORMAT}")
-            });
+            let problem = if text.is_empty() { "empty" } else { "the port is missing" };
+            return Err(format!("{problem}: {PEER_FORMAT}"));
         };
-        let port = match port.parse::<u32>() {
-            Ok(port @ 1..=65_535) => port as u16,
-            Ok(_) => {
-                return Err(format!(
-                    "the port {port} is out of range: a peer's port is from 1 to 65535"
-                ));
-            }
-            Err(_) => return Err(format!("the port {port:?} is not a number: {PEER_FORMAT}")),
-        };
-        let bracketed = host.strip_prefix('[').and_then(|rest| rest.strip_suffix(']'));
-        if let Some(inner) = bracketed {
-            let (address, interface) = inner
-                .split_once('%')
-                .map_or((inner, None), |(address, name)| (address, Some(name)));
-            let peer = Self { host: inner.to_owned(), port, id: None };
-            return match (address.parse::<Ipv6Addr>(), interface) {
-                (Err(_), _) => {
-                    Err(format!("{address:?} in brackets is not an IPv6 address: {PEER_FORMAT}"))
-                }
-                (Ok(_), Some(name)) if peer.socket_address().is_none() => Err(format!(
-                    "this machine has no network interface {name:?}: list them with `ip link`"
-                )),
-                (Ok(ip), None) if ip.is_unicast_link_local() => Err(format!(
-                    "the link-local address {ip} needs its network interface, as in \
-                     [{ip}%eth0]:{port}"
-                )),
-                (Ok(_), _) => Ok(peer),
-            };
+        let port = parse_port(port)?;
+
+        if let Some(bracketed) = host.strip_prefix('[').and_then(|rest| rest.strip_suffix(']')) {
+            return ipv6_peer(bracketed, port);
         }
-        let is_host = |c: char| c.is_ascii_alphanumeric() || matches!(c, '.' | '-' | '_');
-        if host.is_empty() || !host.chars().all(is_host) {
-            return Err(format!(
-                "{host:?} is neither an IP address nor a host name: {PEER_FORMAT}"
-            ));
-        }
-        // Only digits and dots, but not an address: a typo such as 127.0.0.256, which must not be
-        // sent to a name server.
-        if host.bytes().all(|byte| byte.is_ascii_digit() || byte == b'.')
-            && host.parse::<IpAddr>().is_err()
-        {
-            return Err(format!(
-                "{host:?} is not an IPv4 address (four numbers from 0 to 255): {PEER_FORMAT}"
-            ));
-        }
+        check_host(host)?;
         Ok(Self { host: host.to_owned(), port, id: None })
     }
 }
@@ -135,6 +96,56 @@ impl Serialize for PeerAddress {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         serializer.collect_str(self)
     }
+}
+
+fn parse_port(text: &str) -> Result<u16, String> {
+    match text.parse::<u32>() {
+        Ok(port @ 1..=65_535) => Ok(port as u16),
+        Ok(port) => {
+            Err(format!("the port {port} is out of range: a peer's port is from 1 to 65535"))
+        }
+        Err(_) => Err(format!("the port {text:?} is not a number: {PEER_FORMAT}")),
+    }
+}
+
+/// Checks a host that was written in brackets, which is an IPv6 address and perhaps `%` and an
+/// interface. Returns the peer with that host.
+fn ipv6_peer(host: &str, port: u16) -> Result<PeerAddress, String> {
+    let (address, interface) = match host.split_once('%') {
+        Some((address, name)) => (address, Some(name)),
+        None => (host, None),
+    };
+    let Ok(ip) = address.parse::<Ipv6Addr>() else {
+        return Err(format!("{address:?} in brackets is not an IPv6 address: {PEER_FORMAT}"));
+    };
+
+    let peer = PeerAddress { host: host.to_owned(), port, id: None };
+    match interface {
+        Some(name) if peer.socket_address().is_none() => {
+            Err(format!("this machine has no network interface {name:?}: list them with `ip link`"))
+        }
+        None if ip.is_unicast_link_local() => Err(format!(
+            "the link-local address {ip} needs its network interface, as in [{ip}%eth0]:{port}"
+        )),
+        _ => Ok(peer),
+    }
+}
+
+/// Checks that a host without brackets is a name or an IPv4 address.
+fn check_host(host: &str) -> Result<(), String> {
+    let is_allowed = |c: char| c.is_ascii_alphanumeric() || matches!(c, '.' | '-' | '_');
+    if host.is_empty() || !host.chars().all(is_allowed) {
+        return Err(format!("{host:?} is neither an IP address nor a host name: {PEER_FORMAT}"));
+    }
+
+    // A mistyped address, such as 127.0.0.256, must not be sent to a name server.
+    let is_numeric = host.bytes().all(|byte| byte.is_ascii_digit() || byte == b'.');
+    if is_numeric && host.parse::<IpAddr>().is_err() {
+        return Err(format!(
+            "{host:?} is not an IPv4 address (four numbers from 0 to 255): {PEER_FORMAT}"
+        ));
+    }
+    Ok(())
 }
 
 /// Returns the error for an IPv6 address that lacks brackets, with or without a port. `::1:80` can

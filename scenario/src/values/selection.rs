@@ -174,26 +174,26 @@ impl Selection {
     /// Finds the first node that each selection shares with an earlier one. A range that overlaps
     /// isn't compared with later ones.
     pub(crate) fn overlaps(selections: &[&Self], count: u32) -> Vec<Overlap> {
-        // The start of each range so far and the position of its selection, by its end.
+        // The ranges so far, keyed by their ends, each with its start and the position of its
+        // selection.
         let mut taken: BTreeMap<u32, (u32, usize)> = BTreeMap::new();
         let mut overlaps = Vec::new();
         for (later, selection) in selections.iter().enumerate() {
-            let mut first = None;
+            let mut first_overlap = None;
             for range in selection.ranges(count).filter(|range| !range.is_empty()) {
-                match taken.range(range.start + 1..).next() {
-                    Some((_, &(start, earlier))) if start < range.end => {
-                        first = first.or(Some(Overlap {
-                            node: start.max(range.start),
-                            earlier,
-                            later,
-                        }));
-                    }
-                    _ => {
-                        taken.insert(range.end, (range.start, later));
-                    }
+                // The taken ranges are disjoint, so it is enough to test the first that ends after
+                // this one starts.
+                let candidate = taken.range(range.start + 1..).next().map(|(_, taken)| *taken);
+                if let Some((start, earlier)) = candidate
+                    && start < range.end
+                {
+                    let node = start.max(range.start);
+                    first_overlap.get_or_insert(Overlap { node, earlier, later });
+                } else {
+                    taken.insert(range.end, (range.start, later));
                 }
             }
-            overlaps.extend(first);
+            overlaps.extend(first_overlap);
         }
         overlaps
     }

@@ -25,8 +25,8 @@ const NAMES: [&str; 14] = [
 /// Returns whether the operating system creates files with this name by itself, so that a directory
 /// with nothing else counts as empty.
 pub fn is_system_file(name: &OsStr) -> bool {
-    // Where a volume has no place for the attributes of a file, macOS keeps them in `._` and its
-    // name.
+    // On a volume that can't store a file's attributes, macOS keeps them in a second file whose
+    // name begins with `._`.
     name.as_encoded_bytes().starts_with(b"._")
         || NAMES.iter().any(|known| name.eq_ignore_ascii_case(known))
 }

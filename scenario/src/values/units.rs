@@ -136,43 +136,54 @@ impl Unit {
     /// Parses a TOML value with this unit. Returns the plain JSON value for serde, and the
     /// magnitude to which the schema's `minimum` and `maximum` apply.
     pub fn parse(self, written: &DeValue<'_>) -> Option<(Value, f64)> {
-        let text = || written.as_str();
-        Some(match self {
+        let text = written.as_str();
+        match self {
             Self::Duration => {
-                parse_duration(text()?).map(|time| (json!(time), time.as_secs_f64()))?
+                let time = parse_duration(text?)?;
+                Some((json!(time), time.as_secs_f64()))
             }
-            Self::Seconds => parse_duration(text()?)
-                .map(|time| (json!(time.as_secs_f64()), time.as_secs_f64()))?,
+            Self::Seconds => {
+                let seconds = parse_duration(text?)?.as_secs_f64();
+                Some((json!(seconds), seconds))
+            }
             Self::ClockSkew => {
-                let (sign, text) =
-                    text()?.trim().strip_prefix('-').map_or((1, text()?), |behind| (-1, behind));
-                let time = parse_duration(text)?;
-                (json!(sign * i64::try_from(time.as_millis()).ok()?), time.as_secs_f64())
+                let text = text?;
+                let (sign, unsigned) = match text.trim().strip_prefix('-') {
+                    Some(rest) => (-1, rest),
+                    None => (1, text),
+                };
+                let time = parse_duration(unsigned)?;
+                let millis = i64::try_from(time.as_millis()).ok()?;
+                Some((json!(sign * millis), time.as_secs_f64()))
             }
             Self::Share => {
-                // Adding zero removes the sign of -0.0.
-                let parts = text().map_or_else(
-                    || parse_share(&(number(written)? + 0.0).to_string()),
-                    parse_share,
-                )?;
-                (json!(parts), f64::from(parts) / f64::from(MILLION))
+                let parts = match text {
+                    Some(text) => parse_share(text)?,
+                    // Adding zero removes the sign of -0.0.
+                    None => parse_share(&(number(written)? + 0.0).to_string())?,
+                };
+                Some((json!(parts), f64::from(parts) / f64::from(MILLION)))
             }
-            Self::BandwidthLimit if text()? == "unlimited" => {
-                (json!(UNLIMITED), MAX_BANDWIDTH as f64)
+            Self::BandwidthLimit if text == Some("unlimited") => {
+                Some((json!(UNLIMITED), MAX_BANDWIDTH as f64))
             }
             Self::Bandwidth | Self::BandwidthLimit => {
-                parse_bandwidth(text()?).map(|rate| (json!(rate), rate as f64))?
+                let rate = parse_bandwidth(text?)?;
+                Some((json!(rate), rate as f64))
             }
-            Self::Size => parse_size(text()?).map(|bytes| (json!(bytes), bytes as f64))?,
+            Self::Size => {
+                let bytes = parse_size(text?)?;
+                Some((json!(bytes), bytes as f64))
+            }
             Self::Coins => {
-                let hundredths = parse_coins(
-                    &text().map(str::to_owned).or_else(|| Some(number(written)?.to_string()))?,
-                )
-                .ok()?;
-                (json!(hundredths), hundredths as f64 / 100.0)
+                let hundredths = match text {
+                    Some(text) => parse_coins(text).ok()?,
+                    None => parse_coins(&number(written)?.to_string()).ok()?,
+                };
+                Some((json!(hundredths), hundredths as f64 / 100.0))
             }
-            Self::Count | Self::Number | Self::Nodes | Self::Node => return None,
-        })
+            Self::Count | Self::Number | Self::Nodes | Self::Node => None,
+        }
     }
 
     /// Formats a plain JSON value with this unit, as it is written in a file. This is the inverse
@@ -206,7 +217,7 @@ impl Unit {
             Self::Duration | Self::ClockSkew => Self::Seconds.text(&json!(magnitude)),
             Self::Share => self.text(&json!(magnitude * f64::from(MILLION))),
             Self::Coins => magnitude.to_string(),
-            // Limits of sizes are powers of two.
+            // The limits of sizes are powers of two, so they are shown in binary units.
             Self::Size if magnitude >= 1024.0 && magnitude % 1024.0 == 0.0 => {
                 match magnitude / 1024.0 {
                     kib if kib % 1024.0 == 0.0 => format!("{} MiB", kib / 1024.0),

@@ -67,7 +67,8 @@ impl Diagnostic {
     /// `start`.
     pub(crate) fn syntax(error: &toml::de::Error, text: &str, start: usize) -> Self {
         let span = error.span().unwrap_or(0..0);
-        // A wrong escape is inside a string, which may have begun on an earlier line.
+        // The search for a stray character is skipped for a wrong escape: that is inside a string,
+        // which may have begun on an earlier line.
         let stray = if error.message().contains("escape") {
             None
         } else {
