@@ -142,7 +142,8 @@ impl Layers {
                 }
                 Err(error) => Err(format!("{name}: {error}")),
             },
-            // An invalid variable may be the one that names the data directory.
+            // After an invalid variable, no default file is read: that variable may be the one that
+            // names the data directory.
             None if !layers.errors.is_empty() => Ok(()),
             None => layers.read_file_in_data_dir(default_data_dir),
         };
@@ -275,7 +276,7 @@ impl Layers {
     }
 
     fn unknown_variable(&self, name: &str) -> String {
-        // Without the prefix, which would make all names similar.
+        // The names are compared without their prefix, which would make all of them similar.
         let names = self.entries.iter().map(|entry| entry.key.name()).chain(["config"]);
         let hint = match nearest(&name[PREFIX.len()..].to_ascii_lowercase(), names) {
             Some(similar) => format!("did you mean {PREFIX}{}?", similar.to_ascii_uppercase()),
@@ -294,37 +295,45 @@ impl Layers {
         if self.is_ephemeral() {
             return Ok(());
         }
+
         let port = self
             .entry("port")
             .and_then(|entry| u16::deserialize(&entry.value).ok())
             .unwrap_or_default();
         let network = self.text("network").and_then(|name| name.parse().ok());
-        let data_dir = self.text("data_dir").map(PathBuf::from);
-        let Some(data_dir) = data_dir.or_else(|| default_data_dir(network.as_ref(), port)) else {
+        let given = self.text("data_dir").map(PathBuf::from);
+        let Some(data_dir) = given.or_else(|| default_data_dir(network.as_ref(), port)) else {
             return Ok(());
         };
-        if !self.read_file(&data_dir.join(FILE_NAME))? {
-            return Ok(());
+
+        let was_found = self.read_file(&data_dir.join(FILE_NAME))?;
+        if was_found {
+            self.keep_data_dir(&data_dir, port);
         }
+        Ok(())
+    }
+
+    /// Keeps the node in `data_dir` after the file there has been read, since that file belongs to
+    /// the data next to it. `port` is the node's port from before the file was read.
+    fn keep_data_dir(&mut self, data_dir: &Path, port: u16) {
         match self.entry("data_dir") {
             Some(Setting { value, source: Source::File, .. }) => {
-                let same = value
+                let is_same = value
                     .as_str()
-                    .is_some_and(|other| absolute(other).ok() == absolute(&data_dir).ok());
-                if !same {
+                    .is_some_and(|other| absolute(other).ok() == absolute(data_dir).ok());
+                if !is_same {
                     let problem =
                         format!("`data_dir` is not {}, where this file is", data_dir.display());
                     self.error("data_dir", problem, "remove it, or use this file with --config");
                 }
             }
-            // The file belongs to the data next to it, whatever port it sets. Only nodes on any
-            // free port share a file, but not a directory.
+            // A port in the file must not lead to another default directory. Nodes on port 0 are
+            // the exception: they share a file, but not a directory.
             Some(Setting { value: Value::Null, .. }) if port != 0 && !self.is_ephemeral() => {
                 self.set("data_dir", data_dir.to_string_lossy().into(), Source::File);
             }
             _ => {}
         }
-        Ok(())
     }
 
     fn is_ephemeral(&self) -> bool {
@@ -424,21 +433,27 @@ fn argument_texts(value: &DeValue<'_>) -> Vec<String> {
 fn read_arguments(mut values: Value, matches: &ArgMatches) -> Vec<Setting> {
     let is_given =
         |argument: &str| matches.value_source(argument) == Some(ValueSource::CommandLine);
-    let entry = |key: Key| {
-        let value = match key.shared {
-            Some(shared) => matches
-                .get_one(key.name())
-                .cloned()
-                .or_else(|| shared.default())
-                .unwrap_or_default(),
+
+    let mut settings = Vec::new();
+    for key in Key::all() {
+        let mut value: Value = match key.shared {
+            Some(shared) => {
+                let given = matches.get_one(key.name()).cloned();
+                given.or_else(|| shared.default()).unwrap_or_default()
+            }
             None => values[key.name()].take(),
         };
-        let is_off = value.is_boolean() && is_given(&format!("no_{}", key.name()));
+
+        // Each switch has an opposite, such as `--no-mine`, which is a separate argument.
+        let is_turned_off = value.is_boolean() && is_given(&format!("no_{}", key.name()));
+        if is_turned_off {
+            value = false.into();
+        }
         let source =
-            if is_off || is_given(key.name()) { Source::Argument } else { Source::Default };
-        Setting { key, value: if is_off { false.into() } else { value }, source, span: None }
-    };
-    Key::all().into_iter().map(entry).collect()
+            if is_turned_off || is_given(key.name()) { Source::Argument } else { Source::Default };
+        settings.push(Setting { key, value, source, span: None });
+    }
+    settings
 }
 
 /// Reads a configuration file. Returns `None` if it does not exist.
@@ -483,7 +498,8 @@ fn parse_own_variable(key: &str, text: &str) -> Result<Value, serde_json::Error>
         Value::Number(_) => text.parse::<u64>().map_or_else(|_| text.into(), Value::from),
         Value::Array(_) if text.is_empty() => json!([]),
         Value::Array(_) => text.split(',').map(str::trim).collect(),
-        // Without a default, the type shows only when the value is read.
+        // A setting without a default has no known type here, so the value is tried as a string,
+        // and then as a number.
         Value::Null => {
             let as_number = |error| {
                 text.parse::<u64>().map_or(Err(error), |number| parse(key, Value::from(number)))

@@ -19,7 +19,7 @@ pub(super) fn advice(argument: &Arg, texts: &[String]) -> String {
         return objection;
     }
 
-    // The argument would accept it, so only its type is wrong.
+    // The argument's parser would accept the text, so only the value's TOML type is wrong.
     let advice = match argument.get_action() {
         ArgAction::Append => "write an array of strings, in brackets and quotation marks",
         _ if argument.is_allow_negative_numbers_set() => {
@@ -37,7 +37,7 @@ fn objection(argument: &Arg, text: &str) -> Option<String> {
         .arg(Arg::new("value").value_parser(argument.get_value_parser().clone()));
     let error = command.try_get_matches_from(["--", text]).err()?;
     let reason = error.source()?;
-    // In a list, it is not obvious which item is meant.
+    // The item of a list is quoted, since it isn't obvious which one is meant.
     Some(if matches!(argument.get_action(), ArgAction::Append) {
         format!("{text:?}: {reason}")
     } else {

@@ -103,13 +103,14 @@ impl Configuration {
         .check()?;
         let mut settings = Settings::deserialize(layers.values())
             .map_err(|error| CliError::Usage(error.to_string()))?;
-        // In a lab all nodes may share one address. On the Internet, the limit prevents that one
-        // host takes all slots.
+        // The public profile limits connections per address, so that one host can't take all slots.
+        // In a lab, all nodes may share one address.
         let default = MaxPerIp((settings.profile == NetworkProfile::Public).then_some(4));
         let max_per_ip = *settings.max_per_ip.get_or_insert(default);
         layers.set("max_per_ip", json!(max_per_ip), Source::Profile);
         if settings.join.is_some() && layers.source("listen") == Source::Default {
-            // The others of a class connect to the node.
+            // A node that joins a class listens on all addresses, so that the other members can
+            // connect to it.
             settings.listen = Ipv4Addr::UNSPECIFIED.into();
             layers.set("listen", json!(settings.listen), Source::Default);
         }
@@ -164,34 +165,40 @@ impl Configuration {
 
     /// Formats the configuration as a `node.toml`, with the source of each value in a comment.
     pub(crate) fn print(&self) -> String {
-        // A valid configuration has no other conflicts than unused keys.
+        // In a valid configuration, the only conflicts are keys without effect.
         let unused = self.settings.conflicts();
         let mut text = PRINTED_HEADER.to_owned();
         for entry in &self.layers.entries {
             let name = entry.key.name();
-            let mut value = entry.value.clone();
-            let mut is_active = !entry.value.is_null();
-            let mut comment = self.layers.describe_source(entry);
-            if !is_active {
-                comment = format!("default: {}", entry.key.help().1);
-            }
-            if let Some(conflict) = unused.iter().find(|conflict| conflict.key == name) {
-                is_active = false;
+            let conflict = unused.iter().find(|conflict| conflict.key == name);
+
+            let mut comment = if entry.value.is_null() {
+                format!("default: {}", entry.key.help().1)
+            } else {
+                self.layers.describe_source(entry)
+            };
+            if let Some(conflict) = conflict {
                 comment = format!("{comment}; {}", conflict.reason);
             }
-            if name == "data_dir" {
-                // Absolute, so that the printed file means the same wherever it is saved.
-                let data_dir = match &self.settings.data_dir {
-                    Some(path) => Some(absolute(path).unwrap_or_else(|_| path.into())),
-                    None => self.default_data_dir.clone(),
-                };
-                value = json!(data_dir.as_ref().map(|path| path.to_string_lossy()));
-            }
+
+            let value =
+                if name == "data_dir" { self.printed_data_dir() } else { entry.value.clone() };
             let value = if value.is_null() { String::new() } else { entry.key.to_toml(&value) };
-            let line = format!("{}{name} = {value}", if is_active { "" } else { "# " });
+            let has_effect = !entry.value.is_null() && conflict.is_none();
+            let line = format!("{}{name} = {value}", if has_effect { "" } else { "# " });
             text.push_str(&format!("{:COMMENT_COLUMN$}  # {comment}\n", line.trim_end()));
         }
         text
+    }
+
+    /// Returns the data directory for a printed configuration. A given one is made absolute, so
+    /// that the file means the same wherever it is saved.
+    fn printed_data_dir(&self) -> serde_json::Value {
+        let data_dir = match &self.settings.data_dir {
+            Some(path) => Some(absolute(path).unwrap_or_else(|_| path.into())),
+            None => self.default_data_dir.clone(),
+        };
+        json!(data_dir.as_ref().map(|path| path.to_string_lossy()))
     }
 }
 
@@ -213,19 +220,19 @@ fn check(settings: &mut Settings, tuning: &Tuning, layers: &mut Layers) {
         let problem = format!("{} is less than {}", layers.describe(&high), layers.describe(&low));
         layers.error(&high, problem, &format!("wanted: at least the value of `{low}`"));
     }
+
     for (key, count) in [("peers", settings.peers.len()), ("dns_seeds", settings.dns_seeds.len())] {
         if count > MAX_NAMES {
-            layers.error(
-                key,
-                format!("`{key}` has {count} entries"),
-                &format!("{MAX_NAMES} are allowed"),
-            );
+            let problem = format!("`{key}` has {count} entries");
+            layers.error(key, problem, &format!("{MAX_NAMES} are allowed"));
         }
     }
-    for Conflict { key, with, unused, reason, fix } in settings.conflicts() {
-        let source = layers.source(key);
-        let other = layers.source(with);
-        if unused && (source <= Source::Profile || source < other) {
+
+    for Conflict { key, with, is_only_unused, reason, fix } in settings.conflicts() {
+        // A key may be without effect if the user hasn't set it, or if a higher layer disables it.
+        let is_default = layers.source(key) <= Source::Profile;
+        let is_overridden = layers.source(key) < layers.source(with);
+        if is_only_unused && (is_default || is_overridden) {
             continue;
         }
         let problem =
@@ -233,21 +240,27 @@ fn check(settings: &mut Settings, tuning: &Tuning, layers: &mut Layers) {
         layers.error(key, problem, &format!("{reason}; {fix}"));
     }
 
+    limit_min_peers(settings, layers);
+}
+
+/// Lowers the default of `min_peers` to the maximum number of connections, or reports a given value
+/// that exceeds it.
+fn limit_min_peers(settings: &mut Settings, layers: &mut Layers) {
     let max_peers = settings.max_inbound.0 + settings.max_outbound.0;
-    if settings.min_peers.0 > max_peers {
-        if layers.source("min_peers") == Source::Default {
-            settings.min_peers = Number(max_peers);
-            layers.set("min_peers", json!(max_peers), Source::Default);
-            return;
-        }
-        let problem = format!(
-            "{} is more than the maximum number of connections",
-            layers.describe("min_peers")
-        );
-        let inbound = layers.describe("max_inbound");
-        let outbound = layers.describe("max_outbound");
-        layers.error("min_peers", problem, &format!("{inbound} and {outbound} allow {max_peers}"));
+    if settings.min_peers.0 <= max_peers {
+        return;
     }
+    if layers.source("min_peers") == Source::Default {
+        settings.min_peers = Number(max_peers);
+        layers.set("min_peers", json!(max_peers), Source::Default);
+        return;
+    }
+
+    let min_peers = layers.describe("min_peers");
+    let problem = format!("{min_peers} is more than the maximum number of connections");
+    let inbound = layers.describe("max_inbound");
+    let outbound = layers.describe("max_outbound");
+    layers.error("min_peers", problem, &format!("{inbound} and {outbound} allow {max_peers}"));
 }
 
 #[cfg(test)]

@@ -98,7 +98,7 @@ fn read_key_bindings(header: Span, table: &Value<'_>, map: &mut KeyMap, report: 
     }
     map.resolve_conflicts();
 
-    // A conflict may only be the result of an earlier mistake.
+    // Conflicts aren't reported after other mistakes, of which they may be the result.
     if !report.is_empty() {
         return;
     }

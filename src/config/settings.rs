@@ -258,13 +258,17 @@ impl Settings {
     /// without the server, it returns one only if the user chose a port, which then leads to an
     /// error.
     pub(crate) fn rpc_address(&self) -> Option<ListenAddress> {
-        let default = if self.port == 0 { Some(0) } else { self.port.checked_add(PORT_OFFSET) };
-        let port = self.rpc_port.or(default).unwrap_or(0);
-        let listen = ListenAddress {
-            address: SocketAddr::new(self.rpc_listen, port),
-            any_port: self.rpc_port.is_none(),
-        };
-        (self.rpc && (cfg!(feature = "rpc") || self.rpc_port.is_some())).then_some(listen)
+        let has_chosen_port = self.rpc_port.is_some();
+        let is_wanted = self.rpc && (cfg!(feature = "rpc") || has_chosen_port);
+        if !is_wanted {
+            return None;
+        }
+
+        // Port 0 picks a free one, for a node that does so too or has no room for the offset.
+        let default =
+            if self.port == 0 { 0 } else { self.port.checked_add(PORT_OFFSET).unwrap_or(0) };
+        let address = SocketAddr::new(self.rpc_listen, self.rpc_port.unwrap_or(default));
+        Some(ListenAddress { address, any_port: !has_chosen_port })
     }
 
     /// The peers that the user has named, and that the node dials.
@@ -290,10 +294,12 @@ impl Settings {
                 }
             }
         }
+
         let (timing, address_scope, bandwidth) = match self.profile {
             NetworkProfile::Lab => (Timing::LAB, AddressScope::Any, Bandwidth::default()),
             NetworkProfile::Public => (Timing::PUBLIC, AddressScope::Routable, Bandwidth::PUBLIC),
         };
+
         let given_count = bootstrap.len() + hosts.len();
         let dials_given = self.bootstrap || self.join.is_some();
         let discovery = match self.fixed_peers {
@@ -307,6 +313,7 @@ impl Settings {
         };
         let seeks_peers = discovery.exchange || discovery.kademlia;
         let min_peers = self.min_peers.0 as usize;
+
         Config {
             pinned,
             bootstrap,
@@ -321,7 +328,8 @@ impl Settings {
             dials_only_given: self.fixed_peers,
             bandwidth,
             timing,
-            // A node that looks for no peers stays with the given ones.
+            // A node that looks for no peers stays with the given ones, and so needs no hole
+            // punching.
             traversal: match self.hole_punching && seeks_peers {
                 true => NatTraversal::Punching,
                 false => NatTraversal::Checks,
@@ -380,7 +388,7 @@ impl Settings {
             conflicts.push(Conflict {
                 key: "network",
                 with: "join",
-                unused: false,
+                is_only_unused: false,
                 reason: "a class has the chain of its dashboard",
                 fix: "omit --network",
             });
@@ -389,7 +397,7 @@ impl Settings {
             conflicts.push(Conflict {
                 key: "tries",
                 with: "mine",
-                unused: true,
+                is_only_unused: true,
                 reason: "nothing is mined",
                 fix: "use --mine",
             });
@@ -398,7 +406,7 @@ impl Settings {
             conflicts.push(Conflict {
                 key: "peers",
                 with: "bootstrap",
-                unused: true,
+                is_only_unused: true,
                 reason: "they are not dialed",
                 fix: "use --bootstrap",
             });
@@ -407,7 +415,7 @@ impl Settings {
             conflicts.push(Conflict {
                 key: "dns_seeds",
                 with: "fixed_peers",
-                unused: true,
+                is_only_unused: true,
                 reason: "they are not looked up",
                 fix: "use --no-fixed-peers",
             });
@@ -416,7 +424,7 @@ impl Settings {
             conflicts.push(Conflict {
                 key: "plot",
                 with: "chain",
-                unused: true,
+                is_only_unused: true,
                 reason: "its blocks need no proofs of space",
                 fix: "use --chain space",
             });
@@ -425,7 +433,7 @@ impl Settings {
             conflicts.push(Conflict {
                 key: "data_dir",
                 with: "ephemeral",
-                unused: true,
+                is_only_unused: true,
                 reason: "nothing is stored",
                 fix: "use --no-ephemeral",
             });
@@ -434,7 +442,7 @@ impl Settings {
             conflicts.push(Conflict {
                 key: "transport",
                 with: "profile",
-                unused: false,
+                is_only_unused: false,
                 reason: "on the Internet anyone could read and change the traffic",
                 fix: "use --transport noise, tls or quic, or --profile lab",
             });
@@ -443,7 +451,7 @@ impl Settings {
             conflicts.push(Conflict {
                 key: "upnp",
                 with: "listen",
-                unused: false,
+                is_only_unused: false,
                 reason: "a gateway cannot forward to a loopback address",
                 fix: "use --listen 0.0.0.0",
             });
@@ -458,7 +466,7 @@ pub(crate) struct Conflict {
     pub with: &'static str,
     /// Whether the conflict only leaves the first key without effect. That is allowed if the second
     /// key comes from a source with higher precedence.
-    pub unused: bool,
+    pub is_only_unused: bool,
     pub reason: &'static str,
     pub fix: &'static str,
 }

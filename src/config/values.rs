@@ -273,7 +273,8 @@ impl ChainName {
                 ChainSpec { chain: ChainId(3), seal: SealKind::Clock, initial_difficulty: 1, ..lab }
             }
             Self::Tristream => {
-                // The streams share the hashes of the first miner.
+                // The initial difficulties assume that each stream gets a third of the first
+                // miner's hashes.
                 let stream = |block_time_ms: u64, max_transactions, reward| Stream {
                     seal: SealKind::Work,
                     block_time_ms,

@@ -187,8 +187,8 @@ fn node_files(preset: &Preset, host: impl Fn(u32) -> String) -> Result<Vec<Strin
     let edges = preset.edges();
     let mut files = Vec::new();
     for node in 0..preset.nodes.count {
-        // Each node dials its neighbors, so that one that is replaced does not wait until they find
-        // it.
+        // Both ends of a link dial each other, so that a replaced node needn't wait until its
+        // neighbors find it.
         let mut peers = Vec::new();
         for &(first, second) in &edges {
             if first == node || second == node {
@@ -242,19 +242,17 @@ pub fn files(preset: &Preset, target: Target) -> Result<BTreeMap<String, String>
     if preset.nodes.count > MAX_NODES && matches!(target, Target::Compose | Target::Kubernetes) {
         return Err(ExportError::TooManyNodes(preset.nodes.count));
     }
-    // One token for all nodes, so that one dashboard can show them.
+
+    // All nodes share one token, so that one dashboard can show them.
     let token = new_token().map_err(ExportError::Random)?;
+    let network_file = |extension: &str, text: String| {
+        BTreeMap::from([(format!("{}.{extension}", preset.name), text)])
+    };
     let mut files = match target {
         Target::Compose => compose_files(preset)?,
         Target::Kubernetes => kubernetes::files(preset, &token)?,
-        Target::Graphml => {
-            return Ok(
-                [(format!("{}.graphml", preset.name), preset.to_network().to_graphml())].into()
-            );
-        }
-        Target::Csv => {
-            return Ok([(format!("{}.csv", preset.name), preset.to_network().to_csv())].into());
-        }
+        Target::Graphml => return Ok(network_file("graphml", preset.to_network().to_graphml())),
+        Target::Csv => return Ok(network_file("csv", preset.to_network().to_csv())),
     };
     files.insert(TOKEN_FILE.to_owned(), format!("{TOKEN_VARIABLE}={token}\n"));
     Ok(files)
@@ -280,7 +278,7 @@ fn compose_files(preset: &Preset) -> Result<BTreeMap<String, String>, ExportErro
                 format!("./config/{}.toml:/config/node.toml:ro,z", name(node)),
                 format!("{}:/data", name(node)),
             ],
-            // Reachable from this machine only: `rumormill watch` connects here.
+            // The ports are published only on loopback, where `rumormill watch` connects.
             "ports": ports,
             "healthcheck": {
                 "test": ["CMD", "/rumormill", "status", "/data"],
@@ -333,7 +331,7 @@ fn write_file(path: &Path, text: &str, directory: &Path) -> std::io::Result<()> 
         return replace_file(path, text.as_bytes());
     }
 
-    // The user in a container reads the other files, whatever the umask is.
+    // The other files are made readable for the user in a container, whatever the umask is.
     crate::output::file::write(path, text)?;
     make_readable(path, 0o644)?;
     if parent != directory {

@@ -129,13 +129,14 @@ fn add_keys(table: &Table, prefix: &str, kept: &[&str], names: &mut Vec<&'static
         }
         match value {
             Value::Table(inner) => add_keys(inner, &format!("{path}."), kept, names),
-            // A group has the settings of `[nodes]`.
+            // A group's keys are reported as keys of `[nodes]`, whose settings it shares.
             Value::Array(groups) if path == "nodes.group" => {
                 for group in groups.iter().filter_map(Value::as_table) {
                     add_keys(group, prefix, kept, names);
                 }
             }
-            // The public signature has static names. They are a few bytes for each export.
+            // The name is leaked, because the public signature returns static strings. That costs a
+            // few bytes for each export.
             _ => names.push(path.leak()),
         }
     }

@@ -14,7 +14,8 @@ pub(crate) struct ProgramFiles(pub(super) BTreeMap<String, String>);
 impl ProgramFiles {
     pub(crate) fn read(named: &[PathBuf]) -> Result<Self, ExportError> {
         let mut files = BTreeMap::new();
-        // Each with the folder in which Python looks for its imports, which is that of the script.
+        // The files that remain to be read, each with the folder in which Python looks for its
+        // imports, which is that of the script.
         let mut open: Vec<_> = named
             .iter()
             .map(|path| (path.clone(), path.parent().unwrap_or(Path::new(""))))
@@ -106,7 +107,7 @@ fn module_files(module: &Path) -> Vec<PathBuf> {
             if is_system_file(&entry.file_name()) {
                 continue;
             }
-            // This doesn't follow links, which could form a circle.
+            // Symbolic links to folders aren't followed, because they could form a cycle.
             if entry.file_type().is_ok_and(|kind| kind.is_dir()) {
                 folders.push(entry.path());
             } else if is_python(&entry.path()) {

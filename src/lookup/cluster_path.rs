@@ -29,7 +29,8 @@ impl ClusterPath {
         }
 
         let name = path.file_name()?.to_str()?;
-        // Users may keep directories of their own in there, such as that of a node that joins.
+        // A directory that isn't named like a node is no member: users may keep their own in a
+        // cluster's directory, such as that of a node that joins.
         if path.is_dir() && node_index(name).is_none() {
             return None;
         }

@@ -163,7 +163,8 @@ pub(super) fn open_all(servers: Vec<AddressFile>) -> Vec<Attempt> {
 /// wrote the file.
 async fn open(file: AddressFile) -> Result<Client, ConnectError> {
     let greeting = greet(file.endpoint.clone()).await?;
-    // This comes first, because a wrong server is also the reason for a wrong token.
+    // The owner is checked before a rejected token is reported, because a wrong server would
+    // explain a wrong token.
     owner::check(&file, greeting.directories.as_deref())?;
     greeting.client
 }
@@ -185,24 +186,29 @@ async fn guess(node: Address<'_>, token: Option<String>) -> Result<Client, Conne
         attempts.push((port, Attempt(tokio::spawn(async { greet(endpoint).await?.client }))));
     }
 
-    let mut likely = None;
+    // The given port comes last, so a server there replaces one at the usual offset as fallback.
+    let mut fallback = None;
     let mut reason = ConnectError::Refused;
     for (port, attempt) in attempts {
-        let is_usual = port == node.port || node.port.checked_add(PORT_OFFSET) == Some(port);
-        let other = match with_node_port(attempt).await {
-            Ok((client, Some(found))) if found == node.port => return Ok(client),
-            _ if !is_usual => continue,
+        let answer = match with_node_port(attempt).await {
+            Ok((client, Some(node_port))) if node_port == node.port => return Ok(client),
             other => other,
         };
-        match owner::check_guess(&node.with_port(port), node.port).and(other) {
-            Ok((client, _)) => likely = Some(client),
-            // A port with an RPC server can't be a node's peer port, so the server at the usual
-            // offset is unrelated.
-            Err(error @ ConnectError::Token { .. }) if port == node.port => return Err(error),
+
+        let is_given_port = port == node.port;
+        let is_at_usual_offset = node.port.checked_add(PORT_OFFSET) == Some(port);
+        if !is_given_port && !is_at_usual_offset {
+            continue;
+        }
+        match owner::check_guess(&node.with_port(port), node.port).and(answer) {
+            Ok((client, _)) => fallback = Some(client),
+            // The given port has an RPC server, so it is no node's peer port, and the server at
+            // the usual offset is unrelated.
+            Err(error @ ConnectError::Token { .. }) if is_given_port => return Err(error),
             Err(error) => reason = reason.max(error),
         }
     }
-    likely.ok_or(reason)
+    fallback.ok_or(reason)
 }
 
 /// Awaits a connection attempt. Returns the client, and the peer port of the server's node if it

@@ -125,7 +125,7 @@ impl Description {
             ));
         }
 
-        // Later releases write `null` if they don't know the origin.
+        // Only 0.1.3 omits the key. Later releases write `null` if they don't know the origin.
         let predates_realms = value.get("origin").is_none();
         let description = Self::deserialize(value).map_err(|error| unusable(directory, error))?;
         Ok(Some(Self { predates_realms, ..description }))

@@ -95,7 +95,8 @@ impl InvitationFile {
     /// Returns whether this invitation may belong to the cluster in the given data directory.
     pub(super) fn may_be_in(&self, directory: &Path) -> bool {
         let Some(own) = self.directory() else { return false };
-        // If an earlier release's directory is gone, it may have been renamed to this one.
+        // Earlier releases write no fingerprint. If their directory is gone too, it may have been
+        // renamed to this one.
         let fingerprint = self.fingerprint.clone().or_else(|| Fingerprint::of(&own));
         fingerprint.is_none() || fingerprint == Fingerprint::of(directory)
     }

@@ -1,4 +1,7 @@
 //! Finds the cluster that `rumormill node --cluster` names.
+//!
+//! A *realm* is the tag that keeps a cluster apart from the copies of its directory. Release 0.1.3
+//! has no realms, and may still run or resume the cluster.
 
 use super::{Description, InvitationFile, Query, find, resume_command};
 use crate::error::CliError;
@@ -70,7 +73,8 @@ fn in_directory(path: &Path) -> Result<JoinPoint, CliError> {
     let description = Description::read(path)?.ok_or_else(never_ran)?;
     let mut stored = description.network.iter().flat_map(|network| network.ports()).flatten();
     let port = match find(&Query::ClusterIn(path)).invitations().pop() {
-        // A cluster saves its ports a moment after its nodes have started.
+        // A cluster saves its ports a moment after its nodes have started, so the invitation's port
+        // is the fallback.
         Some(running) => stored.find(|port| running.ports.contains(port)).unwrap_or(running.port),
         None => stored.next().ok_or_else(never_ran)?,
     };
@@ -78,7 +82,7 @@ fn in_directory(path: &Path) -> Result<JoinPoint, CliError> {
     let directory_realm = description.realm(path);
     let realm = match running_at(path, port)? {
         Some(running) => running.realm,
-        // This works whether 0.1.3 or this version resumes it.
+        // Joining without a realm works whether 0.1.3 or this version resumes the cluster.
         None if description.predates_realms => None,
         None => directory_realm.clone(),
     };

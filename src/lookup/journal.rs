@@ -31,19 +31,19 @@ const MAX_FILE: usize = 1 << 20;
 /// node runs all the same, and its store reports the full disk.
 pub(crate) struct JournalFiles {
     directory: PathBuf,
-    saved: Vec<Incident>,
+    saved_journal: Vec<Incident>,
     /// Maps each incident's time in this run to the time that is saved for it in the file.
-    times: SmallMap<Time, Time>,
-    running: Option<File>,
+    saved_times: SmallMap<Time, Time>,
+    marker: Option<File>,
 }
 
 impl JournalFiles {
     pub(crate) fn new(directory: &Path) -> Self {
         Self {
             directory: directory.to_owned(),
-            saved: Vec::new(),
-            times: SmallMap::new(),
-            running: None,
+            saved_journal: Vec::new(),
+            saved_times: SmallMap::new(),
+            marker: None,
         }
     }
 
@@ -52,7 +52,8 @@ impl JournalFiles {
     pub(crate) fn earlier_runs(&mut self, start: Time) -> Vec<Incident> {
         let (mut incidents, is_complete) = read(&self.directory);
         if !is_complete {
-            // The next save would overwrite the rest. If renaming fails, so does that.
+            // The journal is set aside, since the next save would overwrite the unread rest. If
+            // renaming fails, that save fails too.
             let _ = fs::rename(self.directory.join(JOURNAL_FILE), self.directory.join(BROKEN_FILE));
         }
         add_at_last_heartbeat(&mut incidents, &self.directory, Happening::Crashed);
@@ -64,7 +65,7 @@ impl JournalFiles {
             if saved >= start {
                 incident.at = Time(next.0.saturating_sub(1));
             }
-            self.times.insert(incident.at, saved);
+            self.saved_times.insert(incident.at, saved);
             next = incident.at;
         }
         incidents
@@ -74,8 +75,16 @@ impl JournalFiles {
     /// is how far the times of this run are ahead of the system clock.
     pub(crate) fn update(&mut self, journal: Vec<Incident>, lead: Duration) {
         self.save(journal, lead);
-        self.running = self.running.take().or_else(|| self.create_running_file());
-        self.running.take_if(|file| file.set_modified(SystemTime::now()).is_err());
+
+        if self.marker.is_none() {
+            self.marker = self.create_marker();
+        }
+        // A marker that can't be touched is closed, so that the next update creates it again.
+        if let Some(marker) = &self.marker
+            && marker.set_modified(SystemTime::now()).is_err()
+        {
+            self.marker = None;
+        }
     }
 
     /// Returns whether another node has taken over the directory's path, because this node's
@@ -84,10 +93,10 @@ impl JournalFiles {
         lock_holder(&self.directory).is_some_and(|process| process != std::process::id())
     }
 
-    fn create_running_file(&self) -> Option<File> {
+    fn create_marker(&self) -> Option<File> {
         let file = File::create(self.directory.join(RUNNING_FILE)).ok()?;
-        // Watchers hold the lock for a moment. Without locks in the file system, they go by the
-        // node's server alone.
+        // Locking may wait a moment for a watcher. It may also fail on a file system without locks,
+        // where watchers go by the node's server alone.
         let _ = file.lock();
         Some(file)
     }
@@ -97,17 +106,18 @@ impl JournalFiles {
         if self.has_successor() {
             return false;
         }
-        if journal == self.saved {
+        if journal == self.saved_journal {
             return true;
         }
-        let known = std::mem::take(&mut self.times);
+
+        // An incident keeps the time with which it was first saved. A new one gets the time that
+        // the system clock showed.
+        let earlier_times = std::mem::take(&mut self.saved_times);
         let mut text = String::new();
         for incident in &journal {
-            let at = known
-                .get(&incident.at)
-                .copied()
-                .unwrap_or(Time(0) + incident.at.since(Time(0) + lead));
-            self.times.insert(incident.at, at);
+            let on_system_clock = Time(0) + incident.at.since(Time(0) + lead);
+            let at = earlier_times.get(&incident.at).copied().unwrap_or(on_system_clock);
+            self.saved_times.insert(incident.at, at);
             if let Ok(line) = serde_json::to_string(&Incident { at, ..incident.clone() }) {
                 text.extend([&line, "\n"]);
             }
@@ -115,17 +125,20 @@ impl JournalFiles {
 
         let is_saved = replace_file(&self.directory.join(JOURNAL_FILE), text.as_bytes()).is_ok();
         if is_saved {
-            self.saved = journal;
+            self.saved_journal = journal;
         }
         is_saved
     }
 
+    /// Saves the journal for the last time, and removes the marker. `is_clean` says whether the
+    /// node ends without a failure.
     pub(crate) fn finish(mut self, journal: Vec<Incident>, lead: Duration, is_clean: bool) {
-        // A failure that cannot be saved is at least reported as a crash.
-        let is_finished = self.save(journal, lead) || is_clean;
-        if is_finished && !self.has_successor() {
-            // Windows can't remove an open file.
-            self.running = None;
+        // If a failure can't be saved, the marker stays, so that it is at least reported as a
+        // crash.
+        let is_saved = self.save(journal, lead);
+        if (is_saved || is_clean) && !self.has_successor() {
+            // The marker is closed first, because Windows can't remove an open file.
+            self.marker = None;
             let _ = fs::remove_file(self.directory.join(RUNNING_FILE));
         }
     }
@@ -186,28 +199,27 @@ pub(super) fn inspect(directory: &Path) -> Vec<Incident> {
 /// end.
 fn read(directory: &Path) -> (Vec<Incident>, bool) {
     let mut bytes = Vec::new();
-    let file = File::open(directory.join(JOURNAL_FILE)).and_then(TextReader::new);
-    let is_complete =
-        match file.and_then(|file| file.take(MAX_FILE as u64 + 1).read_to_end(&mut bytes)) {
-            Ok(length) => length <= MAX_FILE,
-            Err(error) => error.kind() == ErrorKind::NotFound,
-        };
-    (
-        bytes
-            .split(|byte| *byte == b'\n')
-            .filter_map(|line| serde_json::from_slice(line).ok())
-            .collect(),
-        is_complete,
-    )
+    let length = File::open(directory.join(JOURNAL_FILE))
+        .and_then(TextReader::new)
+        .and_then(|file| file.take(MAX_FILE as u64 + 1).read_to_end(&mut bytes));
+    let is_complete = match length {
+        Ok(length) => length <= MAX_FILE,
+        Err(error) => error.kind() == ErrorKind::NotFound,
+    };
+
+    let lines = bytes.split(|byte| *byte == b'\n');
+    let incidents = lines.filter_map(|line| serde_json::from_slice(line).ok()).collect();
+    (incidents, is_complete)
 }
 
 /// Appends an incident at the time of the node's last heartbeat, unless its run has ended cleanly.
 fn add_at_last_heartbeat(incidents: &mut Vec<Incident>, directory: &Path, what: Happening) {
-    if let Ok(alive) = fs::metadata(directory.join(RUNNING_FILE)).and_then(|file| file.modified()) {
-        let alive = Time(0) + alive.duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
-        incidents
-            .push(Incident { at: incidents.last().map_or(alive, |last| last.at.max(alive)), what });
-    }
+    let marker = fs::metadata(directory.join(RUNNING_FILE));
+    let Ok(modified) = marker.and_then(|marker| marker.modified()) else { return };
+
+    let heartbeat = Time(0) + modified.duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
+    let at = incidents.last().map_or(heartbeat, |last| last.at.max(heartbeat));
+    incidents.push(Incident { at, what });
 }
 
 #[cfg(test)]
@@ -265,7 +277,7 @@ mod tests {
 
         // Dropping the file would not release the lock while another test's child process is
         // between fork and exec.
-        files.running.as_ref().unwrap().unlock().unwrap();
+        files.marker.as_ref().unwrap().unlock().unwrap();
         assert_eq!(last(), Crashed);
 
         files.finish(run_at(1), NO_LEAD, true);

@@ -125,7 +125,7 @@ fn at_url(url: query::Address) -> Vec<Local> {
         return exact;
     }
 
-    // The port comes first, because the host can take a DNS lookup.
+    // The port is compared first, because checking the host can take a DNS lookup.
     let mut nodes = known(&Query::Any);
     nodes.retain(|local| url.has_peer_port_of(local) && url.is_on_this_machine());
     nodes
@@ -252,7 +252,8 @@ impl Local {
     /// Returns how a single node has ended, or `None` while its process exists or if its journal is
     /// gone.
     pub(crate) fn stopped(&self) -> Option<Stopped> {
-        // The journal alone won't do, because an earlier release doesn't lock it.
+        // A listed server counts as running whatever its journal says, because earlier releases
+        // don't lock the journal's marker.
         if self.is_listed {
             return None;
         }

@@ -25,25 +25,28 @@ pub(super) fn check(
     directories: Option<&[Fingerprint]>,
 ) -> Result<(), ConnectError> {
     let address = &file.endpoint.address;
-    let is_owner = by_greeting(file, directories).or_else(|| by_list(file, &servers_at(address)));
-    if is_owner.unwrap_or_else(|| is_in_use(&file.folder)) {
+    let is_owner = by_greeting(file, directories)
+        .or_else(|| by_list(file, &servers_at(address)))
+        .unwrap_or_else(|| is_in_use(&file.folder));
+    if is_owner {
         return Ok(());
     }
 
-    let (own, others): (Vec<_>, Vec<_>) =
-        servers_at(address).into_iter().partition(|listed| listed.folder == file.folder);
-    let owner = others
-        .first()
-        .map_or_else(|| "another process".to_owned(), |other| describe(&other.endpoint));
-    Err(ConnectError::Absent(if own.is_empty() {
-        format!(
-            "its file rpc-address was copied, or is left from a killed run, and {address} belongs \
-             to {owner}"
-        )
-    } else {
+    let listed = servers_at(address);
+    let owner = match listed.iter().find(|server| server.folder != file.folder) {
+        Some(other) => describe(&other.endpoint),
+        None => "another process".to_owned(),
+    };
+    let is_listed_itself = listed.iter().any(|server| server.folder == file.folder);
+    Err(ConnectError::Absent(if is_listed_itself {
         format!(
             "it runs in another container or on another machine, and here {address} belongs to \
              {owner}"
+        )
+    } else {
+        format!(
+            "its file rpc-address was copied, or is left from a killed run, and {address} belongs \
+             to {owner}"
         )
     }))
 }
@@ -62,9 +65,14 @@ pub(super) fn check_guess(address: &str, port: u16) -> Result<(), ConnectError> 
     }
 }
 
+/// Returns whether the server that greeted with `directories` wrote `file`, or `None` if the
+/// greeting can't tell.
 fn by_greeting(file: &AddressFile, directories: Option<&[Fingerprint]>) -> Option<bool> {
-    let is_named = directories?.contains(file.fingerprint.as_ref()?);
-    (is_named || is_on_this_machine(&file.endpoint.address)).then_some(is_named)
+    if directories?.contains(file.fingerprint.as_ref()?) {
+        return Some(true);
+    }
+    // A mismatch proves nothing if the fingerprints are from another machine.
+    is_on_this_machine(&file.endpoint.address).then_some(false)
 }
 
 /// Returns whether the server that wrote `file` is among `listed`, the user's running servers at
@@ -73,14 +81,14 @@ fn by_list(file: &AddressFile, listed: &[AddressFile]) -> Option<bool> {
     let mut verdict = None;
     for server in listed {
         let directory = server.endpoint.directory.as_ref().unwrap_or(&server.folder);
-        let fingerprint = Fingerprint::of(directory);
-        if file.fingerprint.is_some()
-            && [&fingerprint, &server.fingerprint].contains(&&file.fingerprint)
-        {
+        let current = Fingerprint::of(directory);
+        let matches = file.fingerprint == current || file.fingerprint == server.fingerprint;
+        if file.fingerprint.is_some() && matches {
             return Some(true);
         }
-        // A directory that is gone may have been renamed to this one.
-        if fingerprint.is_some() {
+
+        // A server whose directory is gone proves nothing: it may have been renamed to the file's.
+        if current.is_some() {
             verdict = Some(false);
         }
     }

@@ -53,22 +53,22 @@ impl Entry {
     /// Adds this node to the roster in place of any that had its port or its directory, and removes
     /// expired entries.
     pub(crate) fn add(&self, now: Time) -> io::Result<()> {
-        let list = list()?;
-        create_private(&list)?;
+        let folder = roster_folder()?;
+        create_private(&folder)?;
         for local in find(&Query::Any).0 {
             let Some(other) = &local.entry else { continue };
             let has_expired = local.stopped().is_some_and(|stopped| stopped.has_expired(now));
             if has_expired || other.address == self.address || !other.directory.is_dir() {
-                // Another node may have done the same.
+                // An error is ignored, since another node may have removed the entry too.
                 let _ = other.remove();
             }
         }
-        replace_file(&list.join(self.file_name()), &serde_json::to_vec(self)?)
+        replace_file(&folder.join(self.file_name()), &serde_json::to_vec(self)?)
     }
 
     /// Removes this node from the roster until it starts again. Its data stays.
     pub(crate) fn remove(&self) -> io::Result<()> {
-        match fs::remove_file(list()?.join(self.file_name())) {
+        match fs::remove_file(roster_folder()?.join(self.file_name())) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
             result => result,
         }
@@ -128,7 +128,7 @@ impl Stopped {
 
 /// Returns all readable roster entries, sorted by address.
 pub(super) fn entries() -> Vec<Entry> {
-    let files = list().and_then(fs::read_dir).into_iter().flatten().flatten();
+    let files = roster_folder().and_then(fs::read_dir).into_iter().flatten().flatten();
     let mut entries: Vec<Entry> = files.filter_map(|file| read(&file.path())).collect();
     entries.shared_sort_by_key(|entry| entry.address);
     entries
@@ -136,11 +136,11 @@ pub(super) fn entries() -> Vec<Entry> {
 
 fn read(path: &Path) -> Option<Entry> {
     let entry: Entry = serde_json::from_slice(read_text(path, MAX_FILE).ok()?.as_bytes()).ok()?;
-    // A file that is still being written has another name.
+    // A file with another name is still being written, and is skipped.
     (path.file_name()? == entry.file_name().as_str()).then_some(entry)
 }
 
-fn list() -> io::Result<PathBuf> {
+fn roster_folder() -> io::Result<PathBuf> {
     let paths = default_paths("nodes", 0).map_err(io::Error::other)?;
     paths
         .first()

@@ -92,7 +92,8 @@ pub(crate) fn explain(error: &ClientError) -> String {
             let listed = found.all().iter().filter(|local| local.is_listed);
             sentences.extend(listed.map(|local| Unreachable::silent(local).to_string()));
         }
-        // The name may be that of one of a cluster's nodes.
+        // The name may be that of a node in a cluster without a server, so those clusters are
+        // listed too.
         ClientError::NotANode { .. } => sentences.push(error.to_string()),
         _ => return error.to_string(),
     }

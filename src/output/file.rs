@@ -38,7 +38,7 @@ pub(crate) fn write_with(
 fn write_file(path: &Path, write: impl FnOnce(&mut File) -> io::Result<()>) -> io::Result<File> {
     if path.is_file() {
         match Replacement::new(path) {
-            // Only the file can be written, not its directory.
+            // If the file is writable but its directory isn't, the file is overwritten in place.
             Err(error) if error.kind() == ErrorKind::PermissionDenied => {}
             new => return new?.finish(write),
         }
@@ -46,7 +46,7 @@ fn write_file(path: &Path, write: impl FnOnce(&mut File) -> io::Result<()>) -> i
     let is_new = !path.exists();
     let written = File::create(path).and_then(|mut file| write(&mut file).map(|()| file));
     if written.is_err() && is_new {
-        // A partial report is of no use.
+        // A new file that is incomplete is of no use, and is removed.
         let _ = std::fs::remove_file(path);
     }
     written

@@ -32,7 +32,7 @@ pub(super) enum FileKind {
 impl FileKind {
     pub(super) fn of(path: &Path) -> Option<Self> {
         let mut bytes = Vec::new();
-        // The beginning of a damaged file counts too.
+        // A read error is ignored, since the beginning of a damaged file can still identify it.
         let _ = TextReader::new(File::open(path).ok()?)
             .ok()?
             .take(SNIFFED_BYTES)
@@ -54,7 +54,7 @@ impl FileKind {
             _ if columns.windows(3).any(|names| names == ["version", "preset_hash", "preset"]) => {
                 Self::Sweep
             }
-            // The page of a study contains its preset.
+            // HTML is excluded, because the page of a study contains its preset.
             _ if !first.starts_with('<') && lines.any(is_preset_line) => Self::Preset,
             _ if Network::read(path).is_ok() => Self::Network,
             "{" | "[" if text.contains("\"trace_hash\":") => Self::JsonReport,
@@ -149,30 +149,40 @@ impl ExpectedFile {
 /// Explains what `path` is instead of the expected kind of file, and how to get the right one.
 /// Returns `None` if nothing better is known than the reader's error.
 pub(crate) fn explain(path: &Path, wanted: ExpectedFile) -> Option<String> {
-    let is_built_in = BUILT_IN.iter().any(|(name, _)| Path::new(name) == path);
-    let completed = path.with_added_extension(wanted.extension());
-    let found = if path.is_file() {
-        FileKind::of(path).filter(|found| *found != wanted.content())?
-    } else if !path.exists() && completed.is_file() {
-        return Some(format!("there is no such file. Did you mean {}?", completed.display()));
-    } else if is_built_in && wanted != ExpectedFile::Preset {
-        FileKind::Preset
-    } else if matches!(path.try_exists(), Ok(false)) && wanted != ExpectedFile::Preset {
-        return Some(format!("there is no such file. {}", wanted.remedy("PRESET")));
-    } else {
-        return None;
-    };
+    if path.is_file() {
+        let found = FileKind::of(path)?;
+        return (found != wanted.content()).then(|| wrong_kind(path, found, wanted));
+    }
 
+    let completed = path.with_added_extension(wanted.extension());
+    if !path.exists() && completed.is_file() {
+        return Some(format!("there is no such file. Did you mean {}?", completed.display()));
+    }
+
+    // The reader of presets has its own advice for an unknown name.
+    if wanted == ExpectedFile::Preset {
+        return None;
+    }
+    if BUILT_IN.iter().any(|(name, _)| Path::new(name) == path) {
+        return Some(wrong_kind(path, FileKind::Preset, wanted));
+    }
+    let is_missing = matches!(path.try_exists(), Ok(false));
+    is_missing.then(|| format!("there is no such file. {}", wanted.remedy("PRESET")))
+}
+
+/// Says that `path` is the kind of file `found`, what to do with that, and how to get the wanted
+/// one.
+fn wrong_kind(path: &Path, found: FileKind, wanted: ExpectedFile) -> String {
     let preset = if found == FileKind::Preset {
         shell::quote(&path.to_string_lossy()).to_string()
     } else {
         "PRESET".to_owned()
     };
-    Some(format!(
+    format!(
         "this is {}, not {}. {}{}",
         found.name(),
         wanted.content().name(),
         found.advice(),
         wanted.remedy(&preset)
-    ))
+    )
 }

@@ -65,45 +65,52 @@ impl<'a> Files<'a> {
     ///
     /// # Errors
     /// An output would overwrite an input, another output or a valuable file, or cannot be written.
-    pub(crate) fn check(&self, Force { force }: Force) -> Result<(), CliError> {
-        for (position, &Output { option, path, replaces }) in self.outputs.iter().enumerate() {
-            let refusal = |reason: String| {
-                Err(CliError::Usage(format!("{option} {}: {reason}", path.display())))
-            };
+    pub(crate) fn check(&self, force: Force) -> Result<(), CliError> {
+        for (position, output) in self.outputs.iter().enumerate() {
+            let Output { option, path, replaces } = *output;
+
+            // Outputs can share a stream, and destroy nothing in it. It isn't opened for a trial,
+            // which would end the reader of a named pipe.
             if is_stream(path) {
-                // Outputs can share a stream, and destroy nothing in it. A trial open would end the
-                // reader of a named pipe.
                 path.metadata().map_err(|error| write_error(option, path, &error))?;
                 continue;
             }
-            let identity = if force { None } else { FileIdentity::of(path) };
-            let is_same = |other: &Path| identity.is_some() && FileIdentity::of(other) == identity;
-            if let Some(other) = self.outputs[..position].iter().find(|other| is_same(other.path)) {
-                return refusal(format!(
-                    "{} writes the same file. Choose another name",
-                    other.option
-                ));
-            }
-            if self.inputs.iter().any(|input| is_same(input)) {
-                let fix = if replaces { ", or use --force to replace it" } else { "" };
-                return refusal(format!(
-                    "this file is an input of the command. Choose another name{fix}"
-                ));
+
+            if !force.force
+                && let Some(reason) = self.refusal(output, &self.outputs[..position])
+            {
+                return Err(CliError::Usage(format!("{option} {}: {reason}", path.display())));
             }
             if replaces {
-                if let Some(content) = identity
-                    .and_then(|_| FileKind::of(path))
-                    .filter(|content| content.is_valuable())
-                {
-                    let content = content.name();
-                    return refusal(format!(
-                        "this file is {content}. Choose another name, or use --force to replace it"
-                    ));
-                }
                 check_writable(option, path)?;
             }
         }
         Ok(())
+    }
+
+    /// Returns why `output` must not be written: it is the same file as one of the `earlier`
+    /// outputs or as an input, or would replace a valuable file.
+    fn refusal(&self, output: &Output<'_>, earlier: &[Output<'_>]) -> Option<String> {
+        let identity = FileIdentity::of(output.path)?;
+        let is_same = |other: &Path| FileIdentity::of(other).as_ref() == Some(&identity);
+
+        if let Some(other) = earlier.iter().find(|other| is_same(other.path)) {
+            return Some(format!("{} writes the same file. Choose another name", other.option));
+        }
+        if self.inputs.iter().any(|input| is_same(input)) {
+            let fix = if output.replaces { ", or use --force to replace it" } else { "" };
+            return Some(format!("this file is an input of the command. Choose another name{fix}"));
+        }
+        if output.replaces
+            && let Some(kind) = FileKind::of(output.path)
+            && kind.is_valuable()
+        {
+            let kind = kind.name();
+            return Some(format!(
+                "this file is {kind}. Choose another name, or use --force to replace it"
+            ));
+        }
+        None
     }
 }
 

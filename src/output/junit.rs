@@ -21,8 +21,8 @@ pub(crate) fn invalidate(path: &Path) {
         "the run couldn't start, or hasn't finished: see its output",
     );
     if file::write(path, junit_of_suites(&[suite])).is_err() {
-        // Removing works on a full disk too. If it fails, the run will report that it can't write
-        // the file.
+        // Removing the file works even on a full disk. If that fails too, the run will report that
+        // it can't write the file.
         let _ = fs::remove_file(path);
     }
 }

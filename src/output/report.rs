@@ -94,12 +94,14 @@ impl ReportArguments {
 
     /// Writes all files, as far as possible. Returns the first error.
     pub(crate) fn write(&self, report: &Report<'_>) -> Result<(), CliError> {
-        let junit = self.junit.as_ref().map_or(Ok(()), |path| {
-            file::write(path, report.junit()).map_err(|error| write_error("--junit", path, &error))
-        });
+        let junit = match &self.junit {
+            Some(path) => file::write(path, report.junit())
+                .map_err(|error| write_error("--junit", path, &error)),
+            None => Ok(()),
+        };
         let data = if self.report.is_some() { self.write_run(&report.full_data()) } else { Ok(()) };
-        data.and(junit)
-            .and(self.write_arrivals(&mut None, |mut out| report.write_arrivals(&mut out)))
+        let arrivals = self.write_arrivals(&mut None, |mut out| report.write_arrivals(&mut out));
+        data.and(junit).and(arrivals)
     }
 
     /// Writes the JUnit file of runs with different seeds.
@@ -218,7 +220,8 @@ pub(crate) fn print(
 
     write_stdout(&match format {
         Some(Format::Json) => format!("{}\n", json!(VerdictEvent::new(report))),
-        // Saying that the nodes agree on a tip would seem to contradict a failed verdict.
+        // The line about the tips is left out here. After a protocol's failure, saying that the
+        // nodes agree would seem to contradict the verdict.
         _ if report.facts.verdicts.failures().next().is_some() || report.is_chainless() => {
             format!("{}\n", report.text())
         }
@@ -264,7 +267,7 @@ pub(crate) fn print_error(details: &str) {
 /// `142 blocks; tip 00a4f1c2; recording run.jsonl`.
 pub(crate) fn print_summary(last: &Snapshot, log: Option<&Path>, recording: Option<&Path>) {
     let mut parts = Vec::new();
-    // An adversary can have a higher chain that no other node accepts.
+    // Adversaries are left out, since one can have a higher chain that no other node accepts.
     let honest = last.nodes.iter().filter(|node| node.adversary.is_none() && !last.is_chainless);
     if let Some(best) = honest.max_by_key(|node| (node.height, Reverse(node.tip_since))) {
         parts.push(format!("{} block{}", best.height, if best.height == 1 { "" } else { "s" }));

@@ -105,7 +105,8 @@ impl Stream {
             state =
                 self.0.emptied.wait_timeout(state, POLL).unwrap_or_else(PoisonError::into_inner).0;
             if HAS_GRACE_PERIOD_BEGUN.load(Ordering::Relaxed) {
-                // A late wake-up on a busy machine isn't the reader's fault.
+                // Each wait counts for at most `POLL`, since a late wake-up on a busy machine isn't
+                // the reader's fault.
                 state.grace_used += start.elapsed().min(POLL);
             }
         }

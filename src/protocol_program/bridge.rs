@@ -42,6 +42,7 @@ impl Bridge {
             *state = shared.start(cx.now());
         }
         let State::Running(process, began) = &mut *state else { return };
+
         let seconds = |time: Time| time.0 as f64 / 1e6;
         let line = EventLine {
             event,
@@ -51,19 +52,22 @@ impl Bridge {
             members: is_first.then(|| cx.members().to_vec()),
             debug: (is_first && shared.protocols.is_debugged).then_some(true),
         };
-        match self.exchange(cx, process, &line).and_then(|()| process.finish_event()) {
-            Ok(stderr) => shared.log(cx, &stderr),
-            Err(_) if process.may_have_been_stopped() && shared.protocols.is_stopping() => {
-                shared.note_kill("it was stopped along with this process");
-                *state = State::Ended;
-            }
-            Err(problem) => {
-                shared.fail(cx, &problem, process, &line, *began);
-                *state = State::Ended;
-            }
+        let problem = match self.exchange(cx, process, &line).and_then(|()| process.finish_event())
+        {
+            Ok(stderr) => return shared.log(cx, &stderr),
+            Err(problem) => problem,
+        };
+
+        // A program that the same signal has stopped as this process hasn't failed.
+        if process.may_have_been_stopped() && shared.protocols.is_stopping() {
+            shared.note_kill("it was stopped along with this process");
+        } else {
+            shared.fail(cx, &problem, process, &line, *began);
         }
+        *state = State::Ended;
     }
 
+    /// Writes one event to the program, and handles its actions until it says `done`.
     fn exchange(
         &mut self,
         cx: &mut ProtocolContext<'_>,
@@ -72,8 +76,9 @@ impl Bridge {
     ) -> Result<(), String> {
         process.begin_event();
         process.write(event)?;
-        // A program that fails during an event has stored only a part of what its messages rely on,
-        // so both wait for `done`.
+        // Changes to the store and messages are held back until `done`, and then the changes go
+        // first. Otherwise a program that fails during an event could send messages that rely on
+        // data it hasn't stored.
         let mut changes = Vec::new();
         let mut messages = Vec::new();
         for _ in 0..=MAX_ACTIONS {

@@ -16,9 +16,11 @@ pub(super) fn compact(json: &RawValue) -> Result<String, String> {
     let mut depth = 0_usize;
     let mut text = String::with_capacity(rest.len());
     while let Some(first) = rest.chars().next() {
-        let (token, after) =
-            rest.split_at(if first == '"' { string_length(rest) } else { first.len_utf8() });
+        // A token is a whole string, or any other single character.
+        let length = if first == '"' { string_length(rest) } else { first.len_utf8() };
+        let (token, after) = rest.split_at(length);
         rest = after;
+
         match first {
             '[' | '{' if depth == MAX_DEPTH => {
                 return Err(format!("data has at most {MAX_DEPTH} levels of arrays and objects"));
@@ -27,11 +29,15 @@ pub(super) fn compact(json: &RawValue) -> Result<String, String> {
             ']' | '}' => depth -= 1,
             _ => {}
         }
-        // Half of a surrogate pair is no string in Rust, and keeps its escape.
-        match token.contains('\\').then(|| serde_json::from_str::<String>(token)) {
-            Some(Ok(string)) => text.push_str(&serde_json::Value::String(string).to_string()),
-            _ if first.is_whitespace() => {}
-            _ => text.push_str(token),
+
+        // A string with escapes is encoded anew. One with half of a surrogate pair can't be
+        // decoded in Rust, and stays as it is.
+        if token.contains('\\')
+            && let Ok(string) = serde_json::from_str::<String>(token)
+        {
+            text.push_str(&serde_json::Value::String(string).to_string());
+        } else if !first.is_whitespace() {
+            text.push_str(token);
         }
     }
     Ok(text)

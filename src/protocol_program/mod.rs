@@ -56,7 +56,8 @@ impl FromStr for Program {
     type Err = String;
 
     fn from_str(command: &str) -> Result<Self, String> {
-        // On Windows, a backslash separates the parts of a path.
+        // On Windows, backslashes become slashes, since they separate the parts of a path and
+        // aren't escapes.
         let escaped = if cfg!(windows) { command.replace('\\', "/") } else { command.to_owned() };
         let words = shell_words::split(&escaped).map_err(|error| error.to_string())?;
         let words: Vec<_> = words.iter().map(|word| paths::expand_text(word)).collect();
@@ -65,7 +66,8 @@ impl FromStr for Program {
             !word.starts_with('-')
                 && extension.is_some_and(|extension| extension.chars().all(char::is_alphabetic))
         };
-        // The interpreter is the same for many protocols, and its script is not.
+        // The protocol is named after its script if there is one, since many protocols share an
+        // interpreter.
         let named = words.iter().skip(1).find(has_extension).or(words.first());
         let name = named
             .and_then(|word| Path::new(word).file_stem()?.to_str())
@@ -125,7 +127,7 @@ pub(crate) struct Protocols {
     failure: Arc<OnceLock<String>>,
     /// The message that says how a program was killed from outside, if one was. Its run then has no
     /// result.
-    kill: Arc<OnceLock<String>>,
+    kill_message: Arc<OnceLock<String>>,
     /// The warnings about the programs, collected from all runs of the command.
     warnings: Arc<Warnings>,
     shutdown: Shutdown,
@@ -145,7 +147,7 @@ impl Protocols {
             is_debugged,
             is_watched: false,
             failure: Arc::default(),
-            kill: Arc::default(),
+            kill_message: Arc::default(),
             warnings: Arc::default(),
             shutdown: shutdown.clone(),
         }
@@ -188,12 +190,12 @@ impl Protocols {
     /// Returns a copy for one of several runs, with its own record of being killed, so that the
     /// other runs go on if its program is.
     pub(crate) fn for_one_of_many(&self) -> Self {
-        Self { kill: Arc::default(), ..self.clone() }
+        Self { kill_message: Arc::default(), ..self.clone() }
     }
 
     /// Returns the message that says how a program was killed from outside, if one was.
     pub(crate) fn kill(&self) -> Option<&String> {
-        self.kill.get()
+        self.kill_message.get()
     }
 
     /// Returns the protocol factories for one run of a preset or of a single node, which gets its
@@ -234,7 +236,8 @@ impl Protocols {
     /// Whether a signal is ending this process too. A service manager signals all processes at
     /// once, and a program can react sooner.
     fn is_stopping(&self) -> bool {
-        // The task that handles signals may need this thread's share of the runtime.
+        // The wait lets the runtime move its other tasks off this thread, since the one that
+        // handles signals may be among them.
         tokio::task::block_in_place(|| {
             let deadline = Instant::now() + limits::SIGNAL_GRACE;
             while !self.shutdown.is_triggered() && Instant::now() < deadline {
@@ -273,8 +276,8 @@ impl Protocols {
         factory.protocols = self.for_run(Some(preset));
         let mut backend = SimulationBackend::new(&factory);
         if !self.programs.is_empty() {
-            // A program handles one event at a time. With several threads, chance would also decide
-            // which node warns or fails first.
+            // The simulation gets one thread, since a program handles one event at a time. With
+            // several, chance would also decide which node warns or fails first.
             backend.set_threads(1);
         }
         backend

@@ -62,7 +62,8 @@ enum KillReason {
 }
 
 impl WatchedChild {
-    fn allow(&self, time: Duration) {
+    /// Starts the countdown after which the watchdog kills the program. Zero turns it off.
+    fn set_timeout(&self, time: Duration) {
         self.ticks_left.store(time.div_duration_f64(TICK) as u32, Ordering::Relaxed);
     }
 
@@ -74,7 +75,7 @@ impl WatchedChild {
     /// unless an earlier call has.
     fn end(&self) -> Option<ExitStatus> {
         let mut child = lock(&self.child).take()?;
-        // These fail if the processes have ended by themselves.
+        // Both kills fail harmlessly if the processes have ended by themselves.
         #[cfg(unix)]
         let _ = rustix::process::kill_process_group(
             rustix::process::Pid::from_child(&child),
@@ -99,16 +100,21 @@ fn has_exited(child: &mut Child) -> bool {
     !matches!(child.try_wait(), Ok(None))
 }
 
+/// Runs the watchdog, which kills the program if it exceeds its timeout or floods its standard
+/// error. It returns then, or when the program's [`Process`] is dropped.
 fn watch(watched: &Weak<WatchedChild>, stderr: &File) {
     while let Some(watched) = watched.upgrade() {
-        let left = watched
-            .ticks_left
-            .fetch_update(Ordering::Relaxed, Ordering::Relaxed, |left| left.checked_sub(1));
-        let floods = stderr.metadata().is_ok_and(|file| file.len() > 2 * MAX_STDERR);
-        if floods || left == Ok(1) {
+        let ticks_before =
             watched
-                .kill_reason
-                .get_or_init(|| if floods { KillReason::Floods } else { KillReason::Hangs });
+                .ticks_left
+                .fetch_update(Ordering::Relaxed, Ordering::Relaxed, |left| left.checked_sub(1));
+        let has_timed_out = ticks_before == Ok(1);
+        // The file can also have up to `MAX_STDERR` bytes from earlier events.
+        let is_flooding = stderr.metadata().is_ok_and(|file| file.len() > 2 * MAX_STDERR);
+
+        if is_flooding || has_timed_out {
+            let reason = if is_flooding { KillReason::Floods } else { KillReason::Hangs };
+            watched.kill_reason.get_or_init(|| reason);
             watched.end();
             return;
         }
@@ -117,7 +123,28 @@ fn watch(watched: &Weak<WatchedChild>, stderr: &File) {
     }
 }
 
-fn floods() -> String {
+/// Builds the command that starts a protocol program, except for its input and standard error.
+fn program_command(words: &[String], is_debugged: bool) -> Command {
+    let mut command = Command::new(&words[0]);
+    command.args(&words[1..]).stdout(Stdio::piped());
+
+    // Without a fixed hash seed, Python iterates over a set of strings in another order each run.
+    command.env("PYTHONHASHSEED", "0");
+    // By default, Python prints in the system's encoding, which on Windows lacks most characters.
+    command.env("PYTHONIOENCODING", "utf-8");
+
+    // In its own process group, the program doesn't get Ctrl-C, and this process can end it in
+    // order. But a debugger needs the terminal, which only this process's group can read.
+    #[cfg(unix)]
+    if !is_debugged {
+        std::os::unix::process::CommandExt::process_group(&mut command, 0);
+    }
+    #[cfg(not(unix))]
+    let _ = is_debugged;
+    command
+}
+
+fn flood_message() -> String {
     format!(
         "it wrote more than {} MiB to standard error for one event. Look for a loop that does not \
          end",
@@ -135,31 +162,19 @@ impl Process {
                  directory"
             )
         };
-        // Its name is removed when this function returns.
+        // The file's name is removed when this function returns, and the open handles keep its
+        // content.
         let file = tempfile::Builder::new().append(true).tempfile().map_err(no_file)?;
         let stderr = file.reopen().map_err(no_file)?;
-        let observed = file.reopen().map_err(no_file)?;
+        let watchdog_stderr = file.reopen().map_err(no_file)?;
         let (input, stdin) =
             Input::new().map_err(|error| format!("cannot create a pipe: {error}"))?;
 
-        let mut command = Command::new(&words[0]);
-        command
-            .args(&words[1..])
-            .stdin(stdin)
-            .stdout(Stdio::piped())
-            .stderr(file.as_file().try_clone().map_err(no_file)?);
-        // Otherwise, Python iterates over a set of strings in another order in each run.
-        command.env("PYTHONHASHSEED", "0");
-        // Otherwise, it prints in the encoding of the system, which on Windows lacks most
-        // characters.
-        command.env("PYTHONIOENCODING", "utf-8");
-        // In its own process group, the program doesn't get Ctrl-C, and this process can end it in
-        // order. But a debugger needs the terminal, which only this process's group can read.
-        #[cfg(unix)]
-        if !is_debugged {
-            std::os::unix::process::CommandExt::process_group(&mut command, 0);
-        }
-        // Locked first, so that `end_all` misses no process that has begun to start.
+        let mut command = program_command(words, is_debugged);
+        command.stdin(stdin).stderr(file.as_file().try_clone().map_err(no_file)?);
+
+        // The list is locked before the spawn, so that `end_all` can't miss a process that is
+        // starting.
         let mut all = lock(&ALL);
         let mut child = command.spawn().map_err(|error| {
             format!(
@@ -180,11 +195,12 @@ impl Process {
         all.push(weak.clone());
         if let Err(error) = std::thread::Builder::new()
             .name("watchdog".to_owned())
-            .spawn(move || watch(&weak, &observed))
+            .spawn(move || watch(&weak, &watchdog_stderr))
         {
             watched.end();
             return Err(format!("cannot start a thread: {error}"));
         }
+
         let limit = (!is_debugged).then_some(FIRST_ANSWER_TIMEOUT);
         Ok(Self {
             input: Some(input),
@@ -199,7 +215,7 @@ impl Process {
     }
 
     pub(super) fn begin_event(&self) {
-        self.watched.allow(self.limit.unwrap_or_default());
+        self.watched.set_timeout(self.limit.unwrap_or_default());
     }
 
     /// Returns what the program has written to standard error during the event.
@@ -207,18 +223,24 @@ impl Process {
         if let Some(input) = &mut self.input {
             input.note_answer();
         }
-        self.watched.allow(Duration::ZERO);
-        self.limit = self.limit.and(Some(ANSWER_TIMEOUT));
+        self.watched.set_timeout(Duration::ZERO);
+        // Only the first event gets the longer timeout.
+        if self.limit.is_some() {
+            self.limit = Some(ANSWER_TIMEOUT);
+        }
+
         let mut new = Vec::new();
         let unreadable = |error: io::Error| format!("cannot read its standard error: {error}");
         let count =
             (&self.stderr).take(MAX_STDERR + 1).read_to_end(&mut new).map_err(unreadable)? as u64;
         if count > MAX_STDERR {
-            return Err(floods());
+            return Err(flood_message());
         }
+
         self.stderr_read += count;
         if self.stderr_read > MAX_STDERR {
-            // The program appends, so it continues at the new end.
+            // Empty the file to limit its size. The program appends, so it continues at the new
+            // end.
             self.stderr.set_len(0).and_then(|()| self.stderr.rewind()).map_err(unreadable)?;
             self.stderr_read = 0;
         }
@@ -244,9 +266,10 @@ impl Process {
         }
     }
 
+    /// Ends a program whose output has closed, and returns a sentence that says what happened.
     fn explain_end(&mut self) -> String {
-        // An interpreter closes its output before it exits, and its own status says more than that
-        // of the signal.
+        // Give the program time to exit before killing it. An interpreter closes its output before
+        // it exits, and its own status says more than that of the signal.
         let closed = Instant::now();
         while closed.elapsed() < EXIT_TIMEOUT / 2 && self.watched.is_running() {
             std::thread::sleep(EXIT_TIMEOUT / 200);
@@ -255,8 +278,9 @@ impl Process {
             !self.watched.is_running() && self.watched.kill_reason.get().is_none();
         let status = self.watched.end();
         self.status = status;
+
         match self.watched.kill_reason.get() {
-            Some(KillReason::Floods) => floods(),
+            Some(KillReason::Floods) => flood_message(),
             Some(KillReason::Hangs) => format!(
                 "it did not answer within {} s. It loops or waits, or without the Python module \
                  it did not print and flush {{\"do\":\"done\"}} with a line feed. For a debugger, \
@@ -317,7 +341,7 @@ impl Process {
         let length = self.stderr.metadata().map_or(0, |file| file.len());
         let mut tail = Vec::new();
         let start = SeekFrom::Start(self.stderr_read.max(length.saturating_sub(TAIL)));
-        // The message about the failure is of use without it too.
+        // A read error is ignored, since the failure message is useful without this text.
         let _ =
             self.stderr.seek(start).and_then(|_| (&self.stderr).take(TAIL).read_to_end(&mut tail));
         String::from_utf8_lossy(&tail).into_owned()
@@ -328,8 +352,9 @@ impl Drop for Process {
     fn drop(&mut self) {
         self.input = None;
         if lock(&self.watched.child).is_some() {
-            self.watched.allow(EXIT_TIMEOUT);
-            // Its output ends when it exits, or when the watchdog ends it.
+            self.watched.set_timeout(EXIT_TIMEOUT);
+            // Wait for the program's output to end, which it does when the program exits or the
+            // watchdog kills it.
             let _ = io::copy(&mut self.output, &mut io::sink());
         }
         self.watched.end();

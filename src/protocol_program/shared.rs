@@ -8,7 +8,6 @@ use super::{Program, Protocols};
 use rumormill_node::chain::NodeId;
 use rumormill_node::proto::{ProtocolContext, Time};
 use rumormill_scenario::values::format::seconds;
-use std::fmt::Write;
 use std::sync::Mutex;
 
 /// The state of one protocol program that all nodes of a run share, including its process.
@@ -74,13 +73,19 @@ impl SharedProgram {
         true
     }
 
-    /// Logs what the program has written to standard error.
+    /// Logs what the program has written to standard error. A line that looks like a warning
+    /// becomes one the first time, and is an ordinary report after that.
     pub(super) fn log(&self, cx: &mut ProtocolContext<'_>, stderr: &str) {
         for line in stderr.lines() {
-            // The second form is that of Python: `raft.py:7: SyntaxWarning: …`.
-            let warning =
-                line.strip_prefix("warning: ").or(line.contains("Warning: ").then_some(line));
-            if !warning.is_some_and(|text| self.warn(cx, text, |_| text.to_owned())) {
+            // Python's own warnings look like `raft.py:7: SyntaxWarning: …`.
+            let is_python_warning = line.contains("Warning: ");
+            let warning = line.strip_prefix("warning: ").or(is_python_warning.then_some(line));
+
+            let has_warned = match warning {
+                Some(text) => self.warn(cx, text, |_| text.to_owned()),
+                None => false,
+            };
+            if !has_warned {
                 cx.report(line);
             }
         }
@@ -89,7 +94,7 @@ impl SharedProgram {
     /// Records that the program was killed from outside, so that the run has no result, whatever
     /// happens in it from now on.
     pub(super) fn note_kill(&self, problem: &str) {
-        self.protocols.kill.get_or_init(|| {
+        self.protocols.kill_message.get_or_init(|| {
             format!("--protocol {:?} was killed from outside: {problem}", self.program.command)
         });
     }
@@ -105,38 +110,36 @@ impl SharedProgram {
         began: Time,
     ) {
         let stderr = process.abort();
-        let mut details = format!("--protocol {:?}: {problem}\n", self.program.command);
         let lines: Vec<_> = stderr.lines().collect();
-        // Writing to a string cannot fail.
+        let mut details = format!("--protocol {:?}: {problem}\n", self.program.command);
         for line in &lines[lines.len().saturating_sub(SHOWN_LINES)..] {
-            let _ = writeln!(details, "  | {}", quote(line));
+            details += &format!("  | {}\n", quote(line));
         }
-        if self.cluster.is_some() && process.was_killed() {
-            self.note_kill(problem);
-        } else if self.cluster.is_some() && process.has_never_started() {
-            // That says nothing about the protocol, and no other seed would do better.
-            let message =
-                format!("{details}  The program couldn't start: it never read its first event");
-            self.protocols.abort(message.clone(), message);
-            return;
+
+        if self.cluster.is_some() {
+            if process.was_killed() {
+                self.note_kill(problem);
+            } else if process.has_never_started() {
+                // This ends the whole command, not just the run: a program that can't start says
+                // nothing about the protocol, and no other seed would do better.
+                let message =
+                    format!("{details}  The program couldn't start: it never read its first event");
+                self.protocols.abort(message.clone(), message);
+                return;
+            }
         }
 
         let after = seconds(cx.now().since(began));
-        let event = serde_json::to_string(event).unwrap_or_default();
-        let _ = write!(
-            details,
-            "  node:  {}, {after} s after the start\n  event: {}",
-            cx.name(),
-            quote(&event)
-        );
+        let event = quote(&serde_json::to_string(event).unwrap_or_default());
+        details += &format!("  node:  {}, {after} s after the start\n  event: {event}", cx.name());
         let summary = quote(exception(&lines).unwrap_or(problem));
-        match &self.cluster {
-            Some(Cluster { seed, .. }) => {
-                _ = write!(details, "\n  seed:  {seed} (a simulation repeats with --seed {seed})")
-            }
-            None => self
-                .protocols
-                .abort(format!("protocol {}: {summary}", self.program.name), details.clone()),
+
+        // In a cluster, only this run fails. A single node ends the whole command.
+        if let Some(Cluster { seed, .. }) = &self.cluster {
+            details += &format!("\n  seed:  {seed} (a simulation repeats with --seed {seed})");
+        } else {
+            let cause = format!("protocol {}: {summary}", self.program.name);
+            self.protocols.abort(cause, details.clone());
         }
         cx.fail(summary, details);
     }

@@ -88,7 +88,8 @@ impl WalletFile {
         let encrypted = Encrypted::parse(&line).ok_or_else(|| damaged(&path))?;
         let passphrase = passphrase()?;
         let keys = match encrypted.clone().decrypt(trim_line(&passphrase))? {
-            // Earlier versions created wallets with the characters around the line.
+            // Earlier versions didn't trim the passphrase when they created a wallet, so the
+            // untrimmed one is tried too.
             None if trim_line(&passphrase) != *passphrase => encrypted.decrypt(&passphrase)?,
             keys => keys,
         };
@@ -105,7 +106,7 @@ fn load_plain(path: &Path) -> Result<KeyPair, CliError> {
 }
 
 fn has_key(path: &Path) -> bool {
-    // A key has as many digits as an account.
+    // A key is recognized by parsing it as an account, which has the same number of digits.
     read_text(path, KEY_FILE_BYTES)
         .is_ok_and(|text| text.lines().any(|line| line.trim().parse::<AccountId>().is_ok()))
 }

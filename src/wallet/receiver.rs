@@ -102,7 +102,7 @@ async fn find(client: &Client, wanted: &str) -> Result<AccountId, CliError> {
         name.eq_ignore_ascii_case(wanted)
             || claimed.eq_ignore_ascii_case(wanted)
             || node.address == wanted
-            || wanted.starts_with(':') && node.address.ends_with(wanted)
+            || (wanted.starts_with(':') && node.address.ends_with(wanted))
     };
     let ids: SmallSet<_> = known.iter().filter(is_wanted).map(|node| node.id.as_str()).collect();
     match &Vec::from_iter(ids)[..] {

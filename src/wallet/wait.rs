@@ -1,5 +1,8 @@
 //! Waits until the chain has decided between a payment and its rivals, also while its node
 //! restarts.
+//!
+//! A *rival* is another transaction of the same account with the same nonce, such as a fee bump or
+//! a cancellation. Only one of them can be mined.
 
 use super::lookup;
 use crate::error::CliError;
@@ -40,9 +43,17 @@ impl StallDetector {
     /// Records the current height, and returns true the first time that the chain is found stalled.
     /// It does so only once, because a chain with a long block time would stall after each block.
     fn has_just_stalled(&mut self, height: u64, now: Instant) -> bool {
-        self.tip.take_if(|(last, _)| *last != height);
-        let (_, since) = *self.tip.get_or_insert((height, now));
-        now - since >= STALL_TIME && !std::mem::replace(&mut self.was_noticed, true)
+        let since = match self.tip {
+            Some((known, since)) if known == height => since,
+            _ => now,
+        };
+        self.tip = Some((height, since));
+
+        if self.was_noticed || now - since < STALL_TIME {
+            return false;
+        }
+        self.was_noticed = true;
+        true
     }
 }
 
@@ -134,16 +145,14 @@ pub(crate) async fn wait_for_block(
             Progress::InBlock(winner) if winner.confirmations >= wanted => return Ok(winner),
             Progress::InBlock(winner) => Some(winner.confirmations),
             Progress::Waiting => Some(0),
-            Progress::Unknown(_)
-                if unknown_since.get_or_insert_with(Instant::now).elapsed()
-                    < OLD_BLOCKS_TIMEOUT =>
-            {
-                Some(0)
-            }
             Progress::Unknown(state) => {
-                return Err(CliError::Runtime(format!(
-                    "{state}. Look for it on a node with all blocks before you pay again"
-                )));
+                let since = unknown_since.get_or_insert_with(Instant::now);
+                if since.elapsed() >= OLD_BLOCKS_TIMEOUT {
+                    return Err(CliError::Runtime(format!(
+                        "{state}. Look for it on a node with all blocks before you pay again"
+                    )));
+                }
+                Some(0)
             }
             Progress::Failed(reason) => return Err(CliError::Runtime(reason)),
             Progress::Missing => None,
@@ -192,7 +201,8 @@ async fn poll(client: &Client, id: &TxId) -> Result<(Progress, Option<String>), 
             description,
             ..
         }) => Progress::InBlock(Winner { transfer, height, description, confirmations }),
-        // A rival that has a rival has lost its place between the two requests.
+        // If the holder has a rival itself, it has lost the nonce between the two requests, and the
+        // next poll finds the new holder.
         Some(holder) if holder.waiting || holder.rival.is_some() => Progress::Waiting,
         Some(holder) if holder.state == "unknown" => Progress::Unknown(holder.description),
         Some(holder) => Progress::Failed(holder.description),

@@ -41,8 +41,11 @@ pub(crate) async fn warn_of_fee(
     Ok(warn(fee_warning(amount, fee, fees), "The fee goes to the miner, and not to the receiver"))
 }
 
+/// Prints the warning with its advice, if there is one. Returns whether there is.
 fn warn(warning: Option<String>, advice: &str) -> bool {
-    warning.map(|warning| write_stderr(format_args!("warning: {warning}. {advice}"))).is_some()
+    let Some(warning) = warning else { return false };
+    write_stderr(format_args!("warning: {warning}. {advice}"));
+    true
 }
 
 /// Warns if the node already has a payment of this amount between these accounts that can still be
@@ -54,18 +57,18 @@ pub(crate) async fn warn_of_duplicate(
     amount: u64,
 ) -> Result<(), CliError> {
     let payer = client.chain_account(from).await?;
-    if payer.next_nonce == payer.transfers {
+    let has_pending_payments = payer.next_nonce != payer.transfers;
+    if !has_pending_payments {
         return Ok(());
     }
+
     let payments = client.chain_payments(from).await?;
     let wanted = (&from.to_string(), &to.to_string(), amount);
-    let open = payments
+    let mut minable = payments
         .iter()
-        .filter(|payment| payment.replacement_fee.is_some() && payment.rival.is_none());
-    if let Some(twin) = open
-        .map(|payment| &payment.transfer)
-        .find(|twin| (&twin.from, &twin.to, twin.amount) == wanted)
-    {
+        .filter(|payment| payment.replacement_fee.is_some() && payment.rival.is_none())
+        .map(|payment| &payment.transfer);
+    if let Some(twin) = minable.find(|twin| (&twin.from, &twin.to, twin.amount) == wanted) {
         let amount = coins(amount);
         let twin = sanitize(id_prefix(&twin.id));
         write_stderr(format_args!(

@@ -125,7 +125,8 @@ impl JobInput {
 
         let program_files = programs.iter().flat_map(|programs| &programs.0);
         for (number, (path, content)) in program_files.enumerate() {
-            // A program can take the preset or the network as its argument.
+            // A program can take the preset or the network as its argument, and those files are in
+            // the list already.
             if items.iter().any(|item| item["path"] == *path) {
                 continue;
             }
@@ -194,12 +195,14 @@ fn job_spec(name: &str, pods: u32, arguments: &[String], items: &[Value]) -> Val
         "parallelism": pods,
         "backoffLimitPerIndex": 3,
         "podFailurePolicy": { "rules": [
-            // After a disruption, such as a machine that is drained, the next pod continues.
+            // A disruption, such as a drained machine, isn't counted as a failure, and the next pod
+            // continues.
             {
                 "action": "Ignore",
                 "onPodConditions": [{ "type": "DisruptionTarget", "status": "True" }],
             },
-            // A missed expectation or a wrong argument. Another try would end in the same way.
+            // These exit codes mean a missed expectation or a wrong argument, so a retry would end
+            // in the same way.
             { "action": "FailIndex", "onExitCodes": { "operator": "In", "values": [1, 2] } },
         ] },
         "template": { "spec": {

@@ -45,7 +45,7 @@ fn pod_security() -> Value {
         "runAsUser": USER,
         "runAsGroup": USER,
         "fsGroup": USER,
-        // Otherwise each mount lets the group read the node's key.
+        // With the default policy, each mount would make the node's key readable for the group.
         "fsGroupChangePolicy": "OnRootMismatch",
         "seccompProfile": { "type": "RuntimeDefault" },
     })

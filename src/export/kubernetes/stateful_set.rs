@@ -97,7 +97,8 @@ pub(super) fn stateful_set(
         "prometheus.io/path": "/metrics",
         "prometheus.io/port": RPC_PORT.to_string(),
         "prometheus.io/scrape": "true",
-        // Pods read their token once, and are replaced only if their template changes.
+        // The token's hash makes a new token replace the pods: they read it only once, and are
+        // replaced only if their template changes.
         "rumormill/token-hash": format!("sha256-{}", short_hash(token)),
     });
     let claim = volume_claim("ReadWriteOnce", &format!("{}Gi", capacity.disk_gib));
@@ -106,7 +107,7 @@ pub(super) fn stateful_set(
     json!({
         "serviceName": name,
         "replicas": replicas,
-        // All at once: nodes retry until their peers answer.
+        // All pods start at once, since nodes retry until their peers answer.
         "podManagementPolicy": "Parallel",
         "selector": { "matchLabels": labels(name) },
         "template": {
