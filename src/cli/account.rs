@@ -59,7 +59,8 @@ pub(super) fn balance(arguments: &AccountArguments) -> Result<ExitCode, CliError
         } else {
             write_stdout(&format!("{}\n", format::coins(account.balance)));
         }
-        // `--node alice` is easily taken for whose balance it is.
+
+        // A user may think that `--node alice` selects alice's balance, so say whose it is.
         if arguments.account.is_none()
             && let Some(node) = &arguments.remote.node
             && io::stderr().is_terminal()
@@ -75,29 +76,41 @@ pub(super) fn balance(arguments: &AccountArguments) -> Result<ExitCode, CliError
                 "pending: +{incoming} and -{outgoing}, which are in no block yet"
             ));
         }
-        let recently = system_time().as_millis().saturating_sub(RECENT.as_millis() as u64);
-        let mut failed = client.chain_payments(&id).await?;
-        for payment in failed.iter().filter(|payment| payment.kept && payment.state == "replaced") {
-            let rival = failed
-                .iter()
-                .find(|rival| rival.waiting && payment.rival.as_ref() == Some(&rival.transfer.id));
-            if rival.is_some_and(|rival| are_separate_payments(&payment.transfer, &rival.transfer))
-            {
-                let description = sanitize(&payment.description);
-                write_stderr(format_args!(
-                    "warning: {description}. That is a different payment, and only one of them \
-                     can be mined"
-                ));
-            }
-        }
-        // The other replaced payments were bumped, or the user has cancelled them.
-        failed.retain(|payment| !payment.waiting && payment.state != "replaced");
-        failed.retain(|payment| {
-            payment.replacement_fee.is_some() || payment.since.is_some_and(|since| since > recently)
-        });
-        print_notes(failed);
+
+        let cutoff = system_time().as_millis().saturating_sub(RECENT.as_millis() as u64);
+        let mut unconfirmed = client.chain_payments(&id).await?;
+        warn_of_conflicts(&unconfirmed);
+        unconfirmed.retain(|payment| is_notable_failure(payment, cutoff));
+        print_notes(unconfirmed);
         Ok(ExitCode::SUCCESS)
     })
+}
+
+/// Warns of each payment made through this node that a different, pending payment has replaced.
+fn warn_of_conflicts(payments: &[PaymentInfo]) {
+    for payment in payments.iter().filter(|payment| payment.kept && payment.state == "replaced") {
+        let rival = payments
+            .iter()
+            .find(|rival| rival.waiting && payment.rival.as_ref() == Some(&rival.transfer.id));
+        if rival.is_some_and(|rival| are_separate_payments(&payment.transfer, &rival.transfer)) {
+            let description = sanitize(&payment.description);
+            write_stderr(format_args!(
+                "warning: {description}. That is a different payment, and only one of them can be \
+                 mined"
+            ));
+        }
+    }
+}
+
+/// Returns whether a payment has failed, and either can still be replaced or has failed after
+/// `cutoff`, in milliseconds since the epoch.
+fn is_notable_failure(payment: &PaymentInfo, cutoff: u64) -> bool {
+    // Apart from conflicts, which get their own warning, a replaced payment is one that the user
+    // has bumped or cancelled.
+    if payment.waiting || payment.state == "replaced" {
+        return false;
+    }
+    payment.replacement_fee.is_some() || payment.since.is_some_and(|since| since > cutoff)
 }
 
 /// The part of an account's balance and payment count that the history entries read so far don't
@@ -138,37 +151,40 @@ pub(super) fn history(
         let unconfirmed = client.chain_payments(&id).await?;
         if *all {
             for payment in &unconfirmed {
-                write_stdout(&if arguments.json {
+                let line = if arguments.json {
                     format!("{}\n", json!(payment))
                 } else {
                     unconfirmed_line(payment, &id)
-                });
+                };
+                write_stdout(&line);
             }
         }
         let shows_ids = *all || io::stdout().is_terminal();
 
+        // Read the account both before and after the first page.
         let earlier = Unexplained::of(&client.chain_account(&id).await?);
-        let mut part = client.chain_history(&id, None).await?;
+        let mut page = client.chain_history(&id, None).await?;
         let mut unexplained = Unexplained::of(&client.chain_account(&id).await?);
-        // If the two differ, a block has changed the account meanwhile, and the first page may or
-        // may not include that block.
+        // If the account differs between the two reads, a block has changed it meanwhile. The first
+        // page may or may not include that block, so the totals can't tell when to stop.
         let may_stop_early = unexplained == earlier;
 
         let mut first_block = 0;
         loop {
-            for entry in &part.entries {
-                write_stdout(&if arguments.json {
+            for entry in &page.entries {
+                let line = if arguments.json {
                     format!("{}\n", json!(entry))
                 } else {
                     confirmed_line(entry, &id, shows_ids)
-                });
+                };
+                write_stdout(&line);
                 unexplained.subtract(entry);
             }
-            first_block = first_block.max(part.first_block);
-            if part.next.is_none() || (may_stop_early && unexplained.is_nothing()) {
+            first_block = first_block.max(page.first_block);
+            if page.next.is_none() || (may_stop_early && unexplained.is_nothing()) {
                 break;
             }
-            part = client.chain_history(&id, part.next).await?;
+            page = client.chain_history(&id, page.next).await?;
         }
 
         if !all {
@@ -186,9 +202,10 @@ pub(super) fn history(
 }
 
 fn print_notes(mut payments: Vec<PaymentInfo>) {
-    // Nobody relies on a payment that was neither made through this node nor ever in a block.
+    // Skip a failed payment that was neither made through this node nor ever in a block, because
+    // nobody relies on it.
     payments.retain(|payment| payment.waiting || payment.kept || payment.state == "reversed");
-    // Versions that have failed together are one payment.
+    // Mention a payment only once, even if several of its versions have the same state.
     let mut seen = SmallSet::new();
     payments.retain(|PaymentInfo { transfer, state, .. }| {
         seen.insert((

@@ -327,8 +327,9 @@ impl ClusterArguments {
         if let (None, Some(path)) = (&self.preset, &self.data_dir)
             && let Some(description) = Description::read(path)?
         {
-            // The command may have created the cluster from the default preset, with changes that
-            // apply only to that.
+            // If `--set` doesn't fit the stored preset, fall back to the default preset. This very
+            // command may have created the cluster from that, with overrides that apply only to the
+            // original.
             let stored = description.preset(path, &self.set);
             if stored.is_ok() || self.set.is_empty() || description.name != DEFAULT {
                 return stored;
@@ -426,10 +427,11 @@ impl ClusterArguments {
         Some(SocketAddr::new(ip, self.rpc.unwrap_or(usual)))
     }
 
+    /// Returns whether a cluster on sockets should serve JSON-RPC without being asked to.
     fn wants_default_server(&self) -> bool {
-        let has_user =
-            self.data_dir.is_some() || self.session().has_dashboard() && self.seeds.is_none();
-        cfg!(feature = "rpc") && has_user && !self.no_rpc && !self.readonly
+        let shows_dashboard = self.session().has_dashboard() && self.seeds.is_none();
+        let is_interactive = self.data_dir.is_some() || shows_dashboard;
+        cfg!(feature = "rpc") && is_interactive && !self.no_rpc && !self.readonly
     }
 
     /// Returns whether any output of this run can show the messages of custom protocols.
@@ -447,32 +449,51 @@ impl ClusterArguments {
 
     /// Rejects arguments that the preset or the engine does not support.
     fn check(&self, preset: &Preset) -> Result<(), CliError> {
-        let error = if self.data_dir.is_some() && preset.engine == EngineKind::Simulation {
-            "--data-dir: a simulation can't be resumed; it repeats from its seed instead. Omit \
-             --engine or --data-dir"
-                .to_owned()
-        } else if let Some(error) = preset.rejected_by(preset.engine) {
-            format!("{}: {error}", if self.data_dir.is_some() { "--data-dir" } else { "--engine" })
-        } else if self.port.is_some() && preset.engine == EngineKind::Simulation {
-            "--port: a simulation has no sockets. Use --engine sockets, or omit --port".to_owned()
-        } else if self.processes && preset.engine == EngineKind::Simulation {
-            "--processes: a simulation runs in one process. Use --engine sockets, or omit \
-             --processes"
-                .to_owned()
-        } else if self.shrink && preset.engine == EngineKind::Sockets {
-            "--shrink: only a simulation repeats a failure. Use --engine simulation".to_owned()
-        } else if self.transport.is_some() && preset.engine == EngineKind::Simulation {
-            "--transport: a simulation has no sockets. Use --engine sockets, or omit --transport"
-                .to_owned()
-        } else if self.speed.is_some() && preset.engine == EngineKind::Sockets {
+        let reject = |text: &str| Err(CliError::Usage(text.to_owned()));
+        let is_simulation = preset.engine == EngineKind::Simulation;
+        let is_on_sockets = preset.engine == EngineKind::Sockets;
+
+        if is_simulation && self.data_dir.is_some() {
+            return reject(
+                "--data-dir: a simulation can't be resumed; it repeats from its seed instead. Omit \
+                 --engine or --data-dir",
+            );
+        }
+        if let Some(error) = preset.rejected_by(preset.engine) {
+            let option = if self.data_dir.is_some() { "--data-dir" } else { "--engine" };
+            return reject(&format!("{option}: {error}"));
+        }
+
+        if is_simulation && self.port.is_some() {
+            return reject(
+                "--port: a simulation has no sockets. Use --engine sockets, or omit --port",
+            );
+        }
+        if is_simulation && self.processes {
+            return reject(
+                "--processes: a simulation runs in one process. Use --engine sockets, or omit \
+                 --processes",
+            );
+        }
+        if is_simulation && self.transport.is_some() {
+            return reject(
+                "--transport: a simulation has no sockets. Use --engine sockets, or omit \
+                 --transport",
+            );
+        }
+
+        if is_on_sockets && self.shrink {
+            return reject(
+                "--shrink: only a simulation repeats a failure. Use --engine simulation",
+            );
+        }
+        if is_on_sockets && self.speed.is_some() {
             let fix = match preset.rejected_by(EngineKind::Simulation) {
                 None => "Use --engine simulation, or omit --speed",
                 Some(_) => "Omit --speed",
             };
-            format!("--speed: nodes on sockets run in real time. {fix}")
-        } else {
-            return Ok(());
-        };
-        Err(CliError::Usage(error))
+            return reject(&format!("--speed: nodes on sockets run in real time. {fix}"));
+        }
+        Ok(())
     }
 }

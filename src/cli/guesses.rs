@@ -318,11 +318,13 @@ pub(super) fn improve(error: &mut clap::Error, program: &mut Command, words: &[S
     let command = path.last().copied().unwrap_or(program);
     let name = path.first().copied().unwrap_or(program).get_name();
 
-    let mut tip = listed(name, &guess);
+    // Prefer a tip for this very word, then a spelling correction, then a tip for words of its
+    // shape.
+    let mut tip = tip_from_table(name, &guess);
     if is_unknown {
         tip = tip.or_else(|| misspelled(command, &guess));
     }
-    tip = tip.or_else(|| listed(name, shape(&guess)));
+    tip = tip.or_else(|| tip_from_table(name, shape(&guess)));
     if is_command {
         tip = tip.or_else(|| Some(format!("choose one of {}", subcommands(command).join(", "))));
     } else if is_unknown {
@@ -338,7 +340,7 @@ pub(super) fn improve(error: &mut clap::Error, program: &mut Command, words: &[S
         error.insert(ContextKind::Suggested, ContextValue::StyledStrs(vec![tip.into()]));
     }
     if is_unknown {
-        // Clap has worked its own suggestion into the usage.
+        // Render the usage again, because clap has put its own suggestion into it.
         error.insert(ContextKind::Usage, ContextValue::StyledStr(command.clone().render_usage()));
     }
 }
@@ -346,7 +348,7 @@ pub(super) fn improve(error: &mut clap::Error, program: &mut Command, words: &[S
 /// Adds a tip, if there is one, to the error for an argument that parsed correctly but turned out
 /// to name nothing.
 pub(super) fn with_tip(error: CliError, command: &str, guess: &str) -> CliError {
-    match listed(command, guess).or_else(|| listed(command, shape(guess))) {
+    match tip_from_table(command, guess).or_else(|| tip_from_table(command, shape(guess))) {
         Some(tip) => CliError::Usage(format!("{error}\n\n  tip: {tip}")),
         None => error,
     }
@@ -379,7 +381,8 @@ fn command_path<'a>(program: &'a Command, words: &[String]) -> Vec<&'a Command> 
     path
 }
 
-fn listed(command: &str, word: &str) -> Option<String> {
+/// Returns the first tip in [`GUESSES`] for this word, or shape of word, after this subcommand.
+fn tip_from_table(command: &str, word: &str) -> Option<String> {
     let matches = |guess: &&Guess| includes(guess.commands, command) && includes(guess.words, word);
     GUESSES.iter().find(matches).map(|guess| guess.tip.to_owned())
 }
@@ -388,6 +391,7 @@ fn includes(list: &str, word: &str) -> bool {
     list.split(' ').any(|item| item == word)
 }
 
+/// Classifies a word for the placeholders in capitals that [`GUESSES`] uses, such as `NUMBER`.
 fn shape(word: &str) -> &'static str {
     if word.starts_with('-') {
         "OPTION"
@@ -428,7 +432,8 @@ fn misspelled(command: &Command, guess: &str) -> Option<String> {
     let completed =
         names.iter().copied().find(|name| letters.len() >= MIN_PREFIX && name.starts_with(letters));
     let meant = completed.or_else(|| nearest(letters, names))?;
-    // Clap takes no word after `--` for a subcommand.
+    // The subcommand is spelled correctly, so it must have followed `--`, after which clap
+    // recognizes none.
     if meant == guess {
         return Some("leave out the `--` before it, which only `cargo run` needs".to_owned());
     }

@@ -47,7 +47,7 @@ pub(super) fn group_commands(program: Command) -> Command {
     let mut template = "{about-with-newline}\n{before-help}{usage-heading} {usage}\n\n".to_owned();
     for (title, names) in GROUPS {
         let mut rows = String::new();
-        // A build without a feature lacks some of them.
+        // Skip the subcommands that this build's features leave out.
         for command in names.iter().filter_map(|name| program.find_subcommand(name)) {
             let about = command.get_about().map(ToString::to_string).unwrap_or_default();
             let _ =

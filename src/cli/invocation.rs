@@ -10,13 +10,14 @@ const NAME: &str = "rumormill";
 /// its bare name works.
 pub(super) fn detect() -> Option<String> {
     let typed = PathBuf::from(env::args_os().next()?);
-    // A program with its own protocols has another name, and an installed one needs no help.
+    // Keep the bare name if the program is installed, or is a custom build with its own protocols
+    // and another name.
     if typed.file_stem()? != NAME || is_installed() {
         return None;
     }
 
-    // `cargo test` passes the same variables on to the programs that its tests start, along with
-    // their paths.
+    // `cargo test` sets CARGO_PKG_NAME too, for the programs that its tests start. Only it also
+    // sets CARGO_BIN_EXE_*.
     let is_cargo_run = env::var_os("CARGO_PKG_NAME").is_some_and(|package| package == NAME)
         && env::var_os(format!("CARGO_BIN_EXE_{NAME}")).is_none();
     if is_cargo_run {

@@ -75,14 +75,15 @@ pub(super) fn run(arguments: &LessonArguments, shutdown: Shutdown) -> Result<Exi
         CliError::Usage(format!("there is no lesson {number}: choose 0 to {}", lessons::ALL.len()))
     };
     let lesson = Lesson::find(number).ok_or_else(unknown)?;
-    let tried: Vec<&str> = arguments.set.iter().flat_map(|change| ["--set", change]).collect();
-    // A mistake in a setting is reported before anybody makes a prediction.
+    let overrides: Vec<&str> = arguments.set.iter().flat_map(|change| ["--set", change]).collect();
+    // Prepare the runs first, so that an invalid `--set` is reported before the user makes a
+    // prediction.
     let mut runs = lesson.runs(&arguments.set)?;
     if arguments.dashboard {
         runs.prediction = arguments.prediction.clone().unwrap_or_default();
         signals::listen(shutdown.clone())?;
-        // The lesson goes on in the process that has started this one, so nothing else can take its
-        // place.
+        // Don't offer to switch to another preset, because the lesson continues in the parent
+        // process.
         let options = configured_options(arguments.theme)?;
         return session::lesson::show(runs, options, Switching::Unsupported, &shutdown)
             .map(Reason::exit_code);
@@ -90,7 +91,7 @@ pub(super) fn run(arguments: &LessonArguments, shutdown: Shutdown) -> Result<Exi
 
     let title = lesson.title;
     let introduction = text(lesson.introduction, "");
-    let question = if tried.is_empty() {
+    let question = if overrides.is_empty() {
         text(lesson.question, "")
     } else {
         format!("What changes with {}?", runs.change)
@@ -101,18 +102,18 @@ pub(super) fn run(arguments: &LessonArguments, shutdown: Shutdown) -> Result<Exi
     if !arguments.headless && io::stdin().is_terminal() && io::stdout().is_terminal() {
         write_stdout(&prompt(lesson.hint, columns()));
         Blocking(io::stdin().lock()).read_line(&mut prediction).map_err(cannot_play)?;
-        show_dashboard(number, &tried, arguments.theme, &prediction).map_err(cannot_play)?;
+        show_dashboard(number, &overrides, arguments.theme, &prediction).map_err(cannot_play)?;
     }
 
     let directory = tempfile::tempdir().map_err(cannot_play)?;
-    run_commands(&lesson, &tried, directory.path())?;
+    run_commands(&lesson, &overrides, directory.path())?;
 
     match prediction.trim() {
         "" => write_stdout("\n"),
         prediction => write_stdout(&format!("\nYou predicted: {prediction}\n\n")),
     }
     // The answer is about the lesson's own setting, so it doesn't apply to the user's.
-    if tried.is_empty() {
+    if overrides.is_empty() {
         print_answer(&lesson, number);
     }
     if let Some(sequel) = runs.sequel {
@@ -137,16 +138,16 @@ fn print_list() {
     write_stdout(&format!("{list}\n`{} lesson 0` plays the first one.\n", shell::program()));
 }
 
-/// Shows a lesson's dashboard in a child process, and waits until the user leaves it. `tried` are
-/// the user's `--set` arguments.
+/// Shows a lesson's dashboard in a child process, and waits until the user leaves it. `overrides`
+/// are the user's `--set` arguments.
 fn show_dashboard(
     number: usize,
-    tried: &[&str],
+    overrides: &[&str],
     theme: Option<ThemeName>,
     prediction: &str,
 ) -> io::Result<()> {
     let mut program = this_program()?;
-    program.args(["lesson", &number.to_string(), "--dashboard"]).args(tried);
+    program.args(["lesson", &number.to_string(), "--dashboard"]).args(overrides);
     if let Some(theme) = theme {
         program.args(["--theme", &theme.to_string()]);
     }
@@ -155,14 +156,14 @@ fn show_dashboard(
     Ok(())
 }
 
-/// Prints and runs a lesson's commands in `directory`. The user's `--set` arguments in `tried` are
-/// added to the last `cluster` command.
-fn run_commands(lesson: &Lesson, tried: &[&str], directory: &Path) -> Result<(), CliError> {
+/// Prints and runs a lesson's commands in `directory`. The user's `--set` arguments in `overrides`
+/// are added to the last `cluster` command.
+fn run_commands(lesson: &Lesson, overrides: &[&str], directory: &Path) -> Result<(), CliError> {
     let changed = lesson.commands.iter().rposition(|command| command.starts_with("cluster "));
     for (position, command) in lesson.commands.iter().enumerate() {
         let mut words: Vec<&str> = lessons::words(command).collect();
         if Some(position) == changed {
-            words.extend(tried);
+            words.extend(overrides);
         }
         write_stdout(&format!("$ rumormill {}\n", shell::join(&words)));
 

@@ -220,7 +220,8 @@ pub fn main_with(protocols: ProtocolFactories) -> ExitCode {
         None => playlist::start_with_picker(&protocols, &shutdown),
     };
 
-    // A thread may still be waiting on a protocol's child process, which then hasn't been dropped.
+    // End the protocols' child processes explicitly. A thread may still be waiting on one, so it
+    // hasn't been dropped.
     crate::protocol_program::end_all();
     crate::session::stop_request::finish();
     warn_of_dropped_lines();
@@ -267,7 +268,8 @@ fn parse_or_exit() -> ArgMatches {
             std::process::exit(error.exit_code());
         }
 
-        // Clap prints in color, but would name a command that the user doesn't have.
+        // Clap's own printing has color, but its text would name a command that the user doesn't
+        // have. Print it plainly instead, so that the name is replaced.
         let text = error.to_string();
         if error.use_stderr() && shell::runnable(&text) != text {
             write_stderr(format_args!("{}", text.trim_end()));

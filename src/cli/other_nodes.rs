@@ -38,7 +38,8 @@ impl OtherNodes {
                 continue;
             }
 
-            // A cluster's default server is passed over in favor of others, even if it answers.
+            // The search for a node skips a cluster's default server if other servers answer, so it
+            // may well be healthy.
             if server.endpoint.is_unrequested && !reported.is_empty() {
                 let reason = format!(
                     "is a cluster. Ask it with: {} status {}",

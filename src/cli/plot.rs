@@ -45,22 +45,14 @@ pub(super) struct PlotArguments {
 const LINE_INTERVAL: Duration = Duration::from_secs(5);
 
 pub(super) fn run(arguments: &PlotArguments) -> Result<ExitCode, CliError> {
-    let directory = match &arguments.data_dir {
-        Some(path) => {
-            check_room_for_node(path)?;
-            DataDirectory::open(path)?
-        }
-        None => DataDirectory::open_first(&data_directories(
-            arguments.network.as_ref(),
-            arguments.port,
-        )?)?,
-    };
+    let directory = open_data_directory(arguments)?;
     let miner = identity::load_or_create(&directory.key_file())?.account_id();
     let path = arguments.file.clone().unwrap_or_else(|| default_path(directory.path()));
     check_room(&path, arguments.size)?;
 
     let failed = |error: std::io::Error| CliError::Runtime(format!("cannot open the plot {error}"));
     let mut plot = PlotFile::open_or_create(&path, miner).map_err(failed)?;
+    // A plot consists of runs of `RUN_BYTES` each, which can be computed independently.
     let runs = arguments.size.div_ceil(RUN_BYTES);
     if plot.runs() > runs {
         write_stderr(format_args!(
@@ -68,15 +60,14 @@ pub(super) fn run(arguments: &PlotArguments) -> Result<ExitCode, CliError> {
             path.display()
         ));
     }
-    let describe = |done, all: u64, rate: Option<f64>| {
-        format!("{}% of {all} MiB, {:.1} MiB/s", done * 100 / all.max(1), rate.unwrap_or_default())
-    };
-    let mut progress = Progress::new(plot.runs(), runs, LINE_INTERVAL, describe);
+
+    let mut progress = Progress::new(plot.runs(), runs, LINE_INTERVAL, describe_progress);
     while plot.runs() < runs {
-        let next = plot.runs()..runs.min(plot.runs() + thread_count() as u64);
+        // Compute one run on each thread, and append them in order.
+        let batch = plot.runs()..runs.min(plot.runs() + thread_count() as u64);
         let computed: Vec<Option<Plot>> = std::thread::scope(|scope| {
             let threads: Vec<_> =
-                next.map(|run| scope.spawn(move || compute_run(miner, run))).collect();
+                batch.map(|run| scope.spawn(move || compute_run(miner, run))).collect();
             threads.into_iter().map(|thread| thread.join().ok()).collect()
         });
         for run in computed.into_iter().flatten() {
@@ -85,9 +76,23 @@ pub(super) fn run(arguments: &PlotArguments) -> Result<ExitCode, CliError> {
         progress.show(plot.runs());
     }
     replace_line("");
+
     let size = plot.runs() * RUN_BYTES / (1 << 20);
     write_stdout(&format!("{}: {size} MiB for the account {}\n", path.display(), miner.short()));
     Ok(ExitCode::SUCCESS)
+}
+
+fn open_data_directory(arguments: &PlotArguments) -> Result<DataDirectory, CliError> {
+    if let Some(path) = &arguments.data_dir {
+        check_room_for_node(path)?;
+        return Ok(DataDirectory::open(path)?);
+    }
+    let defaults = data_directories(arguments.network.as_ref(), arguments.port)?;
+    Ok(DataDirectory::open_first(&defaults)?)
+}
+
+fn describe_progress(done: u64, all: u64, rate: Option<f64>) -> String {
+    format!("{}% of {all} MiB, {:.1} MiB/s", done * 100 / all.max(1), rate.unwrap_or_default())
 }
 
 /// Checks that the disk has room for a plot of `size` bytes. Otherwise, a mistyped unit would take

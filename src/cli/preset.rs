@@ -144,7 +144,7 @@ fn list_in_groups(columns: usize) -> String {
     const NAME: usize = 21;
     const MIN_SUMMARY: usize = 15;
 
-    // A terminal that doesn't know its size reports none.
+    // A terminal that doesn't know its size reports 0 columns. Don't wrap in that case.
     let columns = if columns == 0 { usize::MAX } else { columns };
     let mut lines = Vec::new();
     for group in gallery::groups() {

@@ -99,6 +99,8 @@ pub(super) fn run(
 ) -> Result<ExitCode, CliError> {
     let own = from.files().iter().map(|(ending, text)| (format!("{name}{ending}"), *text));
     let mut files: Vec<_> = own.chain([(MODULE.0.to_owned(), MODULE.1)]).collect();
+
+    // Skip the files that already have the right content, and never overwrite another.
     files.retain(|(path, text)| !fs::read(path).is_ok_and(|old| old == text.as_bytes()));
     if let Some((path, _)) = files.iter().find(|(path, _)| fs::symlink_metadata(path).is_ok()) {
         let fix = if path == MODULE.0 {
@@ -110,13 +112,13 @@ pub(super) fn run(
             "{path} exists and has other content, so nothing was written. {fix}"
         )));
     }
+
     for (path, text) in &files {
-        let failed = |error| CliError::Runtime(format!("cannot write {path}: {error}"));
-        let written = File::create_new(path).map_err(failed)?.write_all(text.as_bytes());
-        // Remove a partial file, or the next attempt would mistake it for the user's work.
-        written.inspect_err(|_| drop(fs::remove_file(path))).map_err(failed)?;
+        write_new_file(path, text)
+            .map_err(|error| CliError::Runtime(format!("cannot write {path}: {error}")))?;
         write_stdout(&format!("wrote {path}\n"));
     }
+
     let python = if cfg!(windows) { "py" } else { "python3" };
     write_stdout(&format!(
         "\nRun it with:\n  {} cluster {name}.toml --protocol \"{python} {name}.py\"\n",
@@ -131,4 +133,13 @@ pub(super) fn run(
         ));
     }
     Ok(ExitCode::SUCCESS)
+}
+
+fn write_new_file(path: &str, text: &str) -> std::io::Result<()> {
+    let written = File::create_new(path)?.write_all(text.as_bytes());
+    if written.is_err() {
+        // Remove the partial file, or the next attempt would mistake it for the user's work.
+        let _ = fs::remove_file(path);
+    }
+    written
 }

@@ -36,7 +36,7 @@ pub(super) async fn wait(
                 Err(error) => Err(error),
             };
             match result {
-                // Waiting won't make the name any less ambiguous.
+                // An ambiguous name is final too, because waiting won't resolve it.
                 Ok(_) | Err(ClientError::SeveralNodes(_)) => return result,
                 Err(error) => reason = unreachable::explain(&error).replace('\n', "; "),
             }
@@ -87,11 +87,14 @@ impl Wait {
         if nodes.is_empty() {
             return vec!["a node to run".to_owned()];
         }
+
+        // Ignore nodes that are down without a failure, or join later, unless none runs at all.
         if nodes.iter().any(Readiness::is_running) {
             nodes.retain(|node| node.is_running() || node.starting || node.failure.is_some());
         }
 
-        // Any of these may have the longest chain, so nobody's goal is known before they run.
+        // Wait for all nodes to start before setting any goal, because one that isn't running yet
+        // may have the longest chain.
         let mut reasons: Vec<String> =
             nodes.iter().filter(|node| !node.is_running()).map(describe).collect();
         if !reasons.is_empty() {
@@ -106,6 +109,7 @@ impl Wait {
         reasons
     }
 
+    /// Returns whether a running node is usable. The first call for a node also fixes its goal.
     fn is_usable(&mut self, node: &Readiness) -> bool {
         if node.failure.is_some() {
             return false;
@@ -133,7 +137,7 @@ fn describe(node: &Readiness) -> String {
     let name = &node.name;
     match (&node.failure, node.catch_up) {
         (Some(failure), _) => format!("{name} ({failure})"),
-        // The summary doesn't mention a lag this small.
+        // The node's summary doesn't mention a lag this small, so state it here.
         (None, CatchUp::InSync) => {
             format!("{name} ({} behind)", format::plural(node.missing, "block", "blocks"))
         }

@@ -51,6 +51,7 @@ It's 1 if it couldn't save its blocks, its report or its recording.";
 
 pub(super) fn run(arguments: &StopArguments) -> Result<ExitCode, CliError> {
     let node = arguments.node.as_deref().or(arguments.node_option.as_deref());
+    // Look twice, because a process whose files were just deleted needs a moment to list itself.
     let target = Target::find(node).or_else(|_| {
         std::thread::sleep(RELISTING_DELAY);
         Target::find(node)
@@ -58,11 +59,11 @@ pub(super) fn run(arguments: &StopArguments) -> Result<ExitCode, CliError> {
 
     let was_running = is_in_use(&target.directory);
     let mut unsaved = None;
-    // A process that is only just starting discards the request, so it may take a second one.
+    // Repeat the request if necessary, because a process that is only just starting discards it.
     while is_in_use(&target.directory) {
         unsaved = target.request_stop()?.or(unsaved);
     }
-    // The processes of a killed cluster's nodes outlive it for a moment.
+    // Wait for a cluster's node processes too, which outlive a killed cluster for a moment.
     let nodes = ClusterPath::of(&target.directory)
         .map(|cluster| cluster.node_directories())
         .unwrap_or_default();
@@ -118,19 +119,24 @@ impl Target {
         }
     }
 
+    /// Finds the node or cluster that the user has named, even if its directory no longer exists.
     fn named(node: &str) -> Result<Self, CliError> {
         let target = Self::by_lock(node);
         if target.as_ref().is_ok_and(|target| is_in_use(&target.directory)) {
             return target;
         }
 
-        // What is at the path now may be the remains of its directory, or a backup.
-        match Self::only_running(lookup::find(&Query::DeletedFrom(Path::new(node))).all())? {
+        // Look for a process whose directory was deleted from this path. Whatever is at the path
+        // now may be only its remains, or a backup.
+        let found = lookup::find(&Query::DeletedFrom(Path::new(node)));
+        match Self::only_running(found.all())? {
             Some(running) => Ok(Self { name: node.to_owned(), ..running }),
             None => target,
         }
     }
 
+    /// Finds the directory that the named node or cluster locks while it runs. Fails for a single
+    /// node of a running cluster, and for a node that isn't the user's own.
     fn by_lock(node: &str) -> Result<Self, CliError> {
         let in_directory = |directory: &Path| Self {
             name: node.to_owned(),
@@ -141,6 +147,7 @@ impl Target {
             if member.is_none() || !is_in_use(&directory) {
                 return Ok(in_directory(&directory));
             }
+            // Connect first, so that a node which the cluster doesn't have gets that error.
             connect(node)??;
             return Err(part_of_cluster(node, &directory.to_string_lossy()));
         }
@@ -150,8 +157,8 @@ impl Target {
             return Ok(Self { name: node.to_owned(), ..running });
         }
 
-        // A node that has stopped may have left its name or its port to one that can't be stopped
-        // from here.
+        // Ask over RPC before reporting a stopped node. Its name or port may now belong to a node
+        // that can't be stopped from here.
         let error = match connect(node)? {
             Ok(client) if client.member.is_some() => {
                 return Err(part_of_cluster(node, &client.endpoint.name()));
@@ -169,8 +176,10 @@ impl Target {
         Ok(in_directory(stopped.ok_or(error)?))
     }
 
+    /// Returns the one running node or cluster in `found`, if any. Fails if several are running.
     fn only_running(found: &[Local]) -> Result<Option<Self>, ClientError> {
-        // The directory of a node that has ended may be in use by something else.
+        // Skip nodes that are known to have ended, because another process may be using their
+        // directories.
         let alive = found.iter().filter(|local| local.stopped().is_none());
         let mut running: Vec<Self> =
             alive.filter_map(Self::of).filter(|target| is_in_use(&target.directory)).collect();
@@ -188,9 +197,9 @@ impl Target {
         let path = self.directory.join(STOP_FILE);
         let request = match create_request(&path) {
             Ok(request) => request,
-            // A temporary directory goes with its process.
+            // The process has ended, and a temporary directory has disappeared with it.
             Err(_) if !is_in_use(&self.directory) => return Ok(None),
-            // The process has just taken the request of another command.
+            // Another command's request existed, and the process has just removed it.
             Err(error) if error.kind() == ErrorKind::NotFound && !path.is_symlink() => {
                 return Ok(None);
             }
@@ -208,10 +217,12 @@ impl Target {
             return Err(self.failure("it doesn't respond, so it's frozen or of an earlier release"));
         }
 
+        // The process keeps the request locked until it has ended.
         self.wait_for_end(&|| match request.try_lock_shared() {
             Ok(()) => true,
             Err(TryLockError::WouldBlock) => false,
-            // On NFS, a file that another machine has removed is out of reach.
+            // On NFS, a file that another machine has removed can't be locked, so check the
+            // directory's lock instead.
             Err(TryLockError::Error(_)) => !is_in_use(&self.directory),
         })?;
         Ok(read_answer(&request))
@@ -225,19 +236,21 @@ impl Target {
             .failure(&format!("it's still shutting down after {}", format::duration(END_TIMEOUT))))
     }
 
+    /// Builds the error for a process that didn't stop, with its process id if that is known.
     fn failure(&self, reason: &str) -> CliError {
-        let listed = || Some(AddressFile::read(&self.directory)?.process()?.to_string());
-        let id = if self.lost.is_some() {
-            listed()
-        } else {
-            read_line(&self.directory.join(LOCK_FILE)).ok()
-        };
-        let process = id.map(|id| format!(". Its process id is {id}"));
+        let process = self.process_id().map(|id| format!(". Its process id is {id}"));
         CliError::Runtime(sanitize(&format!(
             "cannot stop {}: {reason}{}",
             self.name,
             process.unwrap_or_default()
         )))
+    }
+
+    fn process_id(&self) -> Option<String> {
+        if self.lost.is_some() {
+            return Some(AddressFile::read(&self.directory)?.process()?.to_string());
+        }
+        read_line(&self.directory.join(LOCK_FILE)).ok()
     }
 }
 
@@ -245,7 +258,7 @@ impl Target {
 /// requires for a shared lock.
 fn create_request(path: &Path) -> io::Result<File> {
     let request = match File::create_new(path) {
-        // Another command is waiting for the same answer.
+        // Another command has made the request already, so wait for the same answer.
         Err(error) if error.kind() == ErrorKind::AlreadyExists => return File::open(path),
         request => request?,
     };
@@ -261,12 +274,13 @@ fn read_answer(request: &File) -> Option<String> {
     let mut bytes = Vec::new();
     request.take(MAX_ANSWER).read_to_end(&mut bytes).ok()?;
     Some(match bytes.first()? {
-        // The process could only set the length.
+        // The process couldn't write its reason, and has only extended the file with zeros.
         0 => "its disk is full or failing".to_owned(),
         _ => sanitize(&String::from_utf8_lossy(&bytes)),
     })
 }
 
+/// Connects to a node's RPC server. The outer error means that the runtime couldn't start.
 fn connect(node: &str) -> Result<Result<Client, ClientError>, CliError> {
     Ok(start_runtime(1)?.block_on(Client::connect(Some(node), None)))
 }

@@ -33,56 +33,63 @@ pub(super) fn explain(
         if !lookup::is_in_use(&cluster.directory) {
             write_stdout(&stopped_cluster(&cluster.directory, is_json)?);
         }
-        // It names the command that resumes the cluster.
+        // The error names the command that resumes the cluster.
         return Err(error.into());
     }
 
     if let ClientError::Unreachable { node, is_refused: false, .. } = &error
-        && let Some(silence) = lookup::find(&Query::node(node))
-            .on_roster()
-            .as_ref()
-            .and_then(unreachable::frozen_since)
+        && let Some(local) = lookup::find(&Query::node(node)).on_roster()
+        && let Some(silence) = unreachable::frozen_since(&local)
     {
         return Err(CliError::Runtime(format!(
             "{error}. Its process exists, but has given no sign of life {silence}"
         )));
     }
 
-    let answered =
-        if let ClientError::SeveralNodes(names) = &error { names.as_slice() } else { &[] };
-    let OtherNodes { mut crashed, running } = OtherNodes::beside_all(answered);
+    match node {
+        Some(node) => explain_named(error, node, is_json),
+        None => explain_unnamed(error, is_json),
+    }
+}
+
+/// Reports on the node that the user has named, if it has ended. Otherwise returns the error.
+fn explain_named(error: ClientError, node: &str, is_json: bool) -> Result<ExitCode, CliError> {
     let is_absent = matches!(
         error,
         ClientError::Unreachable { is_refused: true, .. } | ClientError::NotANode { .. }
     );
-    let stopped = match (&error, node) {
-        (_, Some(node)) if is_absent => find(node),
-        (ClientError::NoNode, _) if crashed.len() == 1 => crashed.pop(),
-        _ => None,
-    };
+    if !is_absent {
+        return Err(error.into());
+    }
 
-    if let Some(stopped) = stopped {
-        write_stdout(&if is_json {
-            format!("{:#}\n", to_json(&stopped))
-        } else {
-            describe(&stopped)
-        });
-        if node.is_none() && !running.is_empty() {
-            return Err(error.into());
-        }
+    if let Some(stopped) = find(node) {
+        print_report(&stopped, is_json);
         return Ok(ExitCode::FAILURE);
     }
 
-    if let Some(node) = node {
-        // It may be the directory of a node that isn't on the user's roster.
-        if is_absent
-            && !matches!(Query::node(node), Query::Address(_))
-            && let Some(report) = unlisted(Path::new(node), is_json)?
-        {
-            write_stdout(&report);
-            return Ok(ExitCode::FAILURE);
-        }
-        return Err(error.into());
+    // The argument may be the directory of a node that isn't on the user's roster.
+    if !matches!(Query::node(node), Query::Address(_))
+        && let Some(report) = unlisted(Path::new(node), is_json)?
+    {
+        write_stdout(&report);
+        return Ok(ExitCode::FAILURE);
+    }
+    Err(error.into())
+}
+
+/// Handles the error of a bare `rumormill status`. If no node answers and exactly one has crashed,
+/// this reports on that one. Otherwise it adds the user's other nodes to the error.
+fn explain_unnamed(error: ClientError, is_json: bool) -> Result<ExitCode, CliError> {
+    let answered = match &error {
+        ClientError::SeveralNodes(names) => names.as_slice(),
+        _ => &[],
+    };
+    let OtherNodes { crashed, running } = OtherNodes::beside_all(answered);
+
+    if let (ClientError::NoNode, [only]) = (&error, crashed.as_slice()) {
+        print_report(only, is_json);
+        // The error mentions the nodes that run but can't be asked.
+        return if running.is_empty() { Ok(ExitCode::FAILURE) } else { Err(error.into()) };
     }
 
     let mut text = unreachable::explain(&error);
@@ -95,10 +102,16 @@ pub(super) fn explain(
         return Err(CliError::Runtime(text));
     }
 
+    // Several nodes have answered, so the user has to name one.
     for other in running {
         text.push_str(&format!("\n{other}"));
     }
     Err(CliError::Usage(text))
+}
+
+fn print_report(node: &Stopped, is_json: bool) {
+    let report = if is_json { format!("{:#}\n", to_json(node)) } else { describe(node) };
+    write_stdout(&report);
 }
 
 /// Builds a status report from the data directory of a stopped node that isn't on the user's

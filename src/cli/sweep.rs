@@ -141,9 +141,56 @@ pub(super) fn run(
     protocols: ProtocolFactories,
     shutdown: &Shutdown,
 ) -> Result<ExitCode, CliError> {
-    let study =
-        Study::new(&arguments.preset, &arguments.set, &arguments.vary, arguments.seeds.clone());
-    let mut study = study.map_err(|error| explain(arguments, error))?;
+    let SweepArguments { preset, out, report, shard, jobs, .. } = arguments;
+    let mut study = Study::new(preset, &arguments.set, &arguments.vary, arguments.seeds.clone())
+        .map_err(|error| explain(arguments, error))?;
+    print_warnings(&study);
+
+    #[cfg(feature = "export")]
+    if let Some(Target::Kubernetes) = arguments.to {
+        Protocols::new(protocols, &arguments.programs, shutdown).check_needs(&study.base)?;
+        return print_job(arguments, &study);
+    }
+
+    check_files(arguments, &study)?;
+    signals::listen(shutdown.clone())?;
+    let protocols = Protocols::new(protocols, &arguments.programs, shutdown);
+    let are_protocols_ready = study.add_protocols(&protocols, &shutdown.flag)?;
+    if !are_protocols_ready || shutdown.is_triggered() {
+        return Ok(ExitCode::from(INTERRUPTED));
+    }
+
+    // A sweep that continues an existing file keeps that file's columns.
+    if let Some((header, first_row)) = results::peek(out) {
+        study.adopt_columns(header, &first_row);
+    }
+
+    let command_line: Vec<_> =
+        std::env::args_os().map(|word| word.to_string_lossy().into_owned()).collect();
+    let sweep = Sweep {
+        study: &study,
+        preset,
+        out,
+        page: report.as_deref(),
+        shard: *shard,
+        jobs: *jobs,
+        command_line: &command_line,
+    };
+    let end = sweep.run(&protocols, &shutdown.flag)?;
+
+    let was_interrupted = matches!(shutdown.reason(), Some(Reason::Signal)) && !end.is_complete;
+    Ok(if was_interrupted || end.has_killed_runs {
+        ExitCode::from(INTERRUPTED)
+    } else if end.has_failed || !end.is_complete {
+        ExitCode::FAILURE
+    } else {
+        ExitCode::SUCCESS
+    })
+}
+
+/// Prints the remarks on each of a study's networks, the further warnings of its settings, and the
+/// expectations that it skips.
+fn print_warnings(study: &Study) {
     let presets = study.presets_by_network();
     for preset in &presets {
         print_remarks(preset);
@@ -156,49 +203,23 @@ pub(super) fn run(
             write_stderr(format_args!("{warning}\n"));
         }
     }
+
     for sentence in study.skipped_expectations() {
         write_stderr(format_args!("{sentence}"));
     }
-    #[cfg(feature = "export")]
-    if let Some(Target::Kubernetes) = arguments.to {
-        Protocols::new(protocols, &arguments.programs, shutdown).check_needs(&study.base)?;
-        return print_job(arguments, &study);
+}
+
+/// Checks the sweep's output files against the files that it reads.
+fn check_files(arguments: &SweepArguments, study: &Study) -> Result<(), CliError> {
+    let presets = study.presets_by_network();
+    let mut files = Files::default().reads(arguments.programs.files());
+    for preset in &presets {
+        files = files.reads_preset(&arguments.preset, preset);
     }
-    let programs = Files::default().reads(arguments.programs.files());
-    let inputs = presets
-        .iter()
-        .fold(programs, |files, preset| files.reads_preset(&arguments.preset, preset));
-    inputs
+    files
         .writes("--out", Some(&arguments.out))
         .replaces("--report", arguments.report.as_deref())
-        .check(arguments.force)?;
-    signals::listen(shutdown.clone())?;
-    let protocols = Protocols::new(protocols, &arguments.programs, shutdown);
-    if !study.add_protocols(&protocols, &shutdown.flag)? || shutdown.is_triggered() {
-        return Ok(ExitCode::from(INTERRUPTED));
-    }
-    let SweepArguments { preset, out, report, shard, jobs, .. } = arguments;
-    if let Some((header, first_row)) = results::peek(out) {
-        study.adopt_columns(header, &first_row);
-    }
-    let command_line =
-        &std::env::args_os().map(|word| word.to_string_lossy().into_owned()).collect::<Vec<_>>();
-    let sweep = Sweep {
-        study: &study,
-        preset,
-        out,
-        page: report.as_deref(),
-        shard: *shard,
-        jobs: *jobs,
-        command_line,
-    };
-    let end = sweep.run(&protocols, &shutdown.flag)?;
-    Ok(match shutdown.reason() {
-        Some(Reason::Signal) if !end.is_complete => ExitCode::from(INTERRUPTED),
-        _ if end.has_killed_runs => ExitCode::from(INTERRUPTED),
-        _ if end.has_failed || !end.is_complete => ExitCode::FAILURE,
-        _ => ExitCode::SUCCESS,
-    })
+        .check(arguments.force)
 }
 
 #[cfg(feature = "export")]

@@ -29,23 +29,23 @@ pub(super) fn take(words: &mut Vec<&str>) -> Result<Duration, CliError> {
         }
     }
 
-    match words.as_slice() {
-        [word]
-            if word.parse::<u16>().is_ok_and(|port| port < FIRST_USUAL_PORT) && !appears(word) =>
-        {
-            Err(CliError::Usage(format!(
-                "--wait: none of your nodes has port {word}. For a time, write --wait={word}s; to \
-                 wait for that port, add --wait=1m"
-            )))
-        }
-        _ => Ok(DEFAULT),
+    if let [word] = words.as_slice()
+        && word.parse::<u16>().is_ok_and(|port| port < FIRST_USUAL_PORT)
+        && !appears(word)
+    {
+        return Err(CliError::Usage(format!(
+            "--wait: none of your nodes has port {word}. For a time, write --wait={word}s; to wait \
+             for that port, add --wait=1m"
+        )));
     }
+    Ok(DEFAULT)
 }
 
 fn is_known(node: &str) -> bool {
     !lookup::find(&Query::node(node)).all().is_empty()
 }
 
+/// Waits briefly for one of the user's nodes to match `node`, and returns whether one does.
 fn appears(node: &str) -> bool {
     let deadline = Instant::now() + LOW_PORT_TIMEOUT;
     while !is_known(node) {

@@ -226,15 +226,16 @@ pub(super) fn create(arguments: &WalletArguments) -> Result<ExitCode, CliError> 
 
 pub(super) fn pay(arguments: &PayArguments) -> Result<ExitCode, CliError> {
     let &PayArguments { amount, fee, yes, .. } = arguments;
-    let name = if let Receiver::Name(name) = &arguments.to { Some(name) } else { None };
-    if let Some(name) = name
+    let peer_name = if let Receiver::Name(name) = &arguments.to { Some(name) } else { None };
+    if let Some(name) = peer_name
         && !is_interactive()
     {
         return Err(CliError::Usage(format!(
-            "{name:?} is not an account: write its hexadecimal digits. A peer's name works only \
-             on a terminal, where you can confirm its account"
+            "{name:?} is not an account: write its hexadecimal digits. A peer's name works only on \
+             a terminal, where you can confirm its account"
         )));
     }
+
     let keys = arguments.file.keys()?;
     with_client(arguments.remote.node.as_deref(), &arguments.remote.token, async |client| {
         let is_behind = warn_of_lag(&client).await?;
@@ -242,24 +243,29 @@ pub(super) fn pay(arguments: &PayArguments) -> Result<ExitCode, CliError> {
         let to = arguments.to.account(&client).await?;
         let is_expensive = warn_of_fee(&client, &from, amount, fee).await?;
         warn_of_duplicate(&client, &from, &to, amount).await?;
-        if name.is_some() || !yes && is_interactive() {
+
+        // Any peer can claim a name, so not even `--yes` skips the confirmation of its account.
+        let may_ask = peer_name.is_some() || (!yes && is_interactive());
+        if may_ask {
             let AccountInfo { balance, next_nonce, .. } = client.chain_account(&to).await?;
-            let remark = match name {
+            let remark = match peer_name {
                 Some(name) => Some(format!(
                     "claims to be {name}, as any peer can: compare it with the id in its \
                      `rumormill status`"
                 )),
-                // One wrong digit leads to an account whose key nobody has.
+                // An unused account may be a typo, which would send the coins to nobody.
                 None if balance == 0 && next_nonce == 0 => Some(
                     "is new to this chain: it has no coins, and has never made a payment"
                         .to_owned(),
                 ),
-                None => (is_behind || is_expensive).then(|| "is the receiver".to_owned()),
+                None if is_behind || is_expensive => Some("is the receiver".to_owned()),
+                None => None,
             };
             if let Some(remark) = remark {
                 confirm(&format!("{to}\n{remark}. Pay {} coins to it?", format::coins(amount)))?;
             }
         }
+
         let paid = wallet::pay(&client, &keys, to, amount, fee).await?;
         arguments.wait.finish(client, &arguments.remote, paid.id(), &paid.transfer).await
     })
@@ -293,6 +299,10 @@ pub(super) enum Replacement {
     Cancel,
 }
 
+/// Runs `rumormill bump` or `rumormill cancel`.
+///
+/// All versions of a payment share a nonce. The user may name any of them, but the one to outbid is
+/// the *holder*: the version that currently has the nonce, in the mempool or in a block.
 pub(super) fn replace(
     arguments: &ReplaceArguments,
     replacement: Replacement,
@@ -301,7 +311,9 @@ pub(super) fn replace(
         let is_behind = warn_of_lag(&client).await?;
         let id = arguments.id.payment(&client).await?;
         let (named, holder) = versions(&client, &id).await?;
-        let chain = ChainId(client.chain_account(&parse_id(&named.transfer.from)?).await?.chain);
+
+        let payer = parse_id(&named.transfer.from)?;
+        let chain = ChainId(client.chain_account(&payer).await?.chain);
         let payment = parse_transfer(chain, &named.transfer)?;
         let current = parse_transfer(chain, &holder.transfer)?;
         let goal = match replacement {
@@ -309,28 +321,21 @@ pub(super) fn replace(
             Replacement::Cancel => payment.cancellation(),
         };
 
-        let submitted = match holder.replacement_fee {
-            None => Err(CliError::Runtime(format!("it is too late: {}", holder.description))),
-            Some(_) if are_separate_payments(&named.transfer, &holder.transfer) => {
-                Err(CliError::Runtime(format!(
-                    "a different payment has taken the place of {}, and would be lost: {}. To \
-                     replace that one, name it",
-                    id.short(),
-                    holder.description
-                )))
-            }
-            Some(lowest) => {
+        let submitted = match lowest_replacement_fee(&id, &named, &holder) {
+            Ok(lowest) => {
                 let transfer = Transfer { fee: arguments.fee.unwrap_or(lowest), ..goal };
                 let is_expensive = transfer.fee > lowest
                     && warn_of_fee(&client, &goal.from, payment.amount, transfer.fee).await?;
                 let pays_again = warn_of_paying_again(&id, &current, &goal);
 
-                if (is_behind || is_expensive || pays_again) && !arguments.yes && is_interactive() {
+                let has_warned = is_behind || is_expensive || pays_again;
+                if has_warned && !arguments.yes && is_interactive() {
                     let fee = format::coins(transfer.fee);
                     confirm(&format!("Replace {}, with a fee of {fee} coins?", id.short()))?;
                 }
                 submit_replacement(&client, &arguments.file, &holder, transfer).await
             }
+            Err(error) => Err(error),
         };
 
         let error = match submitted {
@@ -341,12 +346,34 @@ pub(super) fn replace(
             return Err(error);
         }
 
-        // A block has used the nonce, perhaps just now, and perhaps for what the user wants.
+        // A block has used the nonce, perhaps just now. The transaction in it may still do what
+        // the user wants, so report on that one.
         write_stderr(format_args!("it is too late to replace {}", id.short()));
         let winner = arguments.wait.wait(client, &arguments.remote, id, &goal).await?;
         write_stdout(&format!("{winner}\n"));
         Ok(ExitCode::SUCCESS)
     })
+}
+
+/// Returns the lowest fee that outbids `holder`. Fails if it is too late for that, or if `holder`
+/// isn't a version of the payment that the user has `named`.
+fn lowest_replacement_fee(
+    id: &TxId,
+    named: &PaymentInfo,
+    holder: &PaymentInfo,
+) -> Result<u64, CliError> {
+    let Some(lowest) = holder.replacement_fee else {
+        return Err(CliError::Runtime(format!("it is too late: {}", holder.description)));
+    };
+    if are_separate_payments(&named.transfer, &holder.transfer) {
+        return Err(CliError::Runtime(format!(
+            "a different payment has taken the place of {}, and would be lost: {}. To replace that \
+             one, name it",
+            id.short(),
+            holder.description
+        )));
+    }
+    Ok(lowest)
 }
 
 /// Warns if replacing `current` with `goal` would withdraw a cancellation, and returns whether it

@@ -55,7 +55,8 @@ pub(super) fn run(arguments: &WebArguments, shutdown: Shutdown) -> Result<ExitCo
     };
     let listener = listener.map_err(failed)?;
     let address = listener.local_addr().map_err(failed)?;
-    // No browser can open a wildcard address.
+    // No browser can open a wildcard address, so the message shows loopback and mentions other
+    // machines separately.
     let elsewhere = if address.ip().is_unspecified() {
         ", or that port of this machine from another one"
     } else {

@@ -1,5 +1,5 @@
-//! The help of `rumormill rpc`, and of each method. That comes from this version's OpenRPC
-//! document, so it needs no node.
+//! The help pages of `rumormill rpc` and of each method. A method's page comes from this version's
+//! OpenRPC document, so it needs no running node.
 
 use crate::cli::Arguments;
 use crate::cli::help::group_commands;
@@ -14,7 +14,7 @@ use serde_json::Value;
 
 /// Prints clap's help page for `rumormill rpc` itself.
 pub(super) fn print_for_command() {
-    // Clap returns a page as an error.
+    // Clap returns a help page as an error.
     if let Err(page) =
         group_commands(Arguments::command()).try_get_matches_from(["rumormill", "help", "rpc"])
     {
@@ -35,7 +35,8 @@ pub(super) fn of_method(methods: &[Value], name: &str) -> Result<String, CliErro
     }
     let command = RemoteArguments::augment_args(command).about(description(method));
 
-    // Clap wraps the other parts to the width of the terminal. The example has to stay on one line.
+    // Render the parts around the example separately. Clap wraps them to the width of the terminal,
+    // but the example has to stay on one line.
     let about = command.clone().help_template("{about}").render_help();
     let usage = command.help_template("{usage-heading} {usage}\n\n{all-args}").render_help();
     Ok(format!("{about}\nExample:\n  {}\n\n{usage}", example(method)))
@@ -84,7 +85,7 @@ pub(super) fn kinds(schema: &Value) -> Vec<String> {
 pub(super) fn example(method: &Value) -> String {
     let name = text(&method["name"]);
     if name == SUBSCRIBE {
-        // It has no single result that `rpc` could print.
+        // A subscription has no single result that `rumormill rpc` could print.
         return "rumormill watch --json".to_owned();
     }
 

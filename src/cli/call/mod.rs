@@ -14,7 +14,8 @@ use serde_json::{Map, Value};
 use std::process::ExitCode;
 
 #[derive(Debug, clap::Args)]
-// Clap's own flag would print the page of the command before the method is known.
+// Clap's own help flag is disabled, because it would print the command's page before the method is
+// known.
 #[command(after_help = EXAMPLES, disable_help_flag = true)]
 pub(super) struct CallArguments {
     /// The method [default: list the methods]
@@ -130,7 +131,8 @@ fn tip(method: &Value, words: &[String]) -> String {
     let given: Vec<&str> = words.iter().filter_map(|word| Some(parameter(word)?.0)).collect();
     let is_made_up = given.iter().any(|name| !known.contains(name));
 
-    // A fault's own keys look just like parameters.
+    // The user has probably written the keys of the fault as separate parameters, which they look
+    // like.
     if is_made_up && method["name"] == "lab_fault" {
         let keys: Vec<&str> =
             words.iter().map(|word| word.strip_prefix("fault=").unwrap_or(word)).collect();
@@ -180,11 +182,13 @@ fn schema<'a>(method: &'a Value, name: &str) -> &'a Value {
 /// expects one, or if it isn't valid JSON.
 fn value(text: &str, schema: &Value) -> Value {
     let kinds = help::kinds(schema);
-    // An id can consist of decimal digits, or look like 12e34.
-    let is_id = text.len() == 64 && text.bytes().all(|digit| digit.is_ascii_hexdigit());
-    let is_height = kinds.iter().any(|kind| kind == "INTEGER") && text.parse::<u64>().is_ok();
+    let accepts = |wanted: &str| kinds.iter().any(|kind| kind == wanted);
+
+    // Keep ids as strings, even those that parse as numbers, such as 1234 or 12e34.
     let is_hexadecimal = text.bytes().all(|digit| digit.is_ascii_hexdigit());
-    let is_short_id = kinds.iter().any(|kind| kind == "STRING") && is_hexadecimal && !is_height;
+    let is_id = is_hexadecimal && text.len() == 64;
+    let is_height = accepts("INTEGER") && text.parse::<u64>().is_ok();
+    let is_short_id = accepts("STRING") && is_hexadecimal && !is_height;
     if kinds == ["STRING"] || is_id || is_short_id {
         return text.into();
     }

@@ -149,8 +149,8 @@ fn print_report(report: &str, status: &NodeStatus, node: Option<&str>) {
     if io::stdout().is_terminal() {
         write_stdout(&format!("\n{}\n", verdict(status)));
     } else if !io::stderr().is_terminal() {
-        // Somebody may be reading both streams in a log. At a terminal, a user who filters the
-        // report wants no more.
+        // Neither stream is a terminal, so somebody may be reading both in a log. If only the
+        // report is piped, the user is filtering it and wants nothing more.
         let words: Vec<&str> = ["watch"].into_iter().chain(node).collect();
         write_stderr(format_args!(
             "\nStatus of {}\nNext, follow it live: {} {}",

@@ -127,7 +127,8 @@ enum ActionError {
 /// Locks each store and runs `action` on it. A failure is reported, and doesn't stop the remaining
 /// stores from being processed.
 fn for_each_store(stores: &Stores, action: Action<'_>) -> Result<ExitCode, CliError> {
-    // A running cluster may start any of its nodes, even one whose directory is free now.
+    // Lock the cluster's directory too, because a running cluster may start any of its nodes, even
+    // one whose directory is free now.
     let _cluster = match &stores.cluster {
         Some(path) => {
             Some(lock_directory(path).map_err(|error| CliError::Runtime(explain(&error, path)))?)
@@ -174,7 +175,8 @@ struct Stores {
 impl Stores {
     fn at(path: &Path) -> Result<Self, CliError> {
         let mut stores = match ClusterPath::of(path) {
-            // Earlier releases let a single node move into a cluster's directory.
+            // A store directly in a cluster's directory belongs to a single node, which earlier
+            // releases allowed there.
             Some(cluster) if cluster.member.is_some() || !has_store(path) => {
                 Self { directories: cluster.node_directories(), cluster: Some(cluster.directory) }
             }

@@ -71,11 +71,12 @@ fn ask_child(directory: &Path) -> Option<String> {
 
     let output = child.stdout.take()?;
     let (sender, receiver) = channel();
-    // Without a thread, there is no answer.
+    // Read on another thread, so that the wait can time out. If the thread can't start, the channel
+    // closes and there is no answer.
     let _ = std::thread::Builder::new().spawn(move || sender.send(io::read_to_string(output)));
     let answer = receiver.recv_timeout(CHILD_TIMEOUT);
 
-    // The child must have closed the file before it is moved.
+    // End the child, so that the store's file is closed before it is moved.
     let _ = child.kill();
     let _ = child.wait();
     answer.ok()?.ok().filter(|list| !list.is_empty())
