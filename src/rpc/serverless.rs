@@ -53,7 +53,7 @@ impl ServerlessCluster {
 
 impl Drop for Listing {
     fn drop(&mut self) {
-        // Windows can't remove an open file.
+        // Close the lock file first, because Windows can't remove an open file.
         self.lock = None;
         // The next process that starts removes whatever remains.
         let _ = std::fs::remove_dir_all(&self.folder);

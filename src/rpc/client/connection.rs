@@ -100,8 +100,8 @@ impl Connection {
             self.calls.send(call).await.map_err(|_| CallError::Lost)?;
             answered.await.map_err(|_| CallError::Lost)?
         };
-        // The server ends this call if a block is overdue, and the pings notice a server that
-        // hangs.
+        // `mining_mine` needs no timeout: the server ends it if a block is overdue, and the pings
+        // notice a server that hangs.
         if method == "mining_mine" {
             return result.await;
         }
@@ -160,7 +160,7 @@ fn to_answer(result: Option<&RawValue>, error: Option<Failure>) -> Answer {
 /// The calls and subscriptions of a connection that are waiting for messages from the server.
 #[derive(Default)]
 struct PendingRequests {
-    last: u64,
+    last_id: u64,
     calls: SmallMap<u64, Call>,
     subscriptions: SmallMap<u64, mpsc::Sender<Answer>>,
 }
@@ -169,10 +169,10 @@ impl PendingRequests {
     /// Registers a call and returns its JSON-RPC request, or fails the call if the request is too
     /// long. The server's refusal would have no id, so it couldn't be matched to the call.
     fn add(&mut self, call: Call) -> Option<String> {
-        self.last += 1;
+        self.last_id += 1;
         let request = json!({
             "jsonrpc": "2.0",
-            "id": self.last,
+            "id": self.last_id,
             "method": call.method,
             "params": call.parameters,
         });
@@ -186,7 +186,7 @@ impl PendingRequests {
             return None;
         }
 
-        self.calls.insert(self.last, call);
+        self.calls.insert(self.last_id, call);
         Some(request)
     }
 
@@ -194,28 +194,43 @@ impl PendingRequests {
     /// subscription to cancel, because nobody reads it any more.
     fn on_message(&mut self, message: &[u8]) -> Option<u64> {
         let Received { id, result, error, params } = serde_json::from_slice(message).ok()?;
-        if let Some(Event { subscription, result, error }) = params {
-            let error = error.map(|message| Failure { code: None, message });
-            let is_over = error.is_some();
-            let events = self.subscriptions.get(&subscription)?;
-            // The queue's last free slot is reserved for the reason why the subscription ends.
-            let is_full = events.capacity() <= 1 && !is_over;
-            let event = if is_full { Err(CallError::FellBehind) } else { to_answer(result, error) };
-            let is_read = events.try_send(event).is_ok() && !is_full;
-            if is_over || !is_read {
-                self.subscriptions.remove(&subscription);
-            }
-            return (!is_read && !is_over).then_some(subscription);
+        if let Some(event) = params {
+            return self.on_event(event);
         }
+
         let call = self.calls.remove(&id?)?;
-        if let (Some(events), Some(number)) =
-            (call.events, result.and_then(|result| result.get().parse().ok()))
+        // The result of `events_subscribe` is the number that its events will carry.
+        if let Some(events) = call.events
+            && let Some(number) = result.and_then(|result| result.get().parse().ok())
         {
             self.subscriptions.insert(number, events);
         }
-        // Fails if the caller no longer waits.
+        // Sending fails if the caller no longer waits, which is harmless.
         let _ = call.answer.send(to_answer(result, error));
         None
+    }
+
+    /// Queues an event for its subscriber. Returns the id of the subscription if it has to be
+    /// cancelled, because the subscriber has gone or fallen behind.
+    fn on_event(&mut self, event: Event<'_>) -> Option<u64> {
+        let Event { subscription, result, error } = event;
+        let events = self.subscriptions.get(&subscription)?;
+
+        // The server has ended the subscription, so there is nothing to cancel.
+        if let Some(message) = error {
+            let _ = events.try_send(to_answer(result, Some(Failure { code: None, message })));
+            self.subscriptions.remove(&subscription);
+            return None;
+        }
+
+        // The queue's last free slot is reserved for the reason why the subscription ends.
+        if events.capacity() <= 1 {
+            let _ = events.try_send(Err(CallError::FellBehind));
+        } else if events.try_send(to_answer(result, None)).is_ok() {
+            return None;
+        }
+        self.subscriptions.remove(&subscription);
+        Some(subscription)
     }
 }
 

@@ -21,7 +21,8 @@ pub(super) async fn first_to_connect<T, F>(
 where
     F: Future<Output = io::Result<T>>,
 {
-    // Even the last of many addresses gets half of the connect timeout.
+    // Shorten the head start if there are many addresses, so that even the last one gets half of
+    // the connect timeout.
     let count = u32::try_from(addresses.len().max(1)).unwrap_or(u32::MAX);
     let head_start = HEAD_START.min(CONNECT_TIMEOUT / 2 / count);
 

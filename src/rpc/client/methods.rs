@@ -108,7 +108,7 @@ impl Client {
         replaces: Option<u64>,
     ) -> Result<Hash256, CallError> {
         let mut parameters = json!({ "to": to, "amount": amount, "fee": fee });
-        // Version 0.1.0 refuses the parameter.
+        // Send `replaces` only when it is needed, because version 0.1.0 rejects the parameter.
         if let Some(nonce) = replaces {
             parameters["replaces"] = nonce.into();
         }

@@ -209,13 +209,8 @@ pub(crate) async fn greet(endpoint: Endpoint) -> Result<Greeting, ConnectError> 
     let handshake = handshake(&endpoint)?;
 
     let connecting = async {
-        io::Result::Ok(
-            Connection::open(
-                dial::first_to_connect(&addresses, TcpStream::connect).await?,
-                handshake,
-            )
-            .await,
-        )
+        let stream = dial::first_to_connect(&addresses, TcpStream::connect).await?;
+        io::Result::Ok(Connection::open(stream, handshake).await)
     };
     let Ok(connected) = timeout(CONNECT_TIMEOUT, connecting).await else {
         return Err(ConnectError::Other(format!(
@@ -248,7 +243,8 @@ async fn resolve(address: &str) -> Result<Vec<SocketAddr>, ConnectError> {
 }
 
 fn handshake(Endpoint { address, token, .. }: &Endpoint) -> Result<Handshake, ConnectError> {
-    // A URL cannot contain the network interface of a link-local address.
+    // A URL cannot contain the network interface of a link-local address, so use a placeholder as
+    // the host.
     let name = if address.contains('%') { "node" } else { address };
     let mut handshake = format!("ws://{name}")
         .into_client_request()

@@ -36,7 +36,7 @@ pub(super) fn complete_status(status: &mut NodeStatus) {
         return;
     }
 
-    // The estimate only means something while a download advances.
+    // Keep the time estimate only while a download advances, because it is meaningless otherwise.
     let estimate = sync.seconds_left.take();
     sync.summary = Some(match sync.phase.as_str() {
         "synced" => "complete".to_owned(),
@@ -87,7 +87,8 @@ async fn readiness_of(member: &Client, node: NodeSummary) -> Result<Readiness, C
     readiness.missing = sync.missing.unwrap_or(0);
     readiness.summary = sync.summary.unwrap_or(sync.phase);
 
-    // It takes another call, and only matters for a node that may yet find a peer.
+    // The uptime takes another call, so fetch it only where it matters: for a node that may yet
+    // find a peer.
     if readiness.catch_up == CatchUp::Alone {
         readiness.uptime = member.node_overview().await.ok().and_then(|overview| overview.uptime);
     }
@@ -100,7 +101,7 @@ fn catch_up(sync: &SyncStatus) -> CatchUp {
         (Some("in-sync"), _) => CatchUp::InSync,
         (Some("alone"), _) if has_known_blocks => CatchUp::Alone,
         (Some("paused"), "paused") if has_known_blocks => CatchUp::SyncPaused,
-        // Before 0.1.3, all that is known is that nothing is being downloaded.
+        // A node before 0.1.3 has no status. It counts as in sync if it isn't downloading anything.
         (None, "synced" | "idle" | "paused") if !sync.stalled => CatchUp::InSync,
         _ => CatchUp::Incomplete,
     }

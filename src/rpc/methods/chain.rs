@@ -1,17 +1,15 @@
-//! `chain_` and `mempool_`: blocks, accounts and transactions.
+//! `chain_`: blocks, accounts and transactions.
 
-use super::Access::{Read, Write};
+use super::Access::Read;
+use super::block_search::{Blocks, find_in_blocks};
 use super::short_ids::{self, is_short_id};
-use super::{Call, NoParameters, Registry, RpcError, nonces, payments};
+use super::{Call, NoParameters, Registry, RpcError, payments};
 use crate::rpc::examples;
-use crate::rpc::limits::{ENTRIES, SEARCHED_BLOCKS};
+use crate::rpc::limits::ENTRIES;
 use rumormill_node::chain::{
-    AccountId, Block, BlockId, ChainSpec, Header, Ledger, Payment, Signature, Tip, Transaction,
-    Transfer, TxId,
+    AccountId, Block, BlockId, ChainSpec, Header, Ledger, Payment, Tip, Transaction, Transfer,
 };
-use rumormill_node::net::NodeClient;
 use rumormill_node::proto::State;
-use rumormill_node::shared_sort::SharedSort;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
@@ -43,19 +41,6 @@ pub(super) fn add(methods: &mut Registry) {
         Read,
         "Lists the tips of all known branches, heaviest first.",
         forks,
-    );
-    methods.add_in_process("mempool_status", Read, "Returns the size of the mempool.", mempool);
-    methods.add_in_process(
-        "mempool_transactions",
-        Read,
-        "Lists up to 1,000 pending transactions, highest fee first.",
-        pending,
-    );
-    methods.add_in_process(
-        "mempool_submit",
-        Write,
-        "Submits a transaction that you've signed, and returns its id once the node has stored it.",
-        submit,
     );
 }
 
@@ -158,8 +143,8 @@ impl<'de> Deserialize<'de> for HeightOrId {
         let value = serde_json::Value::deserialize(deserializer)?;
         let text = value.as_str().map_or_else(|| value.to_string(), str::to_owned);
 
-        // The dashboard groups the digits of a height. With leading zeros, they are the start of an
-        // id.
+        // Accept a height with commas, as the dashboard shows it. Digits with leading zeros are the
+        // start of an id instead.
         let digits = text.replace(',', "");
         match digits.parse::<u64>() {
             Ok(height) if height.to_string() == digits => Ok(Self::Height(height)),
@@ -185,7 +170,8 @@ async fn block(call: Call<BlockQuery>) -> Result<Option<BlockInfo>, RpcError> {
         HeightOrId::Id(text) => short_ids::block(&client, &text).await?,
         HeightOrId::Height(height) => {
             match client.query(move |state| state.ledger().at_height(height)).await? {
-                // One short id in 40 has only decimal digits.
+                // No block has this height, so try it as a short id. One in 40 has only decimal
+                // digits.
                 None if is_short_id(&height.to_string()) => {
                     short_ids::block(&client, &height.to_string()).await?
                 }
@@ -259,32 +245,34 @@ pub struct AccountInfo {
 
 async fn account(call: Call<AccountQuery>) -> Result<AccountInfo, RpcError> {
     let id = call.account(&call.parameters.account).await?;
-    let find = move |state: &State| {
-        let account = state.ledger().state().get(&id).unwrap_or_default();
-        let next_nonce = state.next_nonce(&id);
-        let chain = state.ledger().spec().chain.0;
-        let mut pending_in = 0_u64;
-        let mut pending_out = 0_u64;
-        for (_, Payment { transaction: Transaction { transfer, .. }, status, .. }) in
-            payments::of_account(state, &id)
-        {
-            if status.is_waiting() && transfer.to == id {
-                pending_in = pending_in.saturating_add(transfer.amount);
-            }
-            if status.is_waiting() && transfer.from == id {
-                pending_out = pending_out.saturating_add(transfer.cost().unwrap_or(u64::MAX));
-            }
+    Ok(call.any_client()?.query(move |state| account_info(state, id)).await?)
+}
+
+fn account_info(state: &State, id: AccountId) -> AccountInfo {
+    let account = state.ledger().state().get(&id).unwrap_or_default();
+    let next_nonce = state.next_nonce(&id);
+    let chain = state.ledger().spec().chain.0;
+
+    let mut pending_in = 0_u64;
+    let mut pending_out = 0_u64;
+    for Payment { transaction, status, .. } in payments::of_account(state, &id).values() {
+        let transfer = &transaction.transfer;
+        if status.is_waiting() && transfer.to == id {
+            pending_in = pending_in.saturating_add(transfer.amount);
         }
-        AccountInfo {
-            balance: account.balance,
-            transfers: account.nonce,
-            next_nonce,
-            chain,
-            pending_in,
-            pending_out,
+        if status.is_waiting() && transfer.from == id {
+            pending_out = pending_out.saturating_add(transfer.cost().unwrap_or(u64::MAX));
         }
-    };
-    Ok(call.any_client()?.query(find).await?)
+    }
+
+    AccountInfo {
+        balance: account.balance,
+        transfers: account.nonce,
+        next_nonce,
+        chain,
+        pending_in,
+        pending_out,
+    }
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -299,7 +287,7 @@ pub(super) struct TransactionQuery {
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct TransactionInfo {
     pub transfer: TransferInfo,
-    /// Its block's height, or `null` while it's in the mempool.
+    /// The height of the transaction's block, or `null` while it's in the mempool.
     pub height: Option<u64>,
     /// Number of blocks from its own to the tip.
     pub confirmations: u64,
@@ -321,103 +309,6 @@ async fn transaction(call: Call<TransactionQuery>) -> Result<Option<TransactionI
         height: Some(header.height),
         confirmations: tip + 1 - header.height,
     }))
-}
-
-/// Searches the last blocks up to the height `tip` for a transaction. Returns it with the header of
-/// its block.
-pub(super) async fn find_in_blocks(
-    client: &NodeClient,
-    tip: u64,
-    id: &TxId,
-) -> Result<Option<(Header, Transaction)>, RpcError> {
-    let mut blocks = Blocks::below(client, tip + 1).await?;
-    while let Some(block) = blocks.next().await? {
-        if let Some(found) = block.transactions.iter().find(|transaction| transaction.id() == *id) {
-            return Ok(Some((block.header, *found)));
-        }
-    }
-    Ok(None)
-}
-
-/// An iterator over up to [`SEARCHED_BLOCKS`] blocks of the main chain, the highest first, which
-/// loads each on demand.
-pub(super) struct Blocks<'a> {
-    client: &'a NodeClient,
-    /// The blocks that are still to be read, lowest first. They were listed at one moment, so a
-    /// reorg cannot mix two branches.
-    unread: Vec<Listed>,
-    /// The height of the highest block that was left out because of the limit.
-    first_unlisted: Option<u64>,
-    /// The height of the highest block that the node has turned out to lack, or 0.
-    highest_missing: u64,
-}
-
-struct Listed {
-    height: u64,
-    id: BlockId,
-    /// The full block, if the node has it in memory.
-    body: Option<Arc<Block>>,
-}
-
-impl<'a> Blocks<'a> {
-    /// Lists the latest main-chain blocks below a height.
-    pub(super) async fn below(client: &'a NodeClient, height: u64) -> Result<Self, RpcError> {
-        let list = move |state: &State| {
-            let ledger = state.ledger();
-            let heights = (0..height.min(ledger.tip().height + 1)).rev();
-            list(ledger, heights.filter_map(|height| Some((height, ledger.at_height(height)?))))
-        };
-        let (unread, first_unlisted) = client.query(list).await?;
-        Ok(Self { client, unread, first_unlisted, highest_missing: 0 })
-    }
-
-    /// Lists the latest main-chain blocks below a height that may affect an account.
-    async fn concerning(
-        client: &'a NodeClient,
-        account: AccountId,
-        height: u64,
-    ) -> Result<Self, RpcError> {
-        let list = move |state: &State| {
-            list(state.ledger(), state.ledger().blocks_concerning(account, height))
-        };
-        let (unread, first_unlisted) = client.query(list).await?;
-        Ok(Self { client, unread, first_unlisted, highest_missing: 0 })
-    }
-
-    pub(super) async fn next(&mut self) -> Result<Option<Arc<Block>>, RpcError> {
-        while let Some(Listed { height, id, body }) = self.unread.pop() {
-            let block = if body.is_some() { body } else { self.client.block(id).await? };
-            // A node that started from a snapshot, or keeps recent blocks only, lacks some.
-            if block.is_some() {
-                return Ok(block);
-            }
-            self.highest_missing = self.highest_missing.max(height);
-        }
-        Ok(None)
-    }
-
-    /// Returns the cursor for the next page: the height below which the unread blocks begin, if
-    /// there are any.
-    fn rest(&self) -> Option<u64> {
-        self.unread
-            .last()
-            .map(|listed| listed.height)
-            .or(self.first_unlisted)
-            .map(|height| height + 1)
-    }
-}
-
-/// Takes up to [`SEARCHED_BLOCKS`] from `blocks`, which are highest first. Returns them lowest
-/// first, and the height of the first one that was left out.
-fn list(
-    ledger: &Ledger,
-    mut blocks: impl Iterator<Item = (u64, BlockId)>,
-) -> (Vec<Listed>, Option<u64>) {
-    let within_limit = blocks.by_ref().take(SEARCHED_BLOCKS as usize);
-    let mut listed: Vec<Listed> =
-        within_limit.map(|(height, id)| Listed { height, id, body: ledger.body(&id) }).collect();
-    listed.reverse();
-    (listed, blocks.next().map(|(height, _)| height))
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -465,25 +356,24 @@ pub struct HistoryEntry {
 async fn history(call: Call<HistoryQuery>) -> Result<History, RpcError> {
     let client = call.any_client()?;
     let account = call.account(&call.parameters.account).await?;
-    let before = call.parameters.before;
-    let (first_before, spec) = client
+    let below = call.parameters.before.unwrap_or(u64::MAX);
+    let (first_block_at_start, spec) = client
         .query(|state| (state.ledger().first_block(), Arc::clone(state.ledger().spec())))
         .await?;
-    let mut blocks = Blocks::concerning(&client, account, before.unwrap_or(u64::MAX)).await?;
+
+    let mut blocks = Blocks::concerning(&client, account, below).await?;
     let mut entries = Vec::new();
     while entries.len() < ENTRIES
         && let Some(block) = blocks.next().await?
     {
         entries.extend(changes(&block, &account, &spec));
     }
-    // The first block can change meanwhile: the download of old blocks lowers it, and pruning
-    // raises it.
-    let first_block = first_before.max(client.query(|state| state.ledger().first_block()).await?);
-    Ok(History {
-        entries,
-        next: blocks.rest(),
-        first_block: first_block.max(blocks.highest_missing + 1),
-    })
+
+    // The node's first block can change meanwhile: downloading old blocks lowers it, and pruning
+    // raises it. Report the height from which no block was missing at any time.
+    let first_block_at_end = client.query(|state| state.ledger().first_block()).await?;
+    let first_block = first_block_at_start.max(first_block_at_end).max(blocks.highest_missing + 1);
+    Ok(History { entries, next: blocks.rest(), first_block })
 }
 
 /// Returns the history entries that a block adds to an account: its reward, and payments sent and
@@ -542,91 +432,38 @@ struct ForkInfo {
 }
 
 async fn forks(call: Call<NoParameters>) -> Result<Vec<ForkInfo>, RpcError> {
-    let find = |state: &State| {
+    let list_forks = |state: &State| {
         let ledger = state.ledger();
-        let is_main = |id: &BlockId, height| ledger.at_height(height) == Some(*id);
-        let info = |tip: Tip| {
-            let mut id = tip.id;
-            let mut height = tip.height;
-            while !is_main(&id, height)
-                && let Some(header) = ledger.header(&id)
-            {
-                (id, height) = (header.parent, height.saturating_sub(1));
-            }
-            let state = match tip.height - height {
-                0 => "main",
-                _ if ledger.is_invalid(&tip.id) => "invalid",
-                _ if ledger.is_valid(&tip.id) => "valid",
-                _ => "headers",
-            };
-            ForkInfo {
-                id: tip.id.to_string(),
-                height: tip.height,
-                length: tip.height - height,
-                work: tip.work.to_string(),
-                state,
-            }
-        };
-        ledger.branch_tips().into_iter().take(ENTRIES).map(info).collect()
+        ledger.branch_tips().into_iter().take(ENTRIES).map(|tip| fork_info(ledger, tip)).collect()
     };
-    Ok(call.any_client()?.query(find).await?)
+    Ok(call.any_client()?.query(list_forks).await?)
 }
 
-/// The mempool.
-#[derive(Clone, Serialize, JsonSchema)]
-struct MempoolStatus {
-    transactions: usize,
-    bytes: usize,
-}
+fn fork_info(ledger: &Ledger, tip: Tip) -> ForkInfo {
+    // Walk back to where the branch leaves the main chain.
+    let mut id = tip.id;
+    let mut height = tip.height;
+    while ledger.at_height(height) != Some(id)
+        && let Some(header) = ledger.header(&id)
+    {
+        id = header.parent;
+        height = height.saturating_sub(1);
+    }
 
-async fn mempool(call: Call<NoParameters>) -> Result<MempoolStatus, RpcError> {
-    let size = |state: &State| (state.mempool().len(), state.mempool().bytes());
-    let (transactions, bytes) = call.any_client()?.query(size).await?;
-    Ok(MempoolStatus { transactions, bytes })
-}
-
-async fn pending(call: Call<NoParameters>) -> Result<Vec<TransferInfo>, RpcError> {
-    let mut transactions = call.any_client()?.mempool().await?;
-    transactions.shared_sort_by_key(|transaction| std::cmp::Reverse(transaction.transfer.fee));
-    Ok(transactions.iter().take(ENTRIES).map(TransferInfo::from).collect())
-}
-
-#[derive(Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-struct SignedTransfer {
-    /// The sender's account, in full.
-    #[schemars(with = "String", extend("examples" = [examples::ID]))]
-    from: AccountId,
-    /// The recipient's account, in full.
-    #[schemars(with = "String", extend("examples" = [examples::OTHER_ID]))]
-    to: AccountId,
-    /// In hundredths of a coin.
-    #[schemars(extend("examples" = [250]))]
-    amount: u64,
-    /// The miner's fee, in hundredths of a coin.
-    #[schemars(extend("examples" = [1]))]
-    fee: u64,
-    /// The sender's `next_nonce`, from `chain_account`.
-    #[schemars(extend("examples" = [0]))]
-    nonce: u64,
-    /// The Ed25519 signature, in hexadecimal, of `rumormill/transfer/1`, the chain's number (u32),
-    /// `from`, `to`, `amount`, `fee` and `nonce` (u64 each). Numbers are little-endian.
-    #[schemars(with = "String", extend("examples" = [examples::signature()]))]
-    signature: Signature,
-    /// Refuse any other nonce, so the transaction can't replace a pending one.
-    #[serde(default)]
-    only_next_nonce: bool,
-}
-
-async fn submit(call: Call<SignedTransfer>) -> Result<String, RpcError> {
-    let client = call.any_client()?;
-    let SignedTransfer { from, to, amount, fee, nonce, signature, only_next_nonce } =
-        call.parameters;
-    let chain = client.query(|state| state.ledger().spec().chain).await?;
-    let transfer = Transfer { chain, from, to, amount, fee, nonce };
-    let _reservation =
-        if only_next_nonce { Some(nonces::reserve(&client, &transfer).await?) } else { None };
-    Ok(client.submit(Transaction { transfer, signature }).await?.to_string())
+    let length = tip.height - height;
+    let state = match length {
+        0 => "main",
+        _ if ledger.is_invalid(&tip.id) => "invalid",
+        _ if ledger.is_valid(&tip.id) => "valid",
+        _ => "headers",
+    };
+    ForkInfo {
+        id: tip.id.to_string(),
+        height: tip.height,
+        length,
+        work: tip.work.to_string(),
+        state,
+    }
 }
 
 #[cfg(test)]

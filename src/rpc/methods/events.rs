@@ -105,13 +105,17 @@ impl Selection {
     }
 
     fn matches(&self, line: &EventLine) -> bool {
-        // The header has no name.
-        line.name.is_empty()
-            || (self.events.as_ref().is_none_or(|events| events.contains(&*line.name))
-                && self
-                    .nodes
-                    .as_ref()
-                    .is_none_or(|nodes| line.node.is_none_or(|node| nodes.contains(&node))))
+        // Every subscriber gets the header, which is the only line without a name.
+        if line.name.is_empty() {
+            return true;
+        }
+
+        let is_wanted_event = self.events.as_ref().is_none_or(|events| events.contains(line.name));
+        let is_wanted_node = match (&self.nodes, line.node) {
+            (Some(nodes), Some(node)) => nodes.contains(&node),
+            _ => true,
+        };
+        is_wanted_event && is_wanted_node
     }
 }
 

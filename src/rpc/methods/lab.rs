@@ -92,7 +92,7 @@ impl<P> Call<P> {
             .as_ref()
             .ok_or(RpcError::Unsupported("this is a single node: use `rumormill cluster`"))?;
         let (sender, reply) = oneshot::channel();
-        // The client may have left.
+        // Sending the answer fails if the client has left, which is harmless.
         run(CommandRequest::answering(command, move |answer| drop(sender.send(answer))));
         reply.await.map_err(|_| RpcError::Rejected("the run has ended".to_owned()))
     }
@@ -100,8 +100,8 @@ impl<P> Call<P> {
     /// Stops or resumes mining on the call's node, or sets its hash rate. A cluster records the
     /// change among those in force.
     pub(super) async fn change_mining(&self, change: MiningChange) -> Result<(), RpcError> {
-        // A node answers in order. So this fails if it is down, and the second query returns once
-        // it has the new rate.
+        // A node handles requests in order. This first query fails if it is down, and the empty one
+        // at the end returns once it has the new rate.
         let client = self.client()?;
         let last = client.query(State::last_mining).await?;
 
@@ -308,7 +308,8 @@ async fn fault(call: Call<AnyFault>) -> Result<String, RpcError> {
     let text = &call.parameters.fault;
     let nodes = snapshot.next_index();
 
-    // The text as it stands goes first, because a node's name may look like any other value.
+    // Try the text unchanged before replacing node names, because a name may look like any other
+    // value.
     let fault = read_fault(text, nodes)
         .or_else(|_| read_fault(&with_numbered_nodes(&snapshot, text), nodes));
     let fault = fault.map_err(RpcError::Parameters)?;
@@ -343,7 +344,7 @@ fn with_numbered_nodes(snapshot: &Snapshot, fault: &str) -> String {
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct Undo {
-    /// Its number in `lab_faults`. Defaults to the latest.
+    /// The fault's number in `lab_faults`. Defaults to the latest.
     fault: Option<u32>,
 }
 
@@ -377,7 +378,7 @@ async fn snapshot(call: Call<NoParameters>) -> Result<String, RpcError> {
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct SnapshotNumber {
-    /// Its number. Defaults to the latest.
+    /// The snapshot's number. Defaults to the latest.
     snapshot: Option<usize>,
 }
 

@@ -63,13 +63,13 @@ struct CapturedFrame {
     /// Frames right before it that were not kept; `null` if the result has nothing earlier from its
     /// connection.
     missing: Option<u64>,
-    /// Its size in bytes.
+    /// The frame's size in bytes.
     size: u32,
     /// The size with which it was sent, if it was compressed.
     compressed: Option<u32>,
     /// Whether it was sent in several chunks.
     is_chunked: bool,
-    /// Its first 256 bytes in hexadecimal.
+    /// The frame's first 256 bytes in hexadecimal.
     start: String,
     /// The fields in these bytes. A struct or a list is followed by its parts.
     fields: Vec<CapturedField>,

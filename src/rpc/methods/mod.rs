@@ -4,11 +4,13 @@
 //! are described by their doc comments. `positions` says how to add a parameter to a released
 //! method.
 
+mod block_search;
 pub(super) mod chain;
 mod documentation;
 mod error;
 mod events;
 mod lab;
+mod mempool;
 mod messages;
 mod names;
 pub(super) mod net;
@@ -98,7 +100,7 @@ impl<P> Call<P> {
             ));
         }
 
-        // A single node needs no snapshot to be found.
+        // A single node can be found without the cost of a snapshot.
         if self.node.is_none() && self.server.commands.is_none() {
             return nodes.get(0).ok_or_else(|| RpcError::NodeDown("the node".to_owned()));
         }
@@ -221,6 +223,7 @@ impl Registry {
         self.describe_schemas(name, access, description, &parameters, &result)
     }
 
+    /// Does the work of [`Self::describe`], without being compiled once for each method.
     fn describe_schemas(
         &mut self,
         name: &str,
@@ -238,6 +241,7 @@ impl Registry {
             .values()
             .position(|schema| schema[AFTER_NODE] == true)
             .unwrap_or(names.len());
+
         let mut parameters: Vec<Value> = Vec::new();
         for (name, mut schema) in properties {
             let text = schema.as_object_mut().and_then(|schema| schema.remove("description"));
@@ -249,6 +253,8 @@ impl Registry {
                 "schema": schema,
             }));
         }
+
+        // The other methods all take `node`, although it isn't a field of their parameter types.
         if name != "rpc.discover" {
             let text =
                 "Which node of a cluster, by its name, id or address. Defaults to the first.";
@@ -261,10 +267,14 @@ impl Registry {
             parameters.insert(node_position, node);
             names.insert(node_position, NODE.to_owned());
         }
-        // OpenRPC wants the required ones first. Arrays keep their order.
+
+        // OpenRPC lists required parameters first. If that differs from their order in an array,
+        // the document offers them only by name. The server still reads arrays in the order of
+        // `names`.
         let is_optional = |parameter: &Value| parameter["required"] != true;
         let structure = if parameters.is_sorted_by_key(is_optional) { "either" } else { "by-name" };
         parameters.shared_sort_by_key(is_optional);
+
         let mut method = json!({
             "name": name,
             "description": description,
@@ -373,6 +383,7 @@ fn methods() -> (SmallMap<&'static str, RegisteredMethod>, Value) {
     sending::add(&mut registry);
     messages::add(&mut registry);
     chain::add(&mut registry);
+    mempool::add(&mut registry);
     payments::add(&mut registry);
     lab::add(&mut registry);
     events::add(&mut registry);

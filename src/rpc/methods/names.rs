@@ -34,6 +34,8 @@ impl<'a> Candidate<'a> {
             && (is_at(text) || node_name::is_called(Some(self.name), self.id, text, is_at))
     }
 
+    /// Returns whether `text` is this candidate's address. If it has an `ID@` in front, the id must
+    /// match too.
     fn is_at(self, text: &str) -> bool {
         let Ok(own) = self.address.parse::<SocketAddr>() else { return self.address == text };
         let Ok(wanted) = text.parse::<PeerAddress>() else { return false };
@@ -43,7 +45,8 @@ impl<'a> Candidate<'a> {
 
         let is_local = own.ip().is_loopback() || own.ip().is_unspecified();
         let wants_local = matches!(&*wanted.host, "127.0.0.1" | "localhost");
-        wanted.socket_address() == Some(own) || is_local && wants_local && wanted.port == own.port()
+        let is_same_local_port = is_local && wants_local && wanted.port == own.port();
+        wanted.socket_address() == Some(own) || is_same_local_port
     }
 }
 
@@ -111,7 +114,7 @@ fn known_nodes<'a>(snapshot: &'a Snapshot, node: &'a Node) -> [Vec<Candidate<'a>
 
 /// Finds a peer of a node by its name, id or address. The peer need not be connected.
 pub(super) fn find_peer(snapshot: &Snapshot, node: &Node, text: &str) -> Result<Remote, RpcError> {
-    // No peer can pass for another one by taking its id as a name.
+    // Check for a full id first, so that no peer can pass for another by taking its id as a name.
     if let Ok(id) = text.parse() {
         return Ok(Remote::Node(id));
     }

@@ -62,8 +62,8 @@ pub(super) fn add(methods: &mut Registry) {
 pub(crate) struct PeerInfo {
     /// 64 hexadecimal digits.
     pub id: String,
-    /// Its name if it's one of this server's nodes, or else eight digits of its id, without leading
-    /// zeros.
+    /// The peer's name if it's one of this server's nodes, or else eight digits of its id, without
+    /// leading zeros.
     pub name: String,
     /// What the dashboard calls it: the name that the peer claims, or else its address.
     pub label: String,
@@ -106,8 +106,8 @@ pub(crate) struct PeerInfo {
     clock_offset: Option<i64>,
     /// Seconds since anything arrived from the peer, as of the node's last reading.
     last_heard: Option<f64>,
-    /// Its messages by kind since the connection was made, the most bytes first; `null` if the node
-    /// doesn't count them.
+    /// The peer's messages by kind since the connection was made, the most bytes first; `null` if
+    /// the node doesn't count them.
     #[serde(skip_deserializing)]
     #[schemars(!skip_deserializing)]
     traffic: Option<Vec<KindInfo>>,
@@ -119,13 +119,13 @@ pub(crate) struct PeerInfo {
     requests_answered: Option<u64>,
     /// Requests that the peer has answered or missed.
     requests: Option<u64>,
-    /// Its worst problem: `silent`, `penalized`, `flooding`, `incompatible` or `behind`.
+    /// The peer's worst problem: `silent`, `penalized`, `flooding`, `incompatible` or `behind`.
     pub trouble: Option<String>,
     /// The version of the protocol in use.
     protocol: u32,
     /// A score in percent, based on its pings and answers. The healthiest peers are asked first.
     health: Option<u8>,
-    /// Its blocks, transactions and published messages that the node has dropped, by reason.
+    /// The peer's blocks, transactions and published messages that the node has dropped, by reason.
     #[serde(skip_deserializing)]
     #[schemars(!skip_deserializing)]
     dropped: Vec<Counter>,
@@ -333,40 +333,42 @@ struct WhichAddresses {
 
 async fn addresses(call: Call<WhichAddresses>) -> Result<Vec<AddressInfo>, RpcError> {
     let mut entries = call.client()?.query(|state| state.address_book(system_time())).await?;
-    entries.retain(|entry| {
-        call.parameters.all == Some(true) || entry.node.is_some() && entry.last_seen.is_some()
-    });
+    if call.parameters.all != Some(true) {
+        entries.retain(|entry| entry.node.is_some() && entry.last_seen.is_some());
+    }
     entries.shared_sort_by_key(|entry| (entry.last_seen.unwrap_or(Duration::MAX), entry.address));
+
     let node = call.node()?;
-    let name = |start: &[u8]| {
-        let has_start =
-            |peer: &&Peer| peer.id.parse().is_ok_and(|id: NodeId| id.0.starts_with(start));
-        node.peers.iter().find(has_start).map(|peer| peer.name.clone())
+    Ok(entries.iter().take(ENTRIES).map(|entry| address_info(entry, &node.peers)).collect())
+}
+
+/// Describes an entry of the address book. `peers` has the names of the peers that addresses came
+/// from.
+fn address_info(entry: &BookEntry, peers: &[Peer]) -> AddressInfo {
+    let peer_name = |id_prefix: &[u8]| {
+        let has_prefix =
+            |peer: &&Peer| peer.id.parse().is_ok_and(|id: NodeId| id.0.starts_with(id_prefix));
+        peers.iter().find(has_prefix).map(|peer| peer.name.clone())
     };
-    let info = |entry: &BookEntry| {
-        let KnownAddress { address, source, has_answered, last_success, failures, state, .. } =
-            KnownAddress::new(entry, name);
-        let (state, last_success, next_attempt) = match state {
-            DialState::Idle(wait) => ("idle", last_success, Some(wait.as_secs())),
-            DialState::Dialing => ("dialing", last_success, None),
-            DialState::Connected => ("connected", Some(Duration::ZERO), None),
-        };
-        let id = entry.node.map(|id| id.to_string()).unwrap_or_default();
-        let age = entry.last_seen.map(|age| age.as_secs());
-        let last_success = last_success.map(|age| age.as_secs());
-        AddressInfo {
-            address,
-            id,
-            age,
-            source,
-            has_answered,
-            last_success,
-            failures,
-            state,
-            next_attempt,
-        }
+    let KnownAddress { address, source, has_answered, last_success, failures, state, .. } =
+        KnownAddress::new(entry, peer_name);
+
+    let (state, last_success, next_attempt) = match state {
+        DialState::Idle(wait) => ("idle", last_success, Some(wait.as_secs())),
+        DialState::Dialing => ("dialing", last_success, None),
+        DialState::Connected => ("connected", Some(Duration::ZERO), None),
     };
-    Ok(entries.iter().take(ENTRIES).map(info).collect())
+    AddressInfo {
+        address,
+        id: entry.node.map(|id| id.to_string()).unwrap_or_default(),
+        age: entry.last_seen.map(|age| age.as_secs()),
+        source,
+        has_answered,
+        last_success: last_success.map(|age| age.as_secs()),
+        failures,
+        state,
+        next_attempt,
+    }
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -382,6 +384,8 @@ async fn connect(call: Call<Address>) -> Result<bool, RpcError> {
     let text = &call.parameters.address;
     let invalid = |reason: &str| RpcError::Parameters(format!("address {text:?}: {reason}"));
     let peer: PeerAddress = text.parse().map_err(|error: String| invalid(&error))?;
+
+    // A host name is looked up here only to report a mistake. The node resolves it itself.
     let Some(address) = peer.socket_address() else {
         let found = lookup_host((peer.host.as_str(), peer.port))
             .await
@@ -414,6 +418,7 @@ async fn forget(call: Call<KnownPeer>) -> Result<bool, RpcError> {
     let text = &call.parameters.address;
     let peer: PeerAddress =
         text.parse().map_err(|error| RpcError::Parameters(format!("address {text:?}: {error}")))?;
+
     let command = match peer.socket_address().map(canonical) {
         Some(address) => {
             let book = client.query(|state| state.address_book(system_time())).await?;
@@ -421,16 +426,15 @@ async fn forget(call: Call<KnownPeer>) -> Result<bool, RpcError> {
         }
         None => {
             let is_named = move |host: &&HostPeer| host.host == peer.host && host.port == peer.port;
-            client
-                .query(|state| state.given_hosts().find(is_named).cloned())
-                .await?
-                .map(Command::ForgetHost)
+            let host = client.query(|state| state.given_hosts().find(is_named).cloned()).await?;
+            host.map(Command::ForgetHost)
         }
     };
-    call.execute(
-        command.ok_or_else(|| RpcError::Rejected(format!("{text} is not in the address book")))?,
-    )
-    .await?;
+    let Some(command) = command else {
+        return Err(RpcError::Rejected(format!("{text} is not in the address book")));
+    };
+
+    call.execute(command).await?;
     Ok(true)
 }
 

@@ -62,9 +62,9 @@ pub(super) fn add(methods: &mut Registry) {
 #[serde(default)]
 #[schemars(!default)]
 pub(crate) struct NodeSummary {
-    /// Its name, which you can pass as `node`.
+    /// The node's name, which you can pass as `node`.
     pub name: String,
-    /// Its id, 64 hexadecimal digits.
+    /// The node's id, 64 hexadecimal digits.
     pub id: String,
     /// `starting`, `ok`, `syncing`, `lagging` or `down`.
     pub state: String,
@@ -72,7 +72,7 @@ pub(crate) struct NodeSummary {
     peers: usize,
     /// Where it listens for peers.
     pub address: String,
-    /// Its condition as the dashboard words it, such as "in sync", "alone" or "bad links".
+    /// The node's condition as the dashboard words it, such as "in sync", "alone" or "bad links".
     pub condition: String,
     /// Whether the cluster has started without it, and it has yet to join.
     #[schemars(with = "bool")]
@@ -106,7 +106,7 @@ fn ready_peers(node: &Node) -> usize {
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct NodeStatus {
     pub name: String,
-    /// Its id, 64 hexadecimal digits. This is also its account.
+    /// The node's id, 64 hexadecimal digits. This is also its account.
     pub id: String,
     /// The program and its version.
     pub agent: String,
@@ -164,7 +164,7 @@ pub struct NodeStatus {
     /// Height of the last block that a custom protocol has made final, if there is one.
     #[serde(default)]
     pub final_height: Option<u64>,
-    /// Its condition as the dashboard words it, such as "in sync", "alone" or "bad links".
+    /// The node's condition as the dashboard words it, such as "in sync", "alone" or "bad links".
     #[serde(default)]
     pub condition: Option<String>,
 }

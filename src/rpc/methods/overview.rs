@@ -91,60 +91,66 @@ pub(crate) struct PastEvent {
 }
 
 async fn overview(call: Call<NoParameters>) -> Result<Overview, RpcError> {
-    let disk_bytes = disk_use::measure(call.server.run.directory()).await;
-    let snapshot = call.server.run.snapshot();
-    let run = call.server.run.info();
+    let run = &call.server.run;
+    let disk_bytes = disk_use::measure(run.directory()).await;
+    let snapshot = run.snapshot();
+    let info = run.info();
     let node = call.find_node(&snapshot)?;
     let now = snapshot.clock.elapsed;
-    let missing = |peer: &AbsentPeer| {
-        let (state, reason) =
-            match (node.bans.iter().find(|ban| Some(&ban.id) == peer.id.as_ref()), &peer.absence) {
-                (Some(ban), _) => ("banned", Some(&ban.reason)),
-                (_, Absence::Dialing) => ("dialing", None),
-                (_, Absence::Refused(reason)) => ("refused", Some(reason)),
-                (_, Absence::Left(reason)) => ("left", Some(reason)),
-            };
-        MissingPeer {
-            label: peer.name.clone(),
-            address: peer.address.clone(),
-            state: state.to_owned(),
-            reason: reason.cloned(),
-            age: now.saturating_sub(peer.since).as_secs(),
-            next_attempt: peer
-                .next_attempt
-                .and_then(|at| at.checked_sub(now))
-                .map(|left| left.as_secs()),
-            has_other_chain: peer.has_other_chain,
-            ended_by: peer.ended_by,
-            id: peer.id.clone(),
-        }
-    };
-    let word = |severity| match severity {
-        Severity::Notice => "notice",
-        Severity::Warning => "warning",
-        Severity::Critical => "critical",
-    };
-    let past = |event: &RecentEvent| PastEvent {
-        time: by_system_clock(event.time, run.start, call.server.run.clock_lead()),
-        severity: event.severity.map(|severity| word(severity).to_owned()),
+
+    let past_event = |event: &RecentEvent| PastEvent {
+        time: by_system_clock(event.time, info.start, run.clock_lead()),
+        severity: event.severity.map(|severity| severity_name(severity).to_owned()),
         text: event.text.clone(),
     };
     let events = snapshot
         .events
         .iter()
         .filter(|event| event.nodes.is_empty() || event.nodes.contains(&node.index));
+
     Ok(Overview {
         uptime: uptime(node, now),
-        transport: run.transport.clone(),
-        chain: run.chain.clone(),
-        network: run.network.clone(),
-        missing_peers: node.absent_peers.iter().map(|peer| missing(peer)).collect(),
-        events: events.map(|event| past(event)).collect(),
+        transport: info.transport.clone(),
+        chain: info.chain.clone(),
+        network: info.network.clone(),
+        missing_peers: node.absent_peers.iter().map(|peer| missing_peer(node, peer, now)).collect(),
+        events: events.map(|event| past_event(event)).collect(),
         answered_addresses: node.is_running().then_some(node.tried_addresses),
         discovery: node.is_running().then(|| node.connectivity.iter().map(Counter::from).collect()),
-        bytes_sent: node.is_running().then(|| call.server.run.bytes_sent(node.index)),
+        bytes_sent: node.is_running().then(|| run.bytes_sent(node.index)),
         disk_bytes,
     })
+}
+
+fn missing_peer(node: &Node, peer: &AbsentPeer, now: Duration) -> MissingPeer {
+    let ban = node.bans.iter().find(|ban| Some(&ban.id) == peer.id.as_ref());
+    let (state, reason) = match (ban, &peer.absence) {
+        (Some(ban), _) => ("banned", Some(&ban.reason)),
+        (_, Absence::Dialing) => ("dialing", None),
+        (_, Absence::Refused(reason)) => ("refused", Some(reason)),
+        (_, Absence::Left(reason)) => ("left", Some(reason)),
+    };
+    let until_next_attempt = peer.next_attempt.and_then(|at| at.checked_sub(now));
+
+    MissingPeer {
+        label: peer.name.clone(),
+        address: peer.address.clone(),
+        state: state.to_owned(),
+        reason: reason.cloned(),
+        age: now.saturating_sub(peer.since).as_secs(),
+        next_attempt: until_next_attempt.map(|left| left.as_secs()),
+        has_other_chain: peer.has_other_chain,
+        ended_by: peer.ended_by,
+        id: peer.id.clone(),
+    }
+}
+
+const fn severity_name(severity: Severity) -> &'static str {
+    match severity {
+        Severity::Notice => "notice",
+        Severity::Warning => "warning",
+        Severity::Critical => "critical",
+    }
 }
 
 /// Seconds since a running node started.

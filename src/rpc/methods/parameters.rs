@@ -85,8 +85,8 @@ fn explain(
 ) -> Option<String> {
     let described = method["params"].as_array()?;
 
-    // Serde's errors don't name the field. It reads them in order, so a value is valid if it gets
-    // as far as the probe.
+    // Serde's errors don't name the field, so test each parameter alone, followed by `PROBE`. Serde
+    // reads fields in order, so the value is valid if the error is about the probe.
     let at_probe = error_of(&json!({ PROBE: null }));
     for (name, value) in given.as_object()? {
         let Some(parameter) = described.iter().find(|parameter| parameter["name"] == **name) else {

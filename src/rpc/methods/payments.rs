@@ -2,7 +2,8 @@
 //! short form.
 
 use super::Access::Read;
-use super::chain::{AccountQuery, TransactionQuery, TransferInfo, find_in_blocks};
+use super::block_search::find_in_blocks;
+use super::chain::{AccountQuery, TransactionQuery, TransferInfo};
 use super::{Call, Registry, RpcError, short_ids};
 use crate::rpc::limits::ENTRIES;
 use rumormill_node::chain::{AccountId, Payment, PaymentStatus, Transaction, TxId};
@@ -88,80 +89,81 @@ impl PaymentInfo {
 }
 
 /// Wraps a transaction that the node doesn't track as a `Payment` with the given status.
-fn unfollowed(transaction: &Transaction, status: PaymentStatus, since: u64) -> Payment {
+fn untracked(transaction: &Transaction, status: PaymentStatus, since: u64) -> Payment {
     Payment { transaction: *transaction, status, since, is_kept: false, dropped_at: None }
 }
 
 /// Returns the payments from and to an account that are in no block.
 pub(super) fn of_account(state: &State, account: &AccountId) -> BTreeMap<TxId, Payment> {
-    let concerns = |Transaction { transfer, .. }: &Transaction| {
-        transfer.from == *account || transfer.to == *account
+    let concerns_account = |transaction: &Transaction| {
+        transaction.transfer.from == *account || transaction.transfer.to == *account
     };
-    let pending = state.mempool().entries().filter(|(_, transaction)| concerns(transaction));
-    let mut all: BTreeMap<_, _> = pending
-        .map(|(id, transaction)| (id, unfollowed(transaction, PaymentStatus::Pending, 0)))
-        .collect();
-    let is_listed = |payment: &Payment| {
-        concerns(&payment.transaction) && !matches!(payment.status, PaymentStatus::Confirmed { .. })
-    };
-    all.extend(
-        state
-            .payments()
-            .filter(|(_, payment)| is_listed(payment))
-            .map(|(id, payment)| (id, *payment)),
-    );
-    all
+
+    let mut payments = BTreeMap::new();
+    for (id, transaction) in state.mempool().entries() {
+        if concerns_account(transaction) {
+            payments.insert(id, untracked(transaction, PaymentStatus::Pending, 0));
+        }
+    }
+    // A tracked payment has more detail, so it overwrites its entry from the mempool.
+    for (id, payment) in state.payments() {
+        let is_confirmed = matches!(payment.status, PaymentStatus::Confirmed { .. });
+        if concerns_account(&payment.transaction) && !is_confirmed {
+            payments.insert(id, *payment);
+        }
+    }
+    payments
 }
 
 async fn payment(call: Call<TransactionQuery>) -> Result<Option<PaymentInfo>, RpcError> {
     let client = call.any_client()?;
     let Some(id) = short_ids::payment(&client, &call.parameters.id).await? else { return Ok(None) };
+
     let find = move |state: &State| {
-        let followed =
-            state.payments().find(|(known, _)| *known == id).map(|(_, payment)| *payment);
-        let pending = || {
-            state
-                .mempool()
-                .get(&id)
-                .map(|transaction| unfollowed(transaction, PaymentStatus::Pending, 0))
-        };
-        let payment = followed.or_else(pending);
-        (
-            payment,
-            payment.and_then(|payment| state.replacement_fee(&payment.transaction.transfer)),
-            state.ledger().tip().height,
-        )
+        let payment = tracked_or_pending(state, id);
+        let fee = payment.and_then(|payment| state.replacement_fee(&payment.transaction.transfer));
+        (payment, fee, state.ledger().tip().height)
     };
-    let (mut payment, fee, tip) = client.query(find).await?;
+    let (mut payment, replacement_fee, tip) = client.query(find).await?;
+
     if payment.is_none()
-        && let Some((header, found)) = find_in_blocks(&client, tip, &id).await?
+        && let Some((header, transaction)) = find_in_blocks(&client, tip, &id).await?
     {
-        payment = Some(unfollowed(
-            &found,
-            PaymentStatus::Confirmed { block: header.id(), height: header.height },
-            header.time,
-        ));
+        let status = PaymentStatus::Confirmed { block: header.id(), height: header.height };
+        payment = Some(untracked(&transaction, status, header.time));
     }
-    Ok(payment
-        .map(|payment| PaymentInfo::new(&id, &payment, fee, tip, &call.server.run.snapshot())))
+
+    let Some(payment) = payment else { return Ok(None) };
+    Ok(Some(PaymentInfo::new(&id, &payment, replacement_fee, tip, &call.server.run.snapshot())))
+}
+
+/// Finds a payment among those that the node tracks, or else in its mempool.
+fn tracked_or_pending(state: &State, id: TxId) -> Option<Payment> {
+    if let Some((_, payment)) = state.payments().find(|(known, _)| *known == id) {
+        return Some(*payment);
+    }
+    let transaction = state.mempool().get(&id)?;
+    Some(untracked(transaction, PaymentStatus::Pending, 0))
 }
 
 async fn payments(call: Call<AccountQuery>) -> Result<Vec<PaymentInfo>, RpcError> {
     let account = call.account(&call.parameters.account).await?;
     let list = move |state: &State| {
-        let with_fee = |(id, payment): (TxId, Payment)| {
-            (id, payment, state.replacement_fee(&payment.transaction.transfer))
-        };
-        (
-            of_account(state, &account).into_iter().map(with_fee).collect::<Vec<_>>(),
-            state.ledger().tip().height,
-        )
+        let mut payments = Vec::new();
+        for (id, payment) in of_account(state, &account) {
+            let replacement_fee = state.replacement_fee(&payment.transaction.transfer);
+            payments.push((id, payment, replacement_fee));
+        }
+        (payments, state.ledger().tip().height)
     };
     let (mut payments, tip) = call.any_client()?.query(list).await?;
+
     // Failed payments go first, so that many pending ones can't push them past the limit.
     payments.shared_sort_by_key(|(_, payment, _)| {
-        (payment.status.is_waiting(), Reverse((payment.since, payment.transaction.transfer.nonce)))
+        let newest_first = Reverse((payment.since, payment.transaction.transfer.nonce));
+        (payment.status.is_waiting(), newest_first)
     });
+
     let snapshot = call.server.run.snapshot();
     Ok(payments
         .iter()

@@ -28,6 +28,7 @@ pub(super) fn name_values(
         .windows(2)
         .position(|pair| IN_PLACE_OF_NODE.contains(&(method, &pair[0])) && pair[1] == NODE);
     if let Some(position) = shared {
+        // A string names the node. So does `null`, unless the node's name follows it.
         let is_node = match values.get(position) {
             Some(Value::String(_)) => true,
             Some(Value::Null) => !values.get(position + 1).is_some_and(Value::is_string),

@@ -23,7 +23,7 @@ pub(crate) struct Readiness {
     /// `in-sync`, `first`, `alone`, `sync-paused`, `incomplete` or `not-running`.
     #[schemars(with = "String")]
     pub catch_up: CatchUp,
-    /// Its sync status in words, or its state if it isn't running.
+    /// The node's sync status in words, or its state if it isn't running.
     pub summary: String,
     /// Why it's unusable at any height, as in `node_list`.
     pub failure: Option<String>,

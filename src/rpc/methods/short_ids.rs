@@ -2,7 +2,7 @@
 //! them.
 
 use super::RpcError;
-use super::chain::Blocks;
+use super::block_search::Blocks;
 use super::parameters::abbreviated;
 use crate::rpc::limits::{ENTRIES, SHORT_ID_DIGITS};
 use rumormill_node::chain::{AccountId, BlockId, Hash256, Ledger, TxId};
@@ -88,7 +88,8 @@ pub(super) async fn block(client: &NodeClient, text: &str) -> Result<Option<Bloc
         let ledger = state.ledger();
         let candidates = match short {
             Some(short) => ledger.with_short_id(short),
-            // Leading zeros have taken the place of digits that the index needs.
+            // Without the leading zeros, too few digits remain to use the index, so scan all
+            // blocks.
             None => all_blocks(ledger),
         };
         for id in candidates {
@@ -129,7 +130,7 @@ pub(super) async fn accounts(
         for (_, transaction) in state.mempool().entries() {
             others.push(transaction.transfer.to);
         }
-        // A clone shares the accounts, so the node does not wait for the search.
+        // Cloning the state is cheap, and lets the search run here without holding up the node.
         (state.ledger().state().clone(), others)
     });
     let (on_chain, others) = query.await?;

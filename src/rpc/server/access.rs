@@ -105,6 +105,7 @@ impl AccessControl {
         hash(token.trim()) == self.token || hash(&decoded) == self.token
     }
 
+    /// Answers `/metrics`, `/health` or `/ready`, which need no token.
     pub(crate) async fn monitoring(&self, path: &str) -> Response {
         if path == "/metrics" {
             let mut metrics = response(StatusCode::OK, metrics::of_run(&self.context.run).await);
@@ -114,6 +115,8 @@ impl AccessControl {
             );
             return metrics;
         }
+
+        // Both `/health` and `/ready` require every node to answer.
         for (index, client) in self.context.nodes.all() {
             let answer = tokio::time::timeout(HEALTH_TIMEOUT, client.tip()).await;
             if !matches!(answer, Ok(Ok(_))) {
@@ -145,7 +148,7 @@ fn presented_token<B>(request: &Request<B>) -> Option<&str> {
         return Some(token);
     }
 
-    // A browser cannot add headers to a WebSocket.
+    // A browser cannot add headers to a WebSocket, so it passes the token in the URL.
     request.uri().query()?.split('&').find_map(|pair| pair.strip_prefix("token="))
 }
 
@@ -174,7 +177,7 @@ pub(crate) fn response(status: StatusCode, text: String) -> Response {
         StatusCode::UNAUTHORIZED => (WWW_AUTHENTICATE, "Bearer realm=\"rumormill\""),
         StatusCode::METHOD_NOT_ALLOWED => (ALLOW, METHODS),
         StatusCode::UNSUPPORTED_MEDIA_TYPE => (ACCEPT, "application/json"),
-        // The rest of the request is not read.
+        // Close the connection, because the rest of the request is not read.
         StatusCode::REQUEST_TIMEOUT | StatusCode::PAYLOAD_TOO_LARGE => (CONNECTION, "close"),
         _ => return response,
     };

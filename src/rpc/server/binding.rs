@@ -52,14 +52,13 @@ impl Binding {
         directory: RpcDirectory,
         context: Arc<Context>,
     ) -> Self {
-        let (retry, wanted, can_move, moves) = Default::default();
         Self {
             node,
             directory: Mutex::new(Some(directory)),
-            retry,
-            wanted,
-            can_move,
-            moves,
+            retry: Mutex::new(None),
+            wanted: AtomicU16::new(0),
+            can_move: AtomicBool::new(false),
+            moves: Notify::new(),
             context,
         }
     }

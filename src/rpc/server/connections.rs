@@ -11,13 +11,13 @@ use tokio::sync::Notify;
 use tokio::time::Instant;
 
 pub(crate) struct Connections {
-    most: usize,
+    limit: usize,
     state: Mutex<Slots>,
 }
 
 #[derive(Default)]
 struct Slots {
-    last: u64,
+    last_number: u64,
     open: SmallMap<u64, OpenConnection>,
 }
 
@@ -40,22 +40,22 @@ pub(crate) struct ConnectionSlot {
 pub(crate) struct Busy<'a>(&'a ConnectionSlot);
 
 impl Connections {
-    pub(crate) fn new(most: usize) -> Self {
-        Self { most, state: Mutex::default() }
+    pub(crate) fn new(limit: usize) -> Self {
+        Self { limit, state: Mutex::default() }
     }
 
     /// Adds a connection, evicting the longest-idle one if the pool is full. Returns `None` if it
     /// is full and none is idle.
     pub(crate) fn add(self: &Arc<Self>) -> Option<ConnectionSlot> {
         let mut state = lock(&self.state);
-        if state.open.len() >= self.most {
+        if state.open.len() >= self.limit {
             let idle = state.open.iter().filter(|(_, connection)| connection.busy == 0);
             let (number, _) = idle.min_by_key(|(_, connection)| connection.used)?;
             let number = *number;
             state.open.remove(&number)?.close.notify_one();
         }
-        state.last += 1;
-        let number = state.last;
+        state.last_number += 1;
+        let number = state.last_number;
         let close = Arc::<Notify>::default();
         state.open.insert(
             number,

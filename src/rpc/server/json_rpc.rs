@@ -84,6 +84,8 @@ pub async fn answer(caller: &Caller, text: &[u8]) -> Option<String> {
     (!answers.is_empty()).then(|| answers + "]")
 }
 
+/// Executes one request, and returns its response, if one remains to be sent. `session` is `None`
+/// over plain HTTP and within a batch, where subscriptions don't work.
 async fn answer_one(
     caller: &Caller,
     text: &[u8],
@@ -95,12 +97,14 @@ async fn answer_one(
     };
     let Request { id, method, params, .. } = request;
     let params = params.map(RawValue::get);
+
     let result = match (&*method, session, id) {
-        // The number of the subscription would be lost.
+        // Ignore a subscription that is sent as a notification, because the client would never
+        // learn its number.
         (SUBSCRIBE, _, None) => return None,
         (SUBSCRIBE, Some(session), Some(id)) => match session.subscribe(&caller.methods, params) {
             Ok((number, subscription)) => {
-                // Sent before the first event.
+                // Send the response here, so that it arrives before the first event.
                 session.send(success(id.get(), &number.to_string())).await;
                 session.start(number, subscription);
                 return None;
@@ -111,22 +115,28 @@ async fn answer_one(
             "a subscription needs a request of its own over a WebSocket: connect to ws://HOST:PORT",
         )),
         (UNSUBSCRIBE, ..) => {
-            let params =
-                params.and_then(|params| serde_json::from_str::<serde_json::Value>(params).ok());
-            let number =
-                params.and_then(|params| params.get(0).or(params.get("subscription"))?.as_u64());
-            let ended =
-                session.zip(number).is_some_and(|(session, number)| session.unsubscribe(number));
-            to_raw_value(&ended).map_err(|error| RpcError::Rejected(error.to_string()))
+            let has_ended = match (session, subscription_number(params)) {
+                (Some(session), Some(number)) => session.unsubscribe(number),
+                _ => false,
+            };
+            to_raw_value(&has_ended).map_err(|error| RpcError::Rejected(error.to_string()))
         }
         _ => caller.methods.call(caller.access, &method, params).await,
     };
+
+    // A notification has no id, and gets no response.
     let id = id?.get();
     Some(match result {
         Ok(result) if result.get().len() > RESPONSE_BYTES => too_long(id),
         Ok(result) => success(id, result.get()),
         Err(failed) => error(id, failed.code(), &failed.to_string()),
     })
+}
+
+/// Reads the parameter of `events_unsubscribe`, by position or by name.
+fn subscription_number(params: Option<&str>) -> Option<u64> {
+    let params = serde_json::from_str::<serde_json::Value>(params?).ok()?;
+    params.get(0).or(params.get("subscription"))?.as_u64()
 }
 
 fn success(id: &str, result: &str) -> String {

@@ -40,7 +40,7 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::pin::pin;
 use std::sync::Arc;
-use tokio::net::TcpListener;
+use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::watch;
 use tokio::time::Instant;
 use tokio_tungstenite::tungstenite::handshake::server::create_response_with_body;
@@ -75,7 +75,8 @@ impl RpcServer {
         if let Some(error) = binding.publish(address)
             && is_cluster
         {
-            // A cluster without a dashboard doesn't print its own log.
+            // Print the warning directly, because a cluster without a dashboard doesn't print its
+            // own log.
             write_stderr(format_args!(
                 "warning: {error}. Commands may not find the cluster until that works"
             ));
@@ -150,10 +151,12 @@ async fn serve(mut listener: TcpListener, service: Arc<Service>) {
     http.timer(TokioTimer::new()).header_read_timeout(HEADERS);
     // Clients such as `nc -N` close their side once they have sent the request.
     http.half_close(true);
+
     let mut stop = service.stop.clone();
     let mut failure = FailureReporter::new(Arc::clone(&service.context));
     let mut deletion_check = timer::every(DELETION_CHECK, Instant::now());
     let mut has_lost_files = false;
+
     loop {
         let accepted = tokio::select! {
             accepted = listener.accept() => accepted,
@@ -172,25 +175,20 @@ async fn serve(mut listener: TcpListener, service: Arc<Service>) {
                 continue;
             }
             _ = deletion_check.tick() => {
+                // Deleted files are written again one tick later, so that whoever is deleting
+                // them can finish.
                 if has_lost_files {
                     service.publish(&listener);
                 }
                 has_lost_files = service.binding.forget_deleted();
                 continue;
             }
-            () = failure.is_over() => continue,
+            () = failure.wait_for_end() => continue,
         };
+
         let stream = match accepted {
             Ok((stream, _)) => stream,
-            // The client closed the connection before it was accepted, as macOS reports it.
-            Err(error)
-                if matches!(
-                    error.kind(),
-                    ErrorKind::ConnectionAborted | ErrorKind::InvalidInput
-                ) =>
-            {
-                continue;
-            }
+            Err(error) if has_client_left(&error) => continue,
             Err(error) => {
                 // Most likely there are no free file descriptors. They are freed as connections
                 // end.
@@ -206,32 +204,49 @@ async fn serve(mut listener: TcpListener, service: Arc<Service>) {
             );
             continue;
         };
-        // Fails if the client has disconnected, which the first read reports too.
-        let _ = stream.set_nodelay(true);
-        let service = Arc::clone(&service);
-        let respond_slot = Arc::clone(&slot);
-        let mut stop = service.stop.clone();
-        let respond = service_fn(move |request| {
-            let service = Arc::clone(&service);
-            let slot = Arc::clone(&respond_slot);
-            async move { Ok::<_, Infallible>(service.respond(request, slot).await) }
-        });
-        let connection = http.serve_connection(TokioIo::new(stream), respond).with_upgrades();
-        tokio::spawn(async move {
-            let mut connection = pin!(connection);
-            let result = tokio::select! {
-                result = connection.as_mut() => result,
-                () = slot.closed() => return,
-                () = stopped(&mut stop) => {
-                    connection.as_mut().graceful_shutdown();
-                    connection.await
-                }
-            };
-            if let Err(error) = result {
-                tracing::debug!(%error, "connection to the RPC server failed");
-            }
-        });
+        spawn_connection(&http, stream, slot, Arc::clone(&service));
     }
+}
+
+/// Returns whether `accept` has failed only because the client had already closed the connection,
+/// as macOS reports it.
+fn has_client_left(error: &io::Error) -> bool {
+    matches!(error.kind(), ErrorKind::ConnectionAborted | ErrorKind::InvalidInput)
+}
+
+/// Serves a connection in a task of its own, until it ends, loses its slot, or the server stops.
+fn spawn_connection(
+    http: &http1::Builder,
+    stream: TcpStream,
+    slot: Arc<ConnectionSlot>,
+    service: Arc<Service>,
+) {
+    // This fails if the client has disconnected, which the first read reports too.
+    let _ = stream.set_nodelay(true);
+
+    let respond_slot = Arc::clone(&slot);
+    let mut stop = service.stop.clone();
+    let respond = service_fn(move |request| {
+        let service = Arc::clone(&service);
+        let slot = Arc::clone(&respond_slot);
+        async move { Ok::<_, Infallible>(service.respond(request, slot).await) }
+    });
+    let connection = http.serve_connection(TokioIo::new(stream), respond).with_upgrades();
+
+    tokio::spawn(async move {
+        let mut connection = pin!(connection);
+        let result = tokio::select! {
+            result = connection.as_mut() => result,
+            () = slot.closed() => return,
+            () = stopped(&mut stop) => {
+                connection.as_mut().graceful_shutdown();
+                connection.await
+            }
+        };
+        if let Err(error) = result {
+            tracing::debug!(%error, "connection to the RPC server failed");
+        }
+    });
 }
 
 /// Debounces the reports of an RPC server's failures. Clients can cause one again and again, so it
@@ -246,14 +261,18 @@ impl FailureReporter {
         Self { context, ends: None }
     }
 
+    /// Reports a failure, unless one is already in progress. Either way, it lasts another
+    /// [`ACCEPT_RECOVERY`].
     fn begin(&mut self, error: String) {
-        if self.ends.replace(Instant::now() + ACCEPT_RECOVERY).is_none() {
+        let is_new = self.ends.is_none();
+        self.ends = Some(Instant::now() + ACCEPT_RECOVERY);
+        if is_new {
             self.context.report(COMPONENT, Some(error));
         }
     }
 
     /// Waits for the end of a failure, if there is one, and reports it.
-    async fn is_over(&mut self) {
+    async fn wait_for_end(&mut self) {
         let Some(ends) = self.ends else { return std::future::pending().await };
         tokio::time::sleep_until(ends).await;
         self.ends = None;
@@ -294,16 +313,18 @@ impl Service {
 
         let origin = request.headers().get(ORIGIN).cloned();
         if *request.method() == Method::OPTIONS {
-            // A browser asks before it sends the request with the token.
+            // This is the CORS preflight, which a browser sends before the request with the token.
             return allow_origin(response(StatusCode::NO_CONTENT, String::new()), origin);
         }
+
         let access = match self.access_control.check(&request) {
             Ok(access) => access,
-            // A page has to be able to read why it was refused.
+            // Refusals get CORS headers too, so that a page can read the reason.
             Err((status, reason)) => {
                 return allow_origin(self.binding.identify(response(status, reason)), origin);
             }
         };
+
         if request.uri().path() == MOVE {
             let moves = access == Access::Write && self.binding.request_move();
             return response(
@@ -311,15 +332,9 @@ impl Service {
                 String::new(),
             );
         }
+
         let caller = Caller { methods: Arc::clone(&self.methods), access, session: None };
-        // Clients also offer other protocols, such as h2c, and a server that does not have them
-        // ignores that (RFC 9110, 7.8).
-        let mut offers = request
-            .headers()
-            .get_all(UPGRADE)
-            .iter()
-            .flat_map(|value| value.as_bytes().split(|byte| *byte == b','));
-        if offers.any(|offer| offer.trim_ascii().eq_ignore_ascii_case(b"websocket")) {
+        if offers_websocket(&request) {
             return self.binding.identify(self.upgrade(request, caller, Arc::clone(&slot)));
         }
         allow_origin(post(request, &caller).await, origin)
@@ -362,45 +377,47 @@ async fn post(request: Request<Incoming>, caller: &Caller) -> Response {
             "send JSON-RPC requests with POST, or over a WebSocket\n".to_owned(),
         );
     }
-    let content = request
-        .headers()
-        .get(CONTENT_TYPE)
-        .and_then(|value| value.to_str().ok())
-        .unwrap_or_default();
-    if !content
-        .split(';')
-        .next()
-        .is_some_and(|kind| kind.trim().eq_ignore_ascii_case("application/json"))
-    {
+    if !has_json_body(&request) {
         let reason = "send the header \"Content-Type: application/json\"\n".to_owned();
         return response(StatusCode::UNSUPPORTED_MEDIA_TYPE, reason);
     }
-    let body =
-        tokio::time::timeout(BODY, Limited::new(request.into_body(), REQUEST_BYTES).collect());
-    let Ok(body) = body.await else {
-        return response(
-            StatusCode::REQUEST_TIMEOUT,
-            format!("the rest of the request did not arrive within {} s\n", BODY.as_secs()),
-        );
-    };
-    let body = match body {
-        Ok(body) => body.to_bytes(),
-        Err(error) if error.is::<LengthLimitError>() => {
-            return response(
-                StatusCode::PAYLOAD_TOO_LARGE,
-                format!("the request has more than {REQUEST_BYTES} bytes\n"),
-            );
+
+    let body = Limited::new(request.into_body(), REQUEST_BYTES).collect();
+    let body = match tokio::time::timeout(BODY, body).await {
+        Ok(Ok(body)) => body.to_bytes(),
+        Ok(Err(error)) if error.is::<LengthLimitError>() => {
+            let reason = format!("the request has more than {REQUEST_BYTES} bytes\n");
+            return response(StatusCode::PAYLOAD_TOO_LARGE, reason);
         }
-        Err(error) => return response(StatusCode::BAD_REQUEST, format!("{error}\n")),
-    };
-    match answer(caller, &body).await {
-        None => response(StatusCode::NO_CONTENT, String::new()),
-        Some(answer) => {
-            let mut response = Response::new(Full::new(Bytes::from(answer)));
-            response
-                .headers_mut()
-                .insert(CONTENT_TYPE, HeaderValue::from_static("application/json; charset=utf-8"));
-            response
+        Ok(Err(error)) => return response(StatusCode::BAD_REQUEST, format!("{error}\n")),
+        Err(_) => {
+            let reason =
+                format!("the rest of the request did not arrive within {} s\n", BODY.as_secs());
+            return response(StatusCode::REQUEST_TIMEOUT, reason);
         }
-    }
+    };
+
+    // Notifications get no answer.
+    let Some(answer) = answer(caller, &body).await else {
+        return response(StatusCode::NO_CONTENT, String::new());
+    };
+    let mut response = Response::new(Full::new(Bytes::from(answer)));
+    response
+        .headers_mut()
+        .insert(CONTENT_TYPE, HeaderValue::from_static("application/json; charset=utf-8"));
+    response
+}
+
+fn has_json_body(request: &Request<Incoming>) -> bool {
+    let content_type = request.headers().get(CONTENT_TYPE).and_then(|value| value.to_str().ok());
+    let media_type = content_type.unwrap_or_default().split(';').next();
+    media_type.is_some_and(|kind| kind.trim().eq_ignore_ascii_case("application/json"))
+}
+
+/// Returns whether a request asks to upgrade to a WebSocket. Clients also offer other protocols,
+/// such as h2c, which a server that doesn't have them ignores (RFC 9110, 7.8).
+fn offers_websocket(request: &Request<Incoming>) -> bool {
+    let lines = request.headers().get_all(UPGRADE).iter();
+    let mut offers = lines.flat_map(|value| value.as_bytes().split(|byte| *byte == b','));
+    offers.any(|offer| offer.trim_ascii().eq_ignore_ascii_case(b"websocket"))
 }

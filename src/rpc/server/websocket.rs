@@ -43,7 +43,7 @@ pub struct Session {
 
 #[derive(Default)]
 struct Subscriptions {
-    last: u64,
+    last_number: u64,
     /// The task of each subscription, by number. It is `None` until the number has been sent to the
     /// client.
     open: SmallMap<u64, Option<AbortHandle>>,
@@ -77,8 +77,8 @@ impl Session {
         if subscriptions.open.len() >= SUBSCRIPTIONS {
             return Err(RpcError::TooManySubscriptions);
         }
-        subscriptions.last += 1;
-        let number = subscriptions.last;
+        subscriptions.last_number += 1;
+        let number = subscriptions.last_number;
         subscriptions.open.insert(number, None);
         drop(subscriptions);
         Ok((number, Feed::open(methods, selection)))
@@ -122,12 +122,14 @@ pub(crate) async fn serve(
     let config = config.max_message_size(Some(READ_BYTES)).max_frame_size(Some(READ_BYTES));
     let socket = Socket::from_raw_socket(TokioIo::new(upgraded), Role::Server, Some(config)).await;
     let (mut sender, receiver) = socket.split();
+
     let (messages, queued) = mpsc::channel(CONNECTION_MESSAGES);
     let session = Arc::new(Session { messages, slot, subscriptions: Mutex::default() });
     let caller = Caller { session: Some(Arc::clone(&session)), ..caller };
+
     let closed = async {
         stopped(&mut stop).await;
-        // Subscribers learn why their subscription ends.
+        // Wait a moment before closing, so that subscribers learn why their subscriptions end.
         sleep(CLOSE_TIMEOUT).await;
     };
     let heard = Mutex::new(Instant::now());
@@ -137,6 +139,7 @@ pub(crate) async fn serve(
         () = session.slot.closed() => CloseCode::Again,
         () = closed => CloseCode::Away,
     };
+
     // Without a closing frame, clients report an abnormal end. This fails if the client has closed
     // the connection itself.
     let _ = timeout(
@@ -144,6 +147,7 @@ pub(crate) async fn serve(
         sender.send(Message::Close(Some(CloseFrame { code, reason: "".into() }))),
     )
     .await;
+
     let open = std::mem::take(&mut lock(&session.subscriptions).open);
     for subscription in open.into_values().flatten() {
         subscription.abort();
@@ -167,7 +171,8 @@ async fn read(
                 continue;
             }
             Some(Ok(message @ (Message::Text(_) | Message::Binary(_)))) => message.into_data(),
-            // The next read sends the answer to a ping or a closing frame.
+            // Control frames need no handling here: the next read sends the answer to a ping or a
+            // closing frame.
             Some(Ok(
                 Message::Ping(_) | Message::Pong(_) | Message::Close(_) | Message::Frame(_),
             )) => continue,
@@ -181,6 +186,8 @@ async fn read(
             Some(Err(_)) => return CloseCode::Protocol,
             None => return CloseCode::Normal,
         };
+
+        // Stop reading while too many requests are running, and then discard those that have ended.
         while requests.len() >= REQUESTS {
             requests.join_next().await;
         }
@@ -214,7 +221,7 @@ async fn write(
                 sender.feed(Message::Ping(Bytes::new())).await
             }
         };
-        // Several short messages share a packet.
+        // Flush only once the queue is empty, so that several short messages share a packet.
         let flushed = if queued.is_empty() { sender.flush().await } else { Ok(()) };
         if sent.and(flushed).is_err() {
             return;
