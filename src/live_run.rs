@@ -110,6 +110,7 @@ pub(crate) type RunSlot = Arc<Mutex<RunSnapshot>>;
 /// that only a [`RunSnapshot`] has.
 pub type SnapshotSlot = Arc<Mutex<Arc<Snapshot>>>;
 
+/// The state that the events so far have been folded into.
 struct Folded {
     fold: EventFold,
     /// The cached snapshot and the time it was taken. The next event clears it.
@@ -266,6 +267,8 @@ impl LiveRun {
         base.about.clone_from(&run.about);
     }
 
+    /// The loop of the run's thread: folds events as they arrive, and publishes a snapshot about
+    /// every [`SNAPSHOT_INTERVAL`] if there is a dashboard.
     fn follow(&self) {
         let mut load = LoadMeter::default();
         let mut speed = SpeedMeter::default();
@@ -274,12 +277,14 @@ impl LiveRun {
         let mut lag = Duration::ZERO;
 
         loop {
-            // Read before the queue is drained, so that nothing from before the end is missed.
+            // Check for the end before draining the queue, so that no event from before the end is
+            // missed.
             let is_last = self.queue.is_closed();
             let slot = self.drawn.get();
             let timeout = if slot.is_some() { SNAPSHOT_INTERVAL } else { Duration::MAX };
             let has_events = self.queue.wait(timeout);
-            // Subscribers get each event at once.
+            // Let events accumulate only if there are no subscribers, which should get each one at
+            // once.
             if has_events && self.subscribers.receiver_count() == 0 && !is_last {
                 lag = lag.max(self.wait_for_batch());
             }
@@ -314,8 +319,8 @@ impl LiveRun {
             return self.clock.take_lag();
         }
 
-        // A run in real time has no clock to measure against, but a late wake-up of this thread
-        // shows the same load.
+        // A run in real time has no clock to measure against, so estimate the lag from how late
+        // this thread wakes up.
         let started = Instant::now();
         self.queue.wait_for_batch(SNAPSHOT_INTERVAL);
         started.elapsed().saturating_sub(SNAPSHOT_INTERVAL)
@@ -337,7 +342,7 @@ impl LiveRun {
         fold.catch_up(self.clock.now(), |line| {
             *snapshot = None;
             if self.subscribers.receiver_count() > 0 && !line.has_frames() {
-                // Fails if the last subscriber has just left.
+                // Sending fails if the last subscriber has just left, which is harmless.
                 let _ = self.subscribers.send(self.event_line(line));
             }
         });
@@ -364,19 +369,17 @@ impl LiveRun {
         &self,
         with_history: bool,
     ) -> (Vec<EventLine>, broadcast::Receiver<EventLine>) {
+        // Hold the lock until the receiver exists, so that no event falls between the two.
         let mut state = self.process();
         let header = EventLine { node: None, name: "", json: self.run.to_json().into() };
-        let mut lines: Vec<_> = std::iter::once(header)
-            .chain(state.fold.current().map(|line| self.event_line(line)))
-            .collect();
+        let mut lines = vec![header];
+        lines.extend(state.fold.current().map(|line| self.event_line(line)));
+
         let at = self.clock.now();
-        let history = with_history.then(|| state.fold.state.history(at)).flatten();
-        let json = history.map(|history| Record::history_json(self.run.start, at, &history));
-        lines.extend(json.map(|json| EventLine {
-            node: Some(0),
-            name: "history",
-            json: json.into(),
-        }));
+        if with_history && let Some(history) = state.fold.state.history(at) {
+            let json = Record::history_json(self.run.start, at, &history);
+            lines.push(EventLine { node: Some(0), name: "history", json: json.into() });
+        }
         (lines, self.subscribers.subscribe())
     }
 
@@ -405,13 +408,16 @@ impl LiveRun {
         self.assessed().0
     }
 
+    /// Returns a snapshot with its assessment. Both are reused until the next event, for up to
+    /// [`SNAPSHOT_INTERVAL`].
     pub(crate) fn assessed(&self) -> Assessed {
         let mut state = self.process();
-        if let Some((_, assessed)) =
-            state.snapshot.as_ref().filter(|(at, _)| at.elapsed() < SNAPSHOT_INTERVAL)
+        if let Some((taken_at, assessed)) = &state.snapshot
+            && taken_at.elapsed() < SNAPSHOT_INTERVAL
         {
             return assessed.clone();
         }
+
         let snapshot = state.fold.state.snapshot(self.clock.now());
         let assessed = (snapshot, state.fold.state.assessment());
         state.snapshot = Some((Instant::now(), assessed.clone()));
@@ -423,7 +429,7 @@ impl LiveRun {
     pub fn close(&self) -> Option<Arc<Snapshot>> {
         self.queue.close();
         if let Some(thread) = lock(&self.thread).take() {
-            // It fails only after a panic.
+            // Joining fails only if the thread has panicked.
             let _ = thread.join();
         }
         self.drawn.get().map(|slot| Arc::clone(&lock(slot).snapshot))

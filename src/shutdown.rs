@@ -59,12 +59,14 @@ impl Shutdown {
     }
 
     pub(crate) fn trigger(&self, reason: Reason) {
-        // This applies to a run that is over already too, and that only waits for its reader.
+        // Start the grace period even if this isn't the first reason, because a run that is over
+        // may still be waiting for its reader.
         if matches!(reason, Reason::Signal | Reason::Quit | Reason::DashboardFailed) {
             stream::begin_grace_period();
         }
         self.reason.send_modify(|current| {
-            // A run that reaches its end while it is being left doesn't end the program.
+            // Any later reason cancels a switch of presets, except `TimeUp`: a run that reaches its
+            // end while the user leaves it shouldn't end the program.
             let calls_off_switch =
                 matches!(current, Some(Reason::Switch(_))) && reason != Reason::TimeUp;
             if current.is_none() || calls_off_switch {

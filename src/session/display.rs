@@ -208,7 +208,8 @@ pub(crate) fn restore_terminal() {
     let (guard, restored) = channel::<()>();
     let restore = move || {
         rumormill_ui::restore_terminal();
-        // Waits for a thread that is blocked in a write, since that one holds the lock.
+        // Flushing takes the lock of standard output, so it also waits for any thread that is
+        // blocked in a write.
         let _ = io::stdout().flush();
         drop(guard);
     };
@@ -221,6 +222,8 @@ pub(crate) fn restore_terminal() {
 
 /// Starts the dashboard's thread. When the dashboard ends for any reason, so does the run, because
 /// the user could neither see nor quit it.
+///
+/// The thread drops `guard` at its end, which [`wait_for_dashboard`] waits for.
 pub(crate) fn start_dashboard(
     options: Options,
     switching: Switching,
@@ -230,19 +233,23 @@ pub(crate) fn start_dashboard(
     on_command: impl Fn(HostCommand) + Send + 'static,
 ) -> io::Result<()> {
     let draw = move || {
-        let mut drawn = None;
-        let newer = || {
+        let mut drawn_generation = None;
+        let newer_snapshot = || {
             let snapshot = lock(&slot).clone();
-            (drawn.replace(snapshot.generation) != Some(snapshot.generation)).then_some(snapshot)
+            let is_new = drawn_generation != Some(snapshot.generation);
+            drawn_generation = Some(snapshot.generation);
+            is_new.then_some(snapshot)
         };
-        match rumormill_ui::terminal::serve(
+        let ended = rumormill_ui::terminal::serve(
             options,
             switching,
-            newer,
+            newer_snapshot,
             &shutdown.flag,
             on_command,
             signals::suspend,
-        ) {
+        );
+
+        match ended {
             Ok(None) => shutdown.trigger(Reason::Quit),
             Ok(Some(choice)) => {
                 shutdown.trigger(Reason::Switch(choice));
@@ -258,7 +265,7 @@ pub(crate) fn start_dashboard(
                 ));
                 shutdown.fail(Reason::DashboardFailed, format!("dashboard: {error}"))
             }
-        };
+        }
         drop(guard);
     };
     thread::Builder::new().name("dashboard".into()).spawn(draw).map(drop)

@@ -46,7 +46,7 @@ impl Invitation {
         let file = Mutex::new(self.file.clone());
         Arc::new(move |event| {
             if let Event::Listening { address } = event.event {
-                // If it fails, the node that wants to join says that it finds no cluster.
+                // Ignore errors. A node that wants to join then says that it finds no cluster.
                 let _ = lock(&file).add_port(address.port(), &directory);
             }
         })
@@ -97,7 +97,8 @@ pub(super) fn advise(events: EventSink) -> EventSink {
         }
 
         let events = Arc::clone(&events);
-        // The node must not wait for the disk. Without a thread, it only gives no advice.
+        // Look up the cluster on another thread, so that the node doesn't wait for the disk. If the
+        // thread can't start, there is just no advice.
         let _ = std::thread::Builder::new().name("advice".to_owned()).spawn(move || {
             let Some(invitation) =
                 lookup::find(&Query::ClusterPort(address.port())).invitations().pop()

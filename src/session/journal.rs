@@ -35,53 +35,69 @@ impl JournalWriter {
         directory: Option<&Path>,
         report: impl Fn(RunEvent) + Send + 'static,
     ) -> io::Result<Self> {
-        let add = move |incidents: Vec<Incident>| {
+        let add_incidents = move |incidents: Vec<Incident>| {
             if !incidents.is_empty() {
                 report(RunEvent::Incidents { node: 0, incidents });
             }
         };
+
         let heartbeat = Heartbeat::start();
         let mut files = directory.map(JournalFiles::new);
         if let Some(files) = &mut files {
-            add(files.earlier_runs(run.info().start));
+            add_incidents(files.earlier_runs(run.info().start));
             files.update(with_start(&run), run.clock_lead());
         }
 
-        let (end, ended) = mpsc::channel::<Option<String>>();
-        let keep = move || {
-            let failure = loop {
-                match ended.recv_timeout(HEARTBEAT_INTERVAL) {
-                    Err(RecvTimeoutError::Timeout) => add(heartbeat.take_absences()),
-                    end => break end.unwrap_or_default(),
-                }
-                if let Some(files) = &mut files {
-                    files.update(with_start(&run), run.clock_lead());
-                }
-            };
-            let is_clean = failure.is_none();
-            if let Some(reason) = failure {
-                let failed = Incident { at: system_time(), what: Happening::Failed { reason } };
-                add(missing_start(&run.journal(), &run).into_iter().chain([failed]).collect());
-            }
-            if let Some(files) = files {
-                files.finish(run.journal(), run.clock_lead(), is_clean);
-            }
-        };
-        Ok(Self { end, thread: Some(thread::Builder::new().name("journal".into()).spawn(keep)?) })
+        let (end, ended) = mpsc::channel();
+        let keep = move || keep_journal(&run, files, &heartbeat, &ended, &add_incidents);
+        let thread = thread::Builder::new().name("journal".into()).spawn(keep)?;
+        Ok(Self { end, thread: Some(thread) })
     }
 
     /// Records that the run has ended with an error.
     pub(super) fn fail(self, cause: String) {
-        // The thread has ended only if it has panicked.
+        // Sending fails only if the thread has panicked.
         let _ = self.end.send(Some(cause));
     }
 }
 
 impl Drop for JournalWriter {
     fn drop(&mut self) {
-        // These fail if the thread has got its answer already, or has panicked.
+        // Ignore errors: the thread may have ended after `fail`, or have panicked.
         let _ = self.end.send(None);
         let _ = self.thread.take().map(JoinHandle::join);
+    }
+}
+
+/// The journal's thread: saves the journal at each heartbeat until `ended` gets a message, and then
+/// records how the run has ended.
+fn keep_journal(
+    run: &LiveRun,
+    mut files: Option<JournalFiles>,
+    heartbeat: &Heartbeat,
+    ended: &mpsc::Receiver<Option<String>>,
+    add_incidents: &dyn Fn(Vec<Incident>),
+) {
+    let failure = loop {
+        match ended.recv_timeout(HEARTBEAT_INTERVAL) {
+            Ok(failure) => break failure,
+            Err(RecvTimeoutError::Disconnected) => break None,
+            Err(RecvTimeoutError::Timeout) => {}
+        }
+
+        add_incidents(heartbeat.take_absences());
+        if let Some(files) = &mut files {
+            files.update(with_start(run), run.clock_lead());
+        }
+    };
+
+    let is_clean = failure.is_none();
+    if let Some(reason) = failure {
+        let failed = Incident { at: system_time(), what: Happening::Failed { reason } };
+        add_incidents(missing_start(&run.journal(), run).into_iter().chain([failed]).collect());
+    }
+    if let Some(files) = files {
+        files.finish(run.journal(), run.clock_lead(), is_clean);
     }
 }
 
@@ -93,7 +109,8 @@ pub(super) fn show_last_lines(run: &LiveRun, lines: Vec<(Time, LogLevel, String)
         return;
     }
 
-    // Later lines were written by a clock that has been set back since.
+    // Skip lines that are dated after this run's start, because the clock has been set back since
+    // they were written.
     for (at, level, text) in lines.into_iter().filter(|(at, ..)| *at < run.info().start) {
         run.control(
             at,
@@ -115,6 +132,7 @@ fn missing_start(journal: &[Incident], run: &LiveRun) -> Option<Incident> {
     (!has_started).then_some(Incident { at, what: Happening::Started })
 }
 
+/// Returns the run's journal, with its start added if that is missing.
 fn with_start(run: &LiveRun) -> Vec<Incident> {
     let mut journal = run.journal();
     journal.extend(missing_start(&journal, run));

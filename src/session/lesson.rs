@@ -30,7 +30,7 @@ pub(crate) fn show(
     let slot: RunSlot = Arc::new(Mutex::new(simulation.run_snapshot(Duration::ZERO)));
 
     let (sender, commands) = mpsc::channel();
-    // The lesson may have ended already.
+    // Sending fails if the lesson has ended already, which is harmless.
     let on_command = move |command| drop(sender.send(command));
     let (guard, ended) = mpsc::channel();
     start_dashboard(options, switching, slot.clone(), shutdown.clone(), guard, on_command)
@@ -39,7 +39,7 @@ pub(crate) fn show(
     let mut shown = Instant::now();
     while !shutdown.is_triggered() {
         let wait = simulation.turn().min(SNAPSHOT_INTERVAL);
-        // A dashboard that ends triggers the shutdown.
+        // A closed channel needs no handling, because a dashboard that ends triggers the shutdown.
         let command = commands.recv_timeout(wait).ok();
         let has_command = command.is_some();
         if let Some(command) = command {

@@ -235,7 +235,8 @@ impl Session {
         shutdown: Shutdown,
     ) -> Result<(), CliError> {
         if let Some(state) = &self.outputs.state {
-            // Problems name keys only if a dashboard has them.
+            // Without a dashboard, declare no controls, so that the advice for problems mentions no
+            // keys.
             state.declare(if plan.has_dashboard() { host } else { host.without_controls() });
         }
 
@@ -281,12 +282,13 @@ impl Session {
         self.outputs.close_brief();
         let last = state.as_ref().and_then(|state| state.close());
 
-        // The recording comes first, because the reader of the lines may take any time.
+        // Finish the recording before waiting for the printed lines, whose reader may take any
+        // time.
         if let Some(recording) = lock(recording).take() {
             recording.finish(end);
         }
         match self.display {
-            // It fails only after a panic.
+            // Joining fails only if the thread has panicked.
             Some(DisplayThread::Lines(thread)) => drop(thread.join()),
             Some(DisplayThread::Dashboard(ended)) => wait_for_dashboard(&ended),
             None => {}

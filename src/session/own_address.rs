@@ -117,6 +117,7 @@ struct Rank {
 /// Returns the interface address that other machines can most likely dial, and the first of equally
 /// good ones. `routed` is the source address of the default route.
 fn choose(interfaces: &[Interface], routed: Option<IpAddr>) -> Option<IpAddr> {
+    // Reverse the list, because `max_by` returns the last of equal items.
     let ranked = interfaces
         .iter()
         .rev()
@@ -132,7 +133,8 @@ fn rank(interface: &Interface, routed: Option<IpAddr>) -> Option<Rank> {
         return None;
     }
 
-    // The default route makes a bridge part of the real network, and a tunnel the last resort.
+    // Skip tunnels and bridges for guests, unless they have the default route. Then a bridge is
+    // part of the real network, and a tunnel is the last resort.
     let has_default_route = routed == Some(interface.ip());
     let is_tunnel = is_tunnel(interface);
     if !has_default_route && (is_tunnel || is_for_guests(interface)) {

@@ -32,10 +32,12 @@ impl Printing {
         self.check(introduced)?;
 
         loop {
-            // Read before the queue is drained, so that events from before the end are printed.
+            // Check for the end before draining the queue, so that all events from before the end
+            // are printed.
             let is_last = self.queue.is_closed();
             if self.queue.wait(SNAPSHOT_INTERVAL) {
-                // Waking up for each event would slow down a simulation.
+                // Let events accumulate, because waking up for each one would slow down a
+                // simulation.
                 self.queue.wait_for_batch(LINES_DELAY);
             }
 
@@ -51,6 +53,8 @@ impl Printing {
         }
     }
 
+    /// Returns the result of a write. If the run survives lost lines, such an error is only
+    /// reported.
     fn check(&self, result: io::Result<()>) -> io::Result<()> {
         if self.survives_lost_lines && result.as_ref().is_err_and(is_lost) {
             check_stdout(result);

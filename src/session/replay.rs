@@ -24,7 +24,7 @@ use rumormill_ui::terminal::Blocking;
 use std::fs::File;
 use std::io::{self, BufRead, BufReader, BufWriter, Read, Write};
 use std::path::Path;
-use std::sync::mpsc::{self, Receiver, RecvTimeoutError};
+use std::sync::mpsc::{self, Receiver};
 use std::sync::{Arc, Mutex};
 use std::thread;
 use std::time::{Duration, Instant};
@@ -69,28 +69,35 @@ impl<'a> Replay<'a> {
     pub(crate) fn export(&self, path: &Path) -> Result<(), CliError> {
         let failed = |error: RecordingError| recording_error(self.file, &error);
         let mut reader = Reader::open(self.path()).map_err(failed)?;
-        let is_printed = path == Path::new("-");
-        let file: Box<dyn Write> = match path {
-            _ if is_printed => Box::new(io::stdout()),
-            _ => Box::new(destination::open(path).map_err(|error| {
+
+        let is_stdout = path == Path::new("-");
+        let file: Box<dyn Write> = if is_stdout {
+            Box::new(io::stdout())
+        } else {
+            let file = destination::open(path).map_err(|error| {
                 CliError::Usage(format!("--shiviz {}: {error}", path.display()))
-            })?),
+            })?;
+            Box::new(file)
         };
+
         let mut out = BufWriter::new(Blocking(file));
-        let exported = shiviz::export(&mut reader, &mut out);
-        let exported =
-            exported.and_then(|count| out.flush().map(|()| count).map_err(RecordingError::Write));
-        if exported.is_err() && !is_printed && !destination::is_stream(path) {
-            // The file is new, and a part of a log is of no use.
+        let exported = shiviz::export(&mut reader, &mut out).and_then(|count| {
+            out.flush().map_err(RecordingError::Write)?;
+            Ok(count)
+        });
+        if exported.is_err() && !is_stdout && !destination::is_stream(path) {
+            // Remove the new file, because a partial log is of no use.
             let _ = std::fs::remove_file(path);
         }
+
         let count = match exported {
+            Ok(count) => count,
             Err(RecordingError::Write(error)) if is_lost(&error) => {
                 return Err(write_error("--shiviz", path, &error));
             }
-            // The reader of the pipe needs no more.
+            // The reader has closed the pipe, so it needs no more.
             Err(RecordingError::Write(_)) => return Ok(()),
-            exported => exported.map_err(failed)?,
+            Err(error) => return Err(failed(error)),
         };
         warn_of_skipped_lines(&reader);
         write_stderr(format_args!("wrote {count} events; upload the file to ShiViz"));
@@ -172,11 +179,12 @@ impl<'a> Replay<'a> {
         let mut player = Player::open(self.path(), display.log_level()).map_err(failed)?;
         player.speed = self.speed.unwrap_or(Speed::REAL);
         player.story_sets_speed = self.speed.is_none();
-        // The first frame already shows the events of the start.
+        // Seek before the first frame, so that it already shows the events of the start.
         player.seek(self.at).map_err(failed)?;
         let slot: RunSlot = Arc::new(Mutex::new(player.run_snapshot()));
+
         let (sender, commands) = mpsc::channel();
-        // The player may have ended already.
+        // Sending fails if the player has ended already, which is harmless.
         let on_command = move |command| drop(sender.send(command));
         #[cfg(unix)]
         if self.file == Path::new("-") {
@@ -185,6 +193,7 @@ impl<'a> Replay<'a> {
             rustix::stdio::dup2_stdin(io::stdout())
                 .map_err(|error| CliError::Runtime(format!("cannot read keys: {error}")))?;
         }
+
         let (guard, ended) = mpsc::channel();
         start_dashboard(
             display.dashboard_options()?,
@@ -195,6 +204,7 @@ impl<'a> Replay<'a> {
             on_command,
         )
         .map_err(CliError::thread)?;
+
         let played = play(&mut player, &slot, &commands, shutdown);
         if played.is_err() {
             shutdown.trigger(Reason::DashboardFailed);
@@ -206,29 +216,38 @@ impl<'a> Replay<'a> {
     }
 }
 
-/// Copies standard input, pipes and recordings that are compressed or converted to a temporary
-/// file, because a player has to jump back and forth.
+/// Copies a recording to a temporary file as plain text, because a player has to jump back and
+/// forth. Returns `None` if it is such a file already, rather than standard input, a pipe, or a
+/// file that has to be decompressed or converted.
 fn unpack(path: &Path) -> Result<Option<NamedTempFile>, CliError> {
     let failed = |error: io::Error| recording_error(path, &error.into());
-    let mut input: Box<dyn BufRead> = match path {
-        path if path == Path::new("-") => Box::new(Blocking(io::stdin().lock())),
-        _ => Box::new(BufReader::new(File::open(path).map_err(failed)?)),
+    let is_stdin = path == Path::new("-");
+    let mut input: Box<dyn BufRead> = if is_stdin {
+        Box::new(Blocking(io::stdin().lock()))
+    } else {
+        Box::new(BufReader::new(File::open(path).map_err(failed)?))
     };
+
     let is_compressed = input.fill_buf().map_err(failed)?.starts_with(&GZIP);
     let unpacked: Box<dyn Read> =
         if is_compressed { Box::new(MultiGzDecoder::new(input)) } else { Box::new(input) };
     let mut text = match TextReader::new(unpacked) {
-        // It was cut off at its start.
+        Ok(text) => text,
+        // The recording was cut off at its very start, so treat it as empty.
         Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => {
             return NamedTempFile::new().map(Some).map_err(failed);
         }
-        text => text.map_err(failed)?,
+        Err(error) => return Err(failed(error)),
     };
-    if !is_compressed && !text.is_converted && path != Path::new("-") && path.is_file() {
+
+    let is_plain_text = !is_compressed && !text.is_converted;
+    if is_plain_text && !is_stdin && path.is_file() {
         return Ok(None);
     }
+
     let mut file = NamedTempFile::new().map_err(failed)?;
     match io::copy(&mut text, &mut file) {
+        Ok(_) => {}
         // The recording was cut off. It is played up to there.
         Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => {}
         Err(error) if is_compressed && error.kind() == io::ErrorKind::InvalidInput => {
@@ -236,7 +255,7 @@ fn unpack(path: &Path) -> Result<Option<NamedTempFile>, CliError> {
                 "warning: the recording is damaged ({error}), so lines may be wrong or missing"
             ));
         }
-        copied => drop(copied.map_err(failed)?),
+        Err(error) => return Err(failed(error)),
     }
     Ok(Some(file))
 }
@@ -328,35 +347,41 @@ fn play(
     shutdown: &Shutdown,
 ) -> Result<(), RecordingError> {
     let mut meter = LoadMeter::default();
-    let mut last = Instant::now();
-    let mut last_snapshot = Instant::now();
+    let mut advanced_at = Instant::now();
+    let mut published_at = Instant::now();
+
     while !shutdown.is_triggered() {
-        let started = Instant::now();
-        let pause = if player.is_seeking() {
-            while player.is_seeking() && started.elapsed() < SEEK_INTERVAL {
-                player.advance(Duration::ZERO)?;
+        let pause = seek_or_read_ahead(player)?;
+
+        // A closed channel needs no handling, because a dashboard that ends triggers the shutdown.
+        if let Ok(command) = commands.recv_timeout(pause) {
+            // Catch up first, so that the commands apply to the present moment.
+            player.advance(advanced_at.elapsed())?;
+            advanced_at = Instant::now();
+            for command in std::iter::once(command).chain(commands.try_iter()) {
+                player.perform(&command)?;
             }
-            Duration::ZERO
-        } else {
-            while started.elapsed() < READ_AHEAD && player.read_ahead()? {}
-            SNAPSHOT_INTERVAL.saturating_sub(started.elapsed())
-        };
-        match commands.recv_timeout(pause) {
-            Ok(command) => {
-                player.advance(last.elapsed())?;
-                last = Instant::now();
-                for command in std::iter::once(command).chain(commands.try_iter()) {
-                    player.perform(&command)?;
-                }
-            }
-            // A dashboard that ends triggers the shutdown.
-            Err(RecvTimeoutError::Timeout | RecvTimeoutError::Disconnected) => {}
         }
-        player.advance(last.elapsed())?;
-        last = Instant::now();
-        player.measure(last_snapshot.elapsed(), meter.read(Duration::ZERO));
-        last_snapshot = Instant::now();
+        player.advance(advanced_at.elapsed())?;
+        advanced_at = Instant::now();
+
+        player.measure(published_at.elapsed(), meter.read(Duration::ZERO));
+        published_at = Instant::now();
         *lock(slot) = player.run_snapshot();
     }
     Ok(())
+}
+
+/// Does the player's work between two snapshots. Returns the time that is left until the next one.
+fn seek_or_read_ahead(player: &mut Player) -> Result<Duration, RecordingError> {
+    let started = Instant::now();
+    if player.is_seeking() {
+        while player.is_seeking() && started.elapsed() < SEEK_INTERVAL {
+            player.advance(Duration::ZERO)?;
+        }
+        return Ok(Duration::ZERO);
+    }
+
+    while started.elapsed() < READ_AHEAD && player.read_ahead()? {}
+    Ok(SNAPSHOT_INTERVAL.saturating_sub(started.elapsed()))
 }

@@ -51,7 +51,7 @@ pub(crate) fn start_for_node(
 /// Returns the address by which commands name a node: the one that the user chose, or the actual
 /// one if any free port was to do.
 pub(super) fn public_address(wanted: SocketAddr, node: &Node) -> Option<SocketAddr> {
-    Some(wanted).filter(|address| address.port() != 0).or(node.address())
+    if wanted.port() == 0 { node.address() } else { Some(wanted) }
 }
 
 /// Whether a cluster's RPC server was requested by the user, or is started by default.
@@ -98,28 +98,18 @@ pub(crate) fn start_for_cluster(
     let directory = directory_for(&context, data_directory);
 
     let started = match server {
+        // The failure of a requested server is fatal, unlike that of a default one.
         ClusterServer::Requested(address) => {
-            let listener = ListenAddress { address, any_port: false }
-                .bind()
-                .map_err(|error| cannot_listen(address, &error))?;
+            let listen = ListenAddress { address, any_port: false };
+            let listener = listen.bind().map_err(|error| cannot_listen(address, &error))?;
             let server = RpcServer::start(listener, None, directory, context)
                 .map_err(CliError::rpc_files)?;
             write_stderr(format_args!("{}", server.describe()));
             Ok(server)
         }
-        ClusterServer::Default => {
-            let wanted = first_port.and_then(|port| port.checked_add(PORT_OFFSET)).unwrap_or(0);
-            let listener = ListenAddress {
-                address: SocketAddr::from((Ipv4Addr::LOCALHOST, wanted)),
-                any_port: true,
-            }
-            .bind_for(first_port.unwrap_or(0));
-            let server = listener.and_then(|listener| {
-                RpcServer::start(listener, None, directory.unrequested(), context)
-            });
-            server.inspect(|server| server.set_wanted_port(wanted, true))
-        }
+        ClusterServer::Default => start_default_server(first_port, directory, context),
     };
+
     match &started {
         Ok(server) => log(LogLevel::Info, server.describe()),
         Err(error) => {
@@ -129,6 +119,22 @@ pub(crate) fn start_for_cluster(
         }
     }
     Ok(started.ok())
+}
+
+/// Starts a cluster's default server on loopback, preferably at [`PORT_OFFSET`] from its first
+/// node.
+fn start_default_server(
+    first_port: Option<u16>,
+    directory: RpcDirectory,
+    context: rpc::Context,
+) -> std::io::Result<RpcServer> {
+    let wanted = first_port.and_then(|port| port.checked_add(PORT_OFFSET)).unwrap_or(0);
+    let address = SocketAddr::from((Ipv4Addr::LOCALHOST, wanted));
+    let listener = ListenAddress { address, any_port: true }.bind_for(first_port.unwrap_or(0))?;
+
+    let server = RpcServer::start(listener, None, directory.unrequested(), context)?;
+    server.set_wanted_port(wanted, true);
+    Ok(server)
 }
 
 /// Returns the address on which the node should listen for peers, and why if that isn't the wanted

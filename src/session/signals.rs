@@ -58,7 +58,7 @@ pub(crate) fn listen(shutdown: Shutdown) -> Result<(), CliError> {
     handle_signal(SignalKind::from_raw(rustix::process::Signal::CONT.as_raw()), || {
         *lock(&RESUME_COUNT.0) += 1;
         RESUME_COUNT.1.notify_all();
-        // Sets up the terminal again.
+        // The terminal has to be set up again after a suspension.
         rumormill_ui::resume();
     })?;
     Ok(())
@@ -85,8 +85,8 @@ pub(crate) fn suspend() {
         let guard = lock(count);
         let before = *guard;
         if rustix::process::kill_current_process_group(rustix::process::Signal::TSTP).is_ok() {
-            // The signal stops one thread after the other. This one must not set up the terminal
-            // before it is stopped too.
+            // Wait for SIGCONT. The signal stops one thread after the other, and this one mustn't
+            // set up the terminal again before it has been stopped too.
             drop(resumed.wait_timeout_while(guard, STOP_TIMEOUT, |count| *count == before));
         }
     }

@@ -38,7 +38,8 @@ impl SituationArguments {
     /// Builds the `Situation` that the protocols of the node with this name see. `default` are the
     /// members if the user has named none.
     pub(super) fn of(&self, name: String, default: Vec<NodeId>) -> Situation {
-        // Sorted, so that all nodes have one order, however their users have written them.
+        // Sort the members, so that all nodes have the same order, however their users have written
+        // them.
         let mut members = self.members.clone();
         members.sort_unstable();
         members.dedup();

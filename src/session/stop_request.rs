@@ -63,7 +63,7 @@ pub(crate) fn listen(directory: &Path, shutdown: Shutdown) -> Result<(), CliErro
         CliError::Runtime(format!("cannot open {}: {error}", directory.display()))
     };
     let inbox = Inbox::open(directory).map_err(failed)?;
-    // An existing request was meant for an earlier run.
+    // Discard an existing request, which was meant for an earlier run.
     let _ = inbox.remove_request();
     poll(Box::new(move || accept(&inbox)), shutdown)
 }
@@ -96,6 +96,8 @@ pub(crate) fn finish() {
     }
 }
 
+/// Starts a thread that calls `accept` at intervals, and triggers the shutdown when that succeeds.
+/// It ends when the user switches to another run.
 fn poll(
     accept: Box<dyn Fn() -> io::Result<()> + Send>,
     shutdown: Shutdown,
@@ -127,7 +129,8 @@ fn accept(inbox: &Inbox) -> io::Result<()> {
     };
     let _ = request.lock();
 
-    // The answer comes first, because the command treats a removed request as accepted.
+    // Write the answer before removing the request, because the command treats a removed request as
+    // accepted.
     let mut accepted = lock(&ACCEPTED);
     accepted.answer(&request);
     inbox.remove_request()?;

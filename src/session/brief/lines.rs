@@ -71,6 +71,7 @@ pub(super) struct Brief {
     reported: Vec<Arc<RecentEvent>>,
     /// The lines that are held back, because events with earlier times may still appear.
     pending: Vec<Line>,
+    /// The formatted lines that are ready to be written.
     settled: Vec<String>,
     repeats: Repeats,
     /// When the next status line is due, unless another line comes first.
@@ -152,36 +153,49 @@ impl Brief {
     fn poll(&mut self, now: Time, until: Time) -> Arc<Snapshot> {
         let snapshot = self.state.run_snapshot(now);
         let oldest_first = snapshot.pasts.iter().flat_map(|past| past.events.iter().rev());
-        for event in oldest_first.map(|group| &group.event) {
-            // An event that keeps repeating never settles, so its beginning is reported too.
-            let is_due = event.time < until || (self.reported_until..until).contains(&event.since);
-            if is_due && self.is_unreported(event) {
-                self.pending.push(Line {
-                    time: event.time,
-                    kind: Kind::Event,
-                    text: event.text.clone(),
-                });
-                self.reported.push(Arc::clone(event));
-            }
+        for group in oldest_first {
+            self.queue_if_due(&group.event, until);
         }
         self.reported_until = until;
         self.reported.retain(|event| until.since(event.time) <= HINDSIGHT + SETTLING);
 
-        self.pending.shared_sort_by_key(|line| (line.time, line.kind));
-        let count = self.pending.partition_point(|line| line.time < until);
-        let unsettled = self.pending.split_off(count);
-        for line in std::mem::replace(&mut self.pending, unsettled) {
-            if self.is_worth_printing(&line) {
-                self.print(line);
-            }
-        }
+        self.print_pending(until);
 
-        // The status waits like the other lines, so that all of them come in the order of their
-        // times.
+        // Queue the status like the other lines, so that all of them are printed in the order of
+        // their times.
         if now >= self.status_due && self.pending.iter().all(|line| line.kind != Kind::State) {
             self.pending.push(Line { time: now, kind: Kind::State, text: self.status(&snapshot) });
         }
         snapshot.snapshot
+    }
+
+    /// Adds a pending line for an event of the dashboard, if it has settled by `until` and has no
+    /// line yet.
+    fn queue_if_due(&mut self, event: &Arc<RecentEvent>, until: Time) {
+        let has_settled = event.time < until;
+        // An event that keeps repeating never settles, so its beginning is reported too.
+        let has_just_begun = (self.reported_until..until).contains(&event.since);
+        if (has_settled || has_just_begun) && self.is_unreported(event) {
+            self.pending.push(Line {
+                time: event.time,
+                kind: Kind::Event,
+                text: event.text.clone(),
+            });
+            self.reported.push(Arc::clone(event));
+        }
+    }
+
+    /// Prints the pending lines from before `until` in the order of their times, except for
+    /// repeats.
+    fn print_pending(&mut self, until: Time) {
+        self.pending.shared_sort_by_key(|line| (line.time, line.kind));
+        let count = self.pending.partition_point(|line| line.time < until);
+        let due: Vec<Line> = self.pending.drain(..count).collect();
+        for line in due {
+            if self.admit(&line) {
+                self.print(line);
+            }
+        }
     }
 
     /// Formats the text of a status line: `all 8 nodes agree on block 4; 61 kB of traffic so far`.
@@ -194,7 +208,9 @@ impl Brief {
         )
     }
 
-    fn is_worth_printing(&mut self, line: &Line) -> bool {
+    /// Counts a line among the repeats, and returns whether to print it. A status line is dropped
+    /// if another line has postponed it meanwhile.
+    fn admit(&mut self, line: &Line) -> bool {
         match line.kind {
             Kind::Event => self.repeats.admit_event(line.time, &line.text),
             Kind::Note => self.repeats.admit_note(&line.text),
@@ -202,6 +218,7 @@ impl Brief {
         }
     }
 
+    /// Formats a line for [`Self::take_settled`], and postpones the next status line.
     fn print(&mut self, Line { time, kind, mut text }: Line) {
         if kind == Kind::State
             && let count @ 1.. = self.repeats.take_left_out()
@@ -222,7 +239,8 @@ impl Brief {
             return !self.reported.iter().any(|reported| **reported == *event);
         }
 
-        // Only a problem is worth a line out of order.
+        // The event is dated before lines that are printed already. Only a problem is worth
+        // printing out of order.
         let is_recent_problem =
             event.severity.is_some() && self.reported_until.since(event.time) <= HINDSIGHT;
         is_recent_problem && !self.reported.iter().any(|reported| covers(reported, event))

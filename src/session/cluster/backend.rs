@@ -105,6 +105,8 @@ fn temporary_directory() -> Result<RunDirectory, CliError> {
 /// all links. With `has_processes`, this process has only pipes to the nodes.
 fn raise_file_limit(preset: &Preset, has_processes: bool) {
     let nodes = u64::from(preset.nodes.count);
+
+    // Nodes that look for peers themselves may open more links than the preset lists.
     let sought = if preset.nodes.seek_peers() {
         nodes * (Config::default().max_outbound as u64).min(nodes / 2)
     } else {

@@ -8,7 +8,7 @@ use std::process::ExitCode;
 
 /// Runs the node until its parent process stops it or ends.
 pub(crate) fn run_child(shutdown: Shutdown) -> Result<ExitCode, CliError> {
-    // Many of these processes share the machine.
+    // Use a single thread, because many of these processes share the machine.
     const THREADS: usize = 1;
     let runtime = start_runtime(THREADS)?;
     let _context = runtime.enter();

@@ -25,7 +25,8 @@ pub(super) struct ClusterListener {
 
 impl ClusterListener {
     pub(super) fn new(plan: &ClusterPlan<'_>, outputs: Arc<Outputs>, shutdown: &Shutdown) -> Self {
-        // The lines go to a file or a pipe, and the terminal would show nothing.
+        // Show progress only if the lines go to a file or a pipe, so that the terminal would
+        // otherwise stay blank.
         let is_terminal_idle = !std::io::stdout().is_terminal() && std::io::stderr().is_terminal();
         Self {
             outputs,

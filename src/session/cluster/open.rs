@@ -53,7 +53,8 @@ fn open_backend(
     shutdown: &Shutdown,
 ) -> Result<Box<dyn Backend>, CliError> {
     if settings.processes {
-        // This backend may create a temporary directory, which has to be removed again.
+        // Handle signals first, because this backend may create a temporary directory that has to
+        // be removed at the end.
         signals::listen(shutdown.clone())?;
         return backend::create(settings, preset, site);
     }

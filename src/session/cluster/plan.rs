@@ -64,7 +64,7 @@ impl<'a> ClusterPlan<'a> {
     /// the first run.
     pub(super) fn later_run(settings: &ClusterSettings<'a>, preset: &Preset) -> Self {
         let mut plan = Self::first_run(settings, &for_later_runs(preset));
-        // Its chain has blocks to show already.
+        // A resumed chain already has blocks to show, so no node has to mine a first one early.
         plan.scenario.first_miner = None;
         plan
     }
@@ -114,8 +114,8 @@ fn scenario(settings: &ClusterSettings<'_>, preset: &Preset) -> Plan {
 /// Returns the settings for a run without a dashboard, which goes as fast as it can and ends with
 /// its verdict.
 fn headless(settings: &ClusterSettings<'_>, preset: &Preset, scenario: &Plan) -> RunSettings {
-    // Nodes on sockets of which nothing is expected are a network to work with, and run until they
-    // are stopped.
+    // A cluster on sockets without expectations is a network to work with, so it runs until it is
+    // stopped.
     let ends_by_itself =
         preset.engine == EngineKind::Simulation || !scenario.expectations.is_empty();
     let default_duration = ends_by_itself.then(|| scenario.default_duration());

@@ -23,7 +23,7 @@ pub(super) fn check(first: u16, count: usize, transport: TransportKind) -> Resul
         )));
     };
 
-    // The processes of a killed cluster hold their ports for a moment.
+    // Retry for a moment, because the processes of a killed cluster may still hold their ports.
     let deadline = Instant::now() + BIND_TIMEOUT;
     for port in first..=last {
         while let Err(error) = try_bind(port, transport) {
@@ -73,7 +73,7 @@ pub(super) fn forget(addresses: &[SocketAddr], cluster: &Path) {
         let (Some(mut book), _) = file.load() else { continue };
         book.anchors.retain(|anchor| !addresses.contains(anchor));
         book.addresses.retain(|entry| !addresses.contains(&entry.address));
-        // An address that stays costs only a refused handshake.
+        // Ignore errors, because an address that stays costs only a refused handshake.
         let _ = file.save(&book);
     }
 }

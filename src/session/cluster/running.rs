@@ -80,7 +80,7 @@ impl RunningCluster {
         }
 
         let host = Host::cluster(plan.preset.engine, settings.readonly);
-        // The run may have ended already.
+        // Sending fails if the run has ended already, which is harmless.
         let on_command = move |command: HostCommand| drop(sender.send(command.into()));
         session.show(&plan.session, host, on_command, shutdown.clone())?;
 
@@ -103,13 +103,9 @@ impl RunningCluster {
             .settings(plan.run_settings.clone())
             .listener(listener)
             .on_save_as(saver(plan, &self.session));
-        for sink in self
-            .session
-            .outputs
-            .sinks()
-            .into_iter()
-            .chain(self.invitation.as_ref().map(Invitation::sink))
-        {
+        let mut sinks = self.session.outputs.sinks();
+        sinks.extend(self.invitation.as_ref().map(Invitation::sink));
+        for sink in sinks {
             scenario = scenario.sink(sink);
         }
 
@@ -138,7 +134,7 @@ impl RunningCluster {
             server.close();
         }
 
-        // The links that close as the nodes stop aren't news.
+        // Close `--brief` first, so that it doesn't report the links that close as the nodes stop.
         self.session.outputs.close_brief();
 
         self.backend.stop();
@@ -200,7 +196,7 @@ fn start_rpc(
     let context = rpc::Context {
         run,
         nodes: backend.clients(),
-        // The run may have ended already.
+        // Sending fails if the run has ended already, which is harmless.
         commands: Some(Box::new(move |request| drop(commands.send(request)))),
         set_log_level: None,
         is_readonly: settings.readonly,

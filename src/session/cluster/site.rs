@@ -94,6 +94,7 @@ impl Site {
         Some(&self.directory.as_ref()?.path)
     }
 
+    /// Returns the cluster's realm, which keeps its nodes from connecting to those of its copies.
     pub(super) fn realm(&self) -> Option<String> {
         self.directory.as_ref()?.realm()
     }

@@ -31,7 +31,8 @@ pub(super) fn report(
     EndedRun { result, length }: &EndedRun,
     shutdown: &Shutdown,
 ) -> Result<ExitCode, CliError> {
-    // The screen already belongs to the next run.
+    // Print nothing when the user switches presets, because the screen already belongs to the next
+    // run.
     if matches!(shutdown.reason(), Some(Reason::Switch(_))) {
         return Ok(ExitCode::SUCCESS);
     }
@@ -48,12 +49,13 @@ pub(super) fn report(
         write_stderr(format_args!("{}", report.failure()));
     }
 
-    // The warnings of a protocol may be the cause of a failure, far up in the log.
+    // After a failure, repeat the protocols' warnings even if they were printed. They may be its
+    // cause, far up in the log.
     if has_failed || !plan.session.prints_warnings() {
         settings.protocols.print_warnings();
     }
 
-    // A protocol's error is printed even if a file cannot be written.
+    // Print a protocol's error even if a report file cannot be written.
     let written = settings.reports.write(&report);
     if let Some(error) = facts.verdicts.error() {
         report::print_error(&error.details);
@@ -66,8 +68,8 @@ pub(super) fn report(
         write_stderr(format_args!("\n{advice}"));
     }
 
-    let is_missing = settings.duration.is_some() && !outcome.has_verdict;
-    Ok(exit_code(has_failed, is_missing, shutdown.reason().unwrap_or(Reason::TimeUp)))
+    let lacks_verdict = settings.duration.is_some() && !outcome.has_verdict;
+    Ok(exit_code(has_failed, lacks_verdict, shutdown.reason().unwrap_or(Reason::TimeUp)))
 }
 
 /// The form of the summary that is printed at the end of a cluster's run.
@@ -150,12 +152,12 @@ impl Ending {
     }
 }
 
-/// Returns the exit code of a run. `is_missing` means that the user asked for a verdict, but ended
-/// the run before it.
-pub(crate) fn exit_code(has_failed: bool, is_missing: bool, reason: Reason) -> ExitCode {
+/// Returns the exit code of a run. `lacks_verdict` means that the user asked for a verdict, but
+/// ended the run before it.
+pub(crate) fn exit_code(has_failed: bool, lacks_verdict: bool, reason: Reason) -> ExitCode {
     match reason {
         _ if has_failed => ExitCode::FAILURE,
-        Reason::Signal | Reason::Quit if is_missing => ExitCode::from(INTERRUPTED),
+        Reason::Signal | Reason::Quit if lacks_verdict => ExitCode::from(INTERRUPTED),
         _ => reason.exit_code(),
     }
 }

@@ -63,7 +63,8 @@ impl ClusterDirectory {
         preset: &Preset,
         arguments: &PresetArguments,
     ) -> Result<Self, CliError> {
-        // The lock is a file too, which has no place in a directory of something else.
+        // Check before locking, because the lock is a file too, and mustn't be left in an unrelated
+        // directory.
         if Description::read(path)?.is_none() {
             check_is_empty(path)?;
         }
@@ -153,8 +154,8 @@ fn remove(path: &Path, made: &[PathBuf]) {
     for node in node_directories(path) {
         let _ = fs::remove_dir_all(node);
     }
-    // In this order, a process that is killed leaves a directory that is still a cluster's, or that
-    // counts as empty.
+    // Remove the files in this order, so that if the process is killed, the directory is either
+    // still a cluster's or counts as empty.
     for name in [TOKEN_FILE, DESCRIPTION_FILE, NETWORK_FILE, LOCK_FILE] {
         let _ = fs::remove_file(path.join(name));
     }

@@ -16,9 +16,10 @@ pub(crate) struct EventLog {
     names: Names,
     sync_target: AtomicU64,
     routine: Routine,
-    /// The ids of users' payments among the latest events. The node reports the status of a payment
-    /// just before its submission.
-    kept: Vec<TxId>,
+    /// The ids of the users' payments that were reported since the last other event. The node
+    /// reports the status of a payment just before its submission, which this identifies as a
+    /// user's.
+    user_payments: Vec<TxId>,
     /// Small payments to the node in the latest block, which share a line. Nothing tells whether a
     /// user or a generator has made them.
     received: Vec<NodeEvent>,
@@ -32,7 +33,7 @@ impl EventLog {
             names,
             sync_target: AtomicU64::default(),
             routine: Routine::default(),
-            kept: Vec::new(),
+            user_payments: Vec::new(),
             received: Vec::new(),
             height: 0,
         }
@@ -41,15 +42,17 @@ impl EventLog {
     pub(crate) fn add(&mut self, event: NodeEvent) {
         self.names.follow(event.node, &event.event);
 
-        let is_users = is_users_payment(&event.event, MAX_SAMPLE_PAYMENT);
+        let is_by_user = is_users_payment(&event.event, MAX_SAMPLE_PAYMENT);
         let level = level_of(&event, &self.sync_target)
             .map(|usual| self.routine.level(event.at, event.node, &event.event, usual));
+
         match event.event {
+            // Collect the small payments that a block brings, to log them in one line.
             Event::Payment {
                 status: PaymentStatus::Confirmed { height, .. },
                 is_received: true,
                 ..
-            } if !is_users => {
+            } if !is_by_user => {
                 if self.height != height {
                     self.write_received();
                     self.height = height;
@@ -57,18 +60,24 @@ impl EventLog {
                 self.received.push(event);
             }
             Event::Payment { id, is_kept, .. } => {
-                self.kept.extend(is_kept.then_some(id));
-                write(&event, &self.names, level, is_users, "");
+                if is_kept {
+                    self.user_payments.push(id);
+                }
+                write(&event, &self.names, level, is_by_user, "");
             }
+            // Any other event ends a series of payments.
             _ => {
                 self.write_received();
-                let is_users = matches!(
-                    event.event,
-                    Event::TransactionAccepted { id, from: None } if self.kept.contains(&id)
-                );
-                self.kept.clear();
+                let is_users_submission = match event.event {
+                    Event::TransactionAccepted { id, from: None } => {
+                        self.user_payments.contains(&id)
+                    }
+                    _ => false,
+                };
+                self.user_payments.clear();
+
                 let summary = self.routine.summary(event.node, &event.event).unwrap_or_default();
-                write(&event, &self.names, level, is_users, &summary);
+                write(&event, &self.names, level, is_users_submission, &summary);
             }
         }
     }
@@ -131,7 +140,7 @@ fn sentence(event: &Event, names: &Names) -> String {
     let text =
         describe(event, names, &|connection: ConnectionId| format!("connection {}", connection.0));
     match event {
-        // A name is only a claim, so the file says once who has made it.
+        // A peer's name is only a claim, so log its id once too.
         Event::NewPeer { peer, .. } => format!("{text}, id {}", peer.short()),
         _ => text,
     }

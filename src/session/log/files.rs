@@ -52,20 +52,24 @@ impl Write for DailyFiles {
     fn write(&mut self, record: &[u8]) -> io::Result<usize> {
         let written = self.appender.as_mut().map(|appender| appender.write(record));
         let file = todays_file(&self.directory);
-        // The appender succeeds although its file was removed, or although it could not create that
-        // of a new day.
-        let Some(written) = written.filter(|_| file.is_file()) else {
-            let failed = |error: io::Error| {
-                io::Error::new(error.kind(), format!("cannot create {}: {error}", file.display()))
-            };
-            *self = Self::open(&self.directory).map_err(failed)?;
-            return self.appender.as_mut().map_or(Ok(0), |appender| appender.write(record));
-        };
-        if file != self.current {
-            self.current = file;
-            remove_old(&self.directory);
+
+        // Check that the file exists. The appender also reports success if it was removed, or if
+        // that of a new day couldn't be created.
+        if let Some(written) = written
+            && file.is_file()
+        {
+            if file != self.current {
+                self.current = file;
+                remove_old(&self.directory);
+            }
+            return written;
         }
-        written
+
+        // The record hasn't reached a file, so open the log again and repeat it.
+        *self = Self::open(&self.directory).map_err(|error| {
+            io::Error::new(error.kind(), format!("cannot create {}: {error}", file.display()))
+        })?;
+        self.appender.as_mut().map_or(Ok(0), |appender| appender.write(record))
     }
 
     fn flush(&mut self) -> io::Result<()> {
@@ -84,7 +88,7 @@ fn todays_file(directory: &Path) -> PathBuf {
 /// user's copy such as `rumormill.crash.log`.
 fn remove_old(directory: &Path) {
     for path in daily_files(directory).iter().rev().skip(LOG_FILES) {
-        // If this fails, it is tried again the next day.
+        // A file that can't be removed is tried again the next day.
         let _ = fs::remove_file(path);
     }
 }

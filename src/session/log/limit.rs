@@ -54,19 +54,28 @@ impl<W: Write, D: FnMut() -> u64> DailyLimit<W, D> {
     pub(super) fn write(&mut self, priority: Priority, record: &[u8]) {
         let day = (self.today)();
         if day != self.day {
-            (self.day, self.written, self.omitted) = (day, 0, None);
+            self.day = day;
+            self.written = 0;
+            self.omitted = None;
         }
-        if Some(priority) <= self.omitted {
+        if self.omitted.is_some_and(|omitted| priority <= omitted) {
             return;
         }
-        let failure = match self.write_limited(priority, record) {
-            Err(error) => Some(format!("the log cannot be written: {error}")),
-            Ok(()) => self
-                .omitted
-                .filter(|omitted| *omitted > Priority::Routine)
-                .map(|omitted| omitted.limit().1.to_owned()),
+
+        let result = self.write_limited(priority, record);
+        let failure = match (result, self.omitted) {
+            (Err(error), _) => Some(format!("the log cannot be written: {error}")),
+            (Ok(()), Some(omitted)) if omitted > Priority::Routine => {
+                let (_, note) = omitted.limit();
+                Some(note.to_owned())
+            }
+            (Ok(()), _) => None,
         };
-        self.failure.send_if_modified(|known| std::mem::replace(known, failure.clone()) != failure);
+        self.failure.send_if_modified(|known| {
+            let has_changed = *known != failure;
+            *known = failure;
+            has_changed
+        });
     }
 
     fn write_limited(&mut self, priority: Priority, record: &[u8]) -> io::Result<()> {

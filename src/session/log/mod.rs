@@ -103,11 +103,9 @@ pub fn event_level(filter: &Targets) -> LogLevel {
         (LogLevel::Trace, Level::TRACE),
         (LogLevel::Debug, Level::DEBUG),
         (LogLevel::Info, Level::INFO),
+        (LogLevel::Warn, Level::WARN),
     ];
-    let enabled = levels
-        .into_iter()
-        .chain([(LogLevel::Warn, Level::WARN)])
-        .find(|(_, level)| filter.would_enable(EVENT_TARGET, level));
+    let enabled = levels.into_iter().find(|(_, level)| filter.would_enable(EVENT_TARGET, level));
     enabled.map_or(LogLevel::Error, |(level, _)| level)
 }
 
@@ -115,16 +113,16 @@ pub fn event_level(filter: &Targets) -> LogLevel {
 pub fn parse_filter(text: &str) -> Result<Targets, LogError> {
     let text = text.trim();
     let invalid = |reason: String| LogError::Filter { filter: text.to_owned(), reason };
-    // `Targets` accepts any word as the name of a target, even a misspelled level.
+    let directives = if text.is_empty() { "info" } else { text };
+
+    // Check bare words here, because `Targets` takes a misspelled level for the name of a target.
     let is_known = |directive: &str| {
         directive.contains('=') || directive.to_ascii_lowercase().parse::<LogLevel>().is_ok()
     };
-    match text.split(',').find(|directive| !text.is_empty() && !is_known(directive)) {
-        Some(unknown) => Err(invalid(format!("{unknown} is not known"))),
-        None => rename_modules(if text.is_empty() { "info" } else { text })
-            .parse()
-            .map_err(|error: ParseError| invalid(error.to_string())),
+    if let Some(unknown) = directives.split(',').find(|directive| !is_known(directive)) {
+        return Err(invalid(format!("{unknown} is not known")));
     }
+    rename_modules(directives).parse().map_err(|error: ParseError| invalid(error.to_string()))
 }
 
 /// Returns the filter in `RUST_LOG`. The variable may be meant for other programs: what is not a
@@ -142,7 +140,8 @@ fn environment_filter(text: &str) -> Targets {
 
 fn open(directory: &Path) -> Result<DailyFiles, LogError> {
     match DailyFiles::open(directory) {
-        // The first record reports the failure, which ends once there is space.
+        // A full disk doesn't prevent the start. The first record reports the failure, and logging
+        // resumes once there is space.
         Err(error) if is_disk_full(&error) => Ok(DailyFiles::unopened(directory)),
         opened => opened.map_err(|error| LogError::Directory {
             directory: directory.to_owned(),

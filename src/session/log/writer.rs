@@ -130,7 +130,8 @@ impl Drop for WriterThread {
         let deadline = Instant::now() + CLOSE_TIMEOUT;
         while self.records.counts.waiting.load(Ordering::Relaxed) > 0 {
             if Instant::now() >= deadline {
-                // The guard would give up too, and say so on standard output, which may carry JSON.
+                // Leak the guard. Dropping it would time out too, and say so on standard output,
+                // which may carry JSON.
                 return std::mem::forget(self.guard.take());
             }
             std::thread::sleep(CLOSE_POLL_INTERVAL);

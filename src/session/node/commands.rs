@@ -21,7 +21,7 @@ pub(crate) fn tap_changes(sink: EventSink) -> (EventSink, UnboundedReceiver<Node
     let (sender, changes) = unbounded_channel();
     let tap: EventSink = Arc::new(move |event: NodeEvent| {
         if OwnFaults::follows(&event.event) {
-            // Nobody listens while the node stops.
+            // Sending fails while the node stops, when nobody listens any more.
             let _ = sender.send(event.clone());
         }
         sink(event);
@@ -85,7 +85,11 @@ impl<'a> NodeHost<'a> {
                 self.read_conversation();
                 return None;
             }
-            HostCommand::Playback(request) => Err(self.host.refuse_pacing(&request)?),
+            HostCommand::Playback(request) => {
+                // The other playback requests are either refused, or ignored without an answer.
+                let refusal = self.host.refuse_pacing(&request)?;
+                Err(refusal)
+            }
             HostCommand::Node(_, request) => self.perform_on_node(&request).await,
             HostCommand::Fault(FaultRequest::Add { .. }) => self.add_practice_peer().await,
             HostCommand::Fault(request) => self.perform_fault(&request).await,
@@ -166,7 +170,7 @@ impl<'a> NodeHost<'a> {
     /// Pushes changes of the active faults to the dashboard and the node.
     fn apply_faults(&mut self) {
         let has_changed_faults = !self.faults.news.is_empty();
-        // A fault comes before its effects.
+        // Publish the faults before applying them, so that each is shown before its effects.
         for news in self.faults.news.drain(..) {
             self.outputs.control(news);
         }

@@ -35,7 +35,7 @@ impl ComponentFailures {
     pub(super) fn on_recording_failed(&mut self) -> impl FnOnce(&str) + Send + use<> {
         let (sender, receiver) = oneshot::channel();
         self.recording = Some(receiver);
-        // The node may have stopped already.
+        // Sending fails if the node has stopped already, which is harmless.
         move |error| drop(sender.send(error.to_owned()))
     }
 

@@ -42,7 +42,7 @@ pub(super) fn claim(path: &Path, network: &Network) -> Result<Claim, StoreError>
 
     let fingerprint = Fingerprint::of(path).map(|own| own.as_str().to_owned()).unwrap_or_default();
     let realm = network.directory_realm.as_deref().unwrap_or_default();
-    // Release 0.1.4 wrote the running realm instead of the directory's.
+    // Accept the running realm too, because release 0.1.4 wrote that instead of the directory's.
     let running_realm = network.realm.as_deref().unwrap_or_default();
     if DiskStore::exists(path) {
         if let Err(StoreError::OtherChain { .. }) = DiskStore::open(path, &network.spec) {
@@ -62,7 +62,7 @@ pub(super) fn claim(path: &Path, network: &Network) -> Result<Claim, StoreError>
         }
     }
 
-    // The node also runs on a full disk, where it stores no blocks either.
+    // Ignore errors, so that the node also runs on a full disk, where it stores no blocks either.
     let _ = replace_file(&path.join(REALM_FILE), format!("{fingerprint} {realm}").as_bytes());
     Ok(Claim::Granted(directory))
 }

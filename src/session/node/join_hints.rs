@@ -30,7 +30,8 @@ pub(super) async fn keep_current(
     let mut watcher = AddressWatcher::new();
     loop {
         let address = match listening {
-            // Only this machine has a cluster's directory.
+            // A node in a cluster offers no address, because joining needs the cluster's directory,
+            // which only this machine has.
             Some(listening) if cluster.is_none() => on_network(listening, watcher.current()),
             _ => None,
         };

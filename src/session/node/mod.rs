@@ -65,8 +65,8 @@ pub(crate) fn run(
     arguments.display.check()?;
     let runtime = start_runtime(thread_count())?;
     let result = runtime.block_on(run_steps(configuration, arguments, protocols, shutdown));
-    // Does not wait for a database that is still being opened or repaired: it survives that like a
-    // kill.
+    // Don't wait for a database that is still being opened or repaired. It survives that as it
+    // survives a kill.
     runtime.shutdown_background();
     result
 }

@@ -155,8 +155,8 @@ impl Home {
 
 fn open_default(network: Option<&NetworkName>, port: u16) -> Result<DataDirectory, CliError> {
     match DataDirectory::open_first(&data_directories(network, port)?) {
-        // The node that has this directory has the port too, so another directory alone wouldn't
-        // help.
+        // Advise another port rather than another directory, because the node that has this
+        // directory has the port too.
         Err(StoreError::Locked { path, pid }) if port != 0 => {
             let holder = pid.map(|pid| format!(" (pid {pid})")).unwrap_or_default();
             let path = path.display();

@@ -118,7 +118,7 @@ impl<'a> StartPlan<'a> {
         };
 
         let rpc = settings.rpc_address();
-        // The journal in a data directory is a part of the state.
+        // A node with a data directory keeps a journal there, which is read from the run's state.
         let keeps_journal = !matches!(location, Location::Memory);
         let has_state_readers = rpc.is_some()
             || settings.join.is_some()
@@ -241,7 +241,7 @@ impl Location {
     fn of_guest(settings: &Settings) -> Self {
         match Self::of(settings) {
             Self::Directory(path) => Self::Guest(path),
-            // The default directories are for the named chains.
+            // A guest doesn't use the default directories, which are for the named chains.
             _ => Self::Memory,
         }
     }

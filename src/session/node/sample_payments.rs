@@ -108,7 +108,8 @@ pub(super) async fn send(node: &Node, to: AccountId, number: u64) -> Result<(), 
 /// Returns whether the node can afford another automatic payment, and the mempool would accept it
 /// after the `waiting` ones. While nobody mines, each rejected one would be a warning.
 fn can_pay(balance: u64, waiting: u64) -> bool {
-    // The other half of the nonces is left for the user.
+    // Use at most half of the pending payments that an account may have, and leave the rest for the
+    // user.
     balance > RESERVE
         && waiting < POOL_ACCOUNT_CHAIN / 2
         && (waiting + 1) * (MAX_SAMPLE_PAYMENT + MAX_FEE) <= balance

@@ -50,7 +50,7 @@ pub(super) async fn serve(
         tokio::select! {
             biased;
             reason = &mut shut_down => return reason,
-            // Before the commands, so that an undo knows whether its change still stands.
+            // Handle events before commands, so that an undo knows whether its change still stands.
             Some(event) = changes.recv() => host.observe(&event),
             Some(command) = commands.recv() => {
                 let performed = unless_shut_down(shutdown, host.perform(command)).await;

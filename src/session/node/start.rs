@@ -83,7 +83,7 @@ pub(super) async fn start(
     session.failures.report_to(&node, session.log.as_ref());
 
     let (sender, commands) = unbounded_channel();
-    // The node may have stopped already.
+    // Sending fails if the node has stopped already, which is harmless.
     let on_command = move |command| drop(sender.send(command));
     session.shared.show(&plan.session, plan.host(), on_command, shutdown.clone())?;
 
@@ -197,7 +197,7 @@ fn with_class(
     if let Some(dashboard) = &plan.class
         && let Some(run) = session.shared.outputs.state.clone()
     {
-        // The node may have stopped already.
+        // Sending fails if the node has stopped already, which is harmless.
         let instruct = move |instruction| drop(sender.send(instruction));
         builder = builder.protocol(Reporter::new(run, Some(dashboard.clone()), instruct));
     }

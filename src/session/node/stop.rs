@@ -19,11 +19,11 @@ pub(super) async fn stop(
     mut session: NodeSession,
     shutdown: &Shutdown,
 ) -> Result<(), StopError> {
-    // The node's peers are gone once it has stopped.
+    // Build the summary first, because the node's peers are gone once it has stopped.
     let summary = summary(plan, &running, &session, shutdown);
 
-    // The files of the server are in the data directory, which another node can take once this one
-    // has stopped.
+    // Remove the server's files before the node releases its data directory, which another node may
+    // then take.
     if let Some(server) = &running.rpc {
         server.withdraw();
     }
@@ -42,7 +42,8 @@ pub(super) async fn stop(
 
     if let Some(server) = running.rpc {
         if session.shared.outputs.state.as_ref().is_some_and(|run| run.flush()) {
-            // Watchers tell a clean stop from a crash by the last event.
+            // Give the last event time to reach the subscribers, which need it to tell a clean stop
+            // from a crash.
             tokio::time::sleep(rpc::limits::CLOSE_TIMEOUT).await;
         }
         server.stop();

@@ -69,13 +69,14 @@ fn is_in_force(
     stored: &Preset,
     changes: &[String],
 ) -> bool {
-    // The topologies have been compared, and the path of a network file would lead elsewhere from
-    // the directory.
+    // Skip changes to the topology. The caller has compared that already, and the path of a network
+    // file would resolve differently from the directory.
     let changes: Vec<_> =
         changes.iter().filter(|change| !change.starts_with("topology")).cloned().collect();
     let Ok(changed) = description.preset(path, &changes) else { return false };
 
-    // `--seed`, `--transport` and `--data-dir` override the changes.
+    // Ignore the seed, the transport and the engine, because `--seed`, `--transport` and
+    // `--data-dir` override `--set`.
     let changed =
         Preset { seed: stored.seed, transport: stored.transport, engine: stored.engine, ..changed };
     difference(stored, &changed).is_none()

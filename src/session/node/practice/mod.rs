@@ -119,7 +119,7 @@ impl<'a> PracticePeers<'a> {
             ..Config::default()
         };
         config.timing.redial.1 = MAX_REDIAL_BACKOFF;
-        // Nobody reads its counters.
+        // Turn off counter reports, because nobody reads those of a practice peer.
         config.timing.report = (Duration::ZERO, Duration::ZERO);
         if self.plan.is_pruned {
             config.sync.mode = SyncMode::Snapshot;
