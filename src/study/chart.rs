@@ -1,5 +1,10 @@
-//! A figure of a study as an SVG chart: its mean and confidence interval over the values of one
-//! key.
+//! Draws a figure of a study as an SVG chart: its mean and confidence interval over the values of
+//! one key.
+//!
+//! A *figure* is one measured quantity, and a *setting* is one combination of the varied values. A
+//! *line* joins the settings that differ only in the key on the horizontal axis, and a *place* is
+//! the position of a setting along its line. The *named* settings are those that the page's finding
+//! mentions.
 
 use super::design::Study;
 use super::figure_style::{Unit, is_share, mean, number, title};
@@ -64,35 +69,37 @@ impl<'a> Charts<'a> {
     /// always among those drawn.
     pub(super) fn new(study: &'a Study, groups: &'a [Group], key: usize, named: &[usize]) -> Self {
         let mut lines = study.lines(key);
-        if let Some(line @ MAX_LINES..) =
-            lines.iter().position(|line| named.iter().any(|setting| line.contains(setting)))
+        let named_line =
+            lines.iter().position(|line| named.iter().any(|setting| line.contains(setting)));
+        if let Some(line) = named_line
+            && line >= MAX_LINES
         {
             lines.swap(MAX_LINES - 1, line);
         }
         let left_out = lines.len().saturating_sub(MAX_LINES);
         lines.truncate(MAX_LINES);
 
+        // Numbers are placed to scale, and words at equal distances.
         let vary = &study.vary[key];
         let order = vary.order();
         let mut is_logarithmic = false;
-        let places: Vec<f64> = match &vary.numbers {
+        let fractions: Vec<f64> = match &vary.numbers {
             Some((_, numbers)) => {
                 let low = numbers[order[0]];
                 let high = numbers[order[order.len() - 1]];
                 is_logarithmic = low > 0.0 && high / low >= LOGARITHMIC_RATIO;
                 order
                     .iter()
-                    .map(|position| place(numbers[*position], low, high, is_logarithmic))
+                    .map(|position| fraction_of_axis(numbers[*position], low, high, is_logarithmic))
                     .collect()
             }
             None => {
                 order.iter().map(|position| (*position as f64 + 0.5) / order.len() as f64).collect()
             }
         };
-        let xs = places
-            .iter()
-            .map(|place| LEFT + INSET + place * (WIDTH - LEFT - RIGHT - 2.0 * INSET))
-            .collect();
+
+        let axis_length = WIDTH - LEFT - RIGHT - 2.0 * INSET;
+        let xs = fractions.iter().map(|fraction| LEFT + INSET + fraction * axis_length).collect();
         Self { study, groups, key, lines, left_out, xs, is_logarithmic }
     }
 
@@ -134,24 +141,28 @@ impl<'a> Charts<'a> {
         format!("<section><h2>{title}</h2>{svg}</svg></section>\n")
     }
 
+    /// Chooses a vertical axis that covers the confidence intervals of a figure, as far as their
+    /// values are possible.
     fn scale(&self, figure: usize, baseline: Baseline) -> Scale {
         // Only the values of a protocol can be negative.
         let is_signed = self.groups.iter().any(|group| group.has_negative(figure));
-        let least = if is_signed { f64::MIN } else { 0.0 };
-        let most = if is_share(&self.study.figures[figure]) { 1.0 } else { f64::MAX };
+        let lowest_possible = if is_signed { f64::MIN } else { 0.0 };
+        let highest_possible = if is_share(&self.study.figures[figure]) { 1.0 } else { f64::MAX };
 
         let mut low = f64::MAX;
         let mut high = f64::MIN;
-        for sample in
-            self.lines.iter().flatten().map(|setting| &self.groups[*setting].figures[figure])
-        {
+        for setting in self.lines.iter().flatten() {
+            let sample = &self.groups[*setting].figures[figure];
             if sample.count > 0 {
                 let [from, to] = interval(sample);
-                low = low.min(from.max(least));
-                high = high.max(to.min(most).max(sample.mean));
+                low = low.min(from.max(lowest_possible));
+                high = high.max(to.min(highest_possible).max(sample.mean));
             }
         }
-        if baseline == Baseline::Zero || low <= high / 2.0 || low >= high {
+
+        let is_near_zero = low <= high / 2.0;
+        let has_no_range = low >= high;
+        if baseline == Baseline::Zero || is_near_zero || has_no_range {
             low = low.min(0.0);
         }
         Scale { low, high: if high > low { high } else { low + 1.0 } }
@@ -160,33 +171,34 @@ impl<'a> Charts<'a> {
     /// Draws the horizontal axis: as many of the key's values as fit, and its name.
     fn draw_axis(&self, svg: &mut String, named: &[usize]) {
         let vary = &self.study.vary[self.key];
+
+        // Labels get room in this order: the named settings, both ends of the axis, and the rest.
         let mut places: Vec<_> =
             named.iter().filter_map(|setting| self.place_of(*setting)).collect();
         places.extend([0, self.xs.len() - 1]);
         places.extend(0..self.xs.len());
 
-        // A reader can infer a number that is left out, but not a word.
-        let mut rows = vec![Vec::<Range<f64>>::new(); if vary.numbers.is_some() { 1 } else { 2 }];
+        // Words get a second row, because a reader can infer a number that is left out, but not a
+        // word.
+        let row_count = if vary.numbers.is_some() { 1 } else { 2 };
+        let mut taken_by_row = vec![Vec::<Range<f64>>::new(); row_count];
         let mut is_drawn = vec![false; self.xs.len()];
         for place in places {
+            if is_drawn[place] {
+                continue;
+            }
+
             let label = shorten(self.value(self.lines[0][place]));
             let extent = extent(self.xs[place], &label, 0.0);
-            let free = rows.iter().position(|row| {
-                row.iter().all(|other| other.end <= extent.start || extent.end <= other.start)
+            let free_row = taken_by_row.iter().position(|taken| {
+                taken.iter().all(|other| other.end <= extent.start || extent.end <= other.start)
             });
-            if let Some(row) = free
-                && !is_drawn[place]
-            {
-                draw_text(
-                    svg,
-                    "",
-                    &extent,
-                    HEIGHT - BOTTOM + 2.0 + ROW_HEIGHT * (row + 1) as f64,
-                    &label,
-                );
-                rows[row].push(extent);
-                is_drawn[place] = true;
-            }
+            let Some(row) = free_row else { continue };
+
+            let y = HEIGHT - BOTTOM + 2.0 + ROW_HEIGHT * (row + 1) as f64;
+            draw_text(svg, "", &extent, y, &label);
+            taken_by_row[row].push(extent);
+            is_drawn[place] = true;
         }
 
         let name =
@@ -194,6 +206,7 @@ impl<'a> Charts<'a> {
         draw_text(svg, "", &(LEFT..WIDTH - RIGHT), HEIGHT - 5.0, &name);
     }
 
+    /// Draws a line: a point and an error bar for each of its settings that has runs.
     fn draw_line(&self, svg: &mut String, index: usize, figure: usize, scale: &Scale) {
         let mut points = String::new();
         *svg += &line_start(index);
@@ -302,13 +315,13 @@ impl Scale {
 }
 
 /// Returns the relative position of `number` between `low` and `high`, from 0 to 1.
-fn place(number: f64, low: f64, high: f64, is_logarithmic: bool) -> f64 {
-    let place = if is_logarithmic {
+fn fraction_of_axis(number: f64, low: f64, high: f64, is_logarithmic: bool) -> f64 {
+    let fraction = if is_logarithmic {
         (number / low).ln() / (high / low).ln()
     } else {
         (number - low) / (high - low)
     };
-    if place.is_finite() { place } else { 0.5 }
+    if fraction.is_finite() { fraction } else { 0.5 }
 }
 
 fn interval(sample: &Sample) -> [f64; 2] {

@@ -103,16 +103,20 @@ fn invalid_report(path: &Path, error: String) -> CliError {
 pub(crate) fn run(paths: &[PathBuf], page: Option<&Path>) -> Result<(), CliError> {
     let read = if page.is_some() { Column::read } else { Column::read_figures };
     let mut columns = paths.iter().map(|path| read(path)).collect::<Result<Vec<_>, _>>()?;
+
+    // Columns whose files have the same name are told apart by their whole paths.
     let names: Vec<_> = columns.iter().map(|column| column.name.clone()).collect();
     for (column, path) in columns.iter_mut().zip(paths) {
         if names.iter().filter(|name| **name == column.name).count() > 1 {
             column.name = sanitize(&path.display().to_string());
         }
     }
+
     write_stdout(&side_by_side(&columns));
     if columns.len() > 1 && columns.iter().any(|column| column.reports.len() == 1) {
         write_stdout(ONE_RUN);
     }
+
     let Some(path) = page else { return Ok(()) };
     let name = |column: &Column, run: &RunReport| match &*changes(run) {
         "" => format!("{}, {}", column.name, seed_name(run)),
@@ -207,7 +211,7 @@ pub(crate) fn side_by_side(columns: &[Column]) -> String {
             .filter_map(move |run| run.figures.get(figure))
     };
     let is_zero = |figure: &Figure| values(*figure).all(|value| value == 0.0);
-    // Runs without blocks have nothing to say about them.
+    // For runs without a chain, leave out the figures that are zero throughout.
     let is_chainless = [Figure::Blocks, Figure::LowestHeight].iter().all(is_zero);
     let shown: Vec<_> = Figure::VARIANTS
         .iter()
@@ -447,7 +451,7 @@ fn format_rows(columns: &[Column], mut rows: Vec<Row>) -> String {
     for column in 0..columns.len() {
         for part in 0..Cell::PARTS {
             let texts: Vec<_> = rows.iter().map(|row| row.cells[column].parts()[part]).collect();
-            // A part that no row uses would only leave a gap.
+            // Skip a part that no row uses, because it would only leave a gap.
             if texts.iter().all(|text| text.is_empty()) {
                 continue;
             }

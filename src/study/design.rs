@@ -1,5 +1,12 @@
-//! The runs of a study: each setting with each seed. A run has a number, which does not depend on
-//! what is done already.
+//! The design of a study: its runs, and the columns of their results.
+//!
+//! A *key* is a value of the preset that `--vary` names. A *setting* is one combination of the
+//! keys' values, and a *run* is one setting with one seed. Its number is
+//! `setting * seed count + seed position`, whatever has been done already. A *figure* is a quantity
+//! that a run measures.
+//!
+//! A row of the results has the keys, the program's version, a hash of the study's inputs, and then
+//! the run's report. The version and the hash tell whether an existing file can be continued.
 
 use super::seed_list::{MAX_RUNS, Seeds};
 use super::vary::Vary;
@@ -33,11 +40,13 @@ const VERSION: &str = "version";
 /// The name of the CSV column with the hash that identifies a study's inputs.
 const HASH: &str = "preset_hash";
 
-/// The values of a report that a sweep's CSV row leaves out.
+/// The values of a report that a sweep's CSV row leaves out:
 ///
-/// The report's hash is that of one setting. Several runs share the memory of the process. Without
-/// the commit, a study can be continued by another build of the same version. The kinds of events
-/// that later versions added would move the columns behind them.
+/// - The version and the hash, because the study writes its own. The report's hash covers only one
+///   setting.
+/// - The commit, so that another build of the same version can continue a study.
+/// - The memory, because several runs share that of the process.
+/// - The kinds of events that later versions added, because they would shift the later columns.
 const LEFT_OUT: &[&str] = &[
     VERSION,
     "commit",
@@ -95,13 +104,15 @@ impl FromStr for Shard {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
-        let parts = text
-            .split_once('/')
-            .and_then(|(part, count)| Some((part.parse().ok()?, count.parse().ok()?)));
-        let valid = parts.filter(|(part, count): &(usize, usize)| *count > 0 && part <= count);
-        // Parts are counted from 1, or from 0 as Kubernetes does: the last one is then number 0.
-        let shard = valid.map(|(part, count)| Self { remainder: part % count, count });
-        shard.ok_or_else(|| "write the part and the number of parts, as in 3/16".to_owned())
+        if let Some((part, count)) = text.split_once('/')
+            && let (Ok(part), Ok(count)) = (part.parse::<usize>(), count.parse::<usize>())
+            && count > 0
+            && part <= count
+        {
+            // Parts may be counted from 1, or from 0 as Kubernetes does: 16/16 is the same as 0/16.
+            return Ok(Self { remainder: part % count, count });
+        }
+        Err("write the part and the number of parts, as in 3/16".to_owned())
     }
 }
 
@@ -114,8 +125,11 @@ pub(crate) struct Setting {
 pub(crate) struct Study {
     /// The preset without varied values.
     pub base: Preset,
+    /// The hash of the study's inputs: its preset, and the programs of its protocols.
     pub hash: String,
+    /// The hash that version 0.1.0 wrote for the same inputs.
     hash_of_0_1_0: String,
+    /// The hash that the versions up to 0.1.6 wrote for the same inputs.
     hash_before_0_1_7: String,
     is_built_in: bool,
     /// Whether the hash also covers the programs of protocols.
@@ -128,7 +142,7 @@ pub(crate) struct Study {
     /// Names of the columns with measured figures, and [`FAILURE_RATE`].
     pub figures: Vec<String>,
     /// The index of each setting by its values, normalized by [`Vary::identity`].
-    keys: HashMap<Vec<String>, usize>,
+    setting_by_values: HashMap<Vec<String>, usize>,
 }
 
 impl Study {
@@ -142,7 +156,8 @@ impl Study {
     ) -> Result<Self, CliError> {
         let base = Preset::find_with(preset, set)?;
         let seeds = seeds.unwrap_or_else(|| base.seed.into());
-        // The results have the seed of each run.
+
+        // Hash the preset with a fixed seed, because each row has its own.
         let base = base.with_seed(0)?;
         let hash = hash_with_draws(&base);
         let earlier = Preset { relay: base.relay.as_stored_before_0_1_7(), ..base.clone() };
@@ -150,7 +165,8 @@ impl Study {
         let hash_before_0_1_7 = hash_with_draws(&earlier);
         check_size(vary, &seeds)?;
 
-        // Lists are no columns, but a missing one would be.
+        // Derive the columns from an empty report. A list gets no column, but `None` would get one,
+        // so `preset_file` is an empty list.
         let report = RunReport {
             preset_file: Some(Vec::new()),
             figures: possible_figures(&base, vary),
@@ -158,22 +174,12 @@ impl Study {
             ..RunReport::default()
         };
         let figures = report_columns(&report.figures).chain([FAILURE_RATE.to_owned()]).collect();
-        let mut others: Vec<_> =
-            [VERSION, HASH].map(str::to_owned).into_iter().chain(report_columns(&report)).collect();
-        sort_columns(&mut others);
-        for (index, Vary { key, .. }) in vary.iter().enumerate() {
-            let problem = match &**key {
-                "seed" => "use --seeds",
-                _ if vary[..index].iter().any(|other| other.key == *key) => {
-                    "write all values of a key in one --vary"
-                }
-                _ if others.contains(key) => "this key does not change the results",
-                _ => continue,
-            };
-            return Err(CliError::Usage(format!("--vary {key}: {problem}")));
-        }
+        let mut result_columns = vec![VERSION.to_owned(), HASH.to_owned()];
+        result_columns.extend(report_columns(&report));
+        sort_columns(&mut result_columns);
+        check_keys(vary, &result_columns)?;
+        let columns = vary.iter().flat_map(key_columns).chain(result_columns).collect();
 
-        let columns = vary.iter().flat_map(key_columns).chain(others).collect();
         let is_built_in = BUILT_IN.iter().any(|(name, _)| *name == preset);
         let mut study = Self {
             base,
@@ -187,18 +193,15 @@ impl Study {
             seeds,
             columns,
             figures,
-            keys: HashMap::new(),
+            setting_by_values: HashMap::new(),
         };
-        for index in 0..vary.iter().map(|vary| vary.values.len()).product() {
-            let values = study.values(index);
-            let setting = read_setting(preset, set, vary, values)?;
-            study.keys.insert(
-                vary.iter()
-                    .zip(&setting.values)
-                    .map(|(vary, value)| vary.identity(value))
-                    .collect(),
-                index,
-            );
+
+        let setting_count = vary.iter().map(|vary| vary.values.len()).product();
+        for index in 0..setting_count {
+            let setting = read_setting(preset, set, vary, study.values(index))?;
+            let normalized =
+                vary.iter().zip(&setting.values).map(|(vary, value)| vary.identity(value));
+            study.setting_by_values.insert(normalized.collect(), index);
             study.settings.push(setting);
         }
         Ok(study)
@@ -221,6 +224,7 @@ impl Study {
             .collect()
     }
 
+    /// Lists settings by their values, for a message.
     fn name(&self, settings: &[&Setting]) -> String {
         if settings.len() == self.settings.len() {
             return "all settings".to_owned();
@@ -252,48 +256,53 @@ impl Study {
         if protocols.is_empty() {
             return Ok(true);
         }
-        let programs = protocols.hash();
-        self.has_programs = programs.is_some();
-        let suffix = programs.map(|programs| format!("-{programs}")).unwrap_or_default();
+
+        let programs_hash = protocols.hash();
+        self.has_programs = programs_hash.is_some();
+        let suffix = programs_hash.map(|hash| format!("-{hash}")).unwrap_or_default();
         self.hash.push_str(&suffix);
         self.hash_before_0_1_7.push_str(&suffix);
 
         let preset = self.preset(0)?;
-        // The run with the same number reports a panic.
-        let first = rumormill_node::util::catch_panic(|| {
+        // A panic can be ignored here, because the study repeats this run and reports it then.
+        let trial = rumormill_node::util::catch_panic(|| {
             super::runs::simulate(&preset, protocols, cancelled)
         });
         protocols.check()?;
-        if let Some(first) = first.as_ref().filter(|first| !first.is_complete) {
-            if let Some(kill) = &first.kill {
+        if let Some(trial) = &trial
+            && !trial.is_complete
+        {
+            if let Some(kill) = &trial.kill {
                 write_stderr(format_args!("{kill}. To continue, run the same command again"));
             }
             return Ok(false);
         }
 
         let mut values: BTreeMap<_, _> =
-            first.map(|first| first.report.run.figures.values).unwrap_or_default();
+            trial.map(|trial| trial.report.run.figures.values).unwrap_or_default();
         let expected =
             self.base.expectations.iter().filter_map(|expectation| expectation.what.value_name());
         values.extend(expected.map(|name| (name.to_owned(), Default::default())));
+
         let cells = csv_cells(&json!({ "values": values, "protocol": ProtocolFigures::default() }));
         let columns: Vec<_> = cells.into_iter().map(|(name, _)| name).collect();
         self.figures.extend_from_slice(&columns);
         self.columns.extend(columns);
-        let keys = keys_of(&self.columns).len();
-        sort_columns(&mut self.columns[keys..]);
+        let key_count = keys_of(&self.columns).len();
+        sort_columns(&mut self.columns[key_count..]);
         Ok(true)
     }
 
     /// Adopts the columns of an existing results file if another version has written it with the
     /// same varied keys, because each version can add columns.
     pub(crate) fn adopt_columns(&mut self, header: Vec<String>, first_row: &[String]) {
-        let keys = keys_of(&header);
-        if keys == keys_of(&self.columns)
-            && header.get(keys.len() + 1).is_some_and(|column| column == HASH)
-            && first_row.len() == header.len()
-            && first_row[keys.len()] != THIS_VERSION
-        {
+        let has_same_keys = keys_of(&header) == keys_of(&self.columns);
+        if !has_same_keys || !has_sweep_layout(&header) || first_row.len() != header.len() {
+            return;
+        }
+
+        let version = &first_row[keys_of(&header).len()];
+        if version != THIS_VERSION {
             self.columns = header;
         }
     }
@@ -312,28 +321,22 @@ impl Study {
     /// Returns the hash that identifies the inputs of a setting: that of the study, plus that of a
     /// network file which only `--vary` names.
     fn setting_hash(&self, setting: usize) -> String {
-        let network = |preset: &Preset| preset.topology.file().map(|file| file.hash());
-        match network(&self.settings[setting].preset)
-            .filter(|own| Some(*own) != network(&self.base))
-        {
-            Some(own) => format!("{}+{own}", self.hash),
-            None => self.hash.clone(),
+        let network_hash = |preset: &Preset| preset.topology.file().map(|file| file.hash());
+        match network_hash(&self.settings[setting].preset) {
+            Some(own) if Some(own) != network_hash(&self.base) => format!("{}+{own}", self.hash),
+            _ => self.hash.clone(),
         }
     }
 
     /// Returns the index of each key's value in a setting. As the setting's number increases, the
     /// last key changes fastest.
-    fn positions(&self, mut setting: usize) -> Vec<usize> {
-        let mut positions: Vec<_> = self
-            .vary
-            .iter()
-            .rev()
-            .map(|vary| {
-                let position = setting % vary.values.len();
-                setting /= vary.values.len();
-                position
-            })
-            .collect();
+    fn positions(&self, setting: usize) -> Vec<usize> {
+        let mut positions = Vec::new();
+        let mut rest = setting;
+        for vary in self.vary.iter().rev() {
+            positions.push(rest % vary.values.len());
+            rest /= vary.values.len();
+        }
         positions.reverse();
         positions
     }
@@ -350,7 +353,10 @@ impl Study {
     /// settings with this key's values in [order](Vary::order).
     pub(super) fn lines(&self, key: usize) -> Vec<Vec<usize>> {
         let order = self.vary[key].order();
+        // The distance between two settings that differ only by one position of this key.
         let stride: usize = self.vary[key + 1..].iter().map(|vary| vary.values.len()).product();
+
+        // Each line has one setting with the key's first value.
         let starts = (0..self.settings.len())
             .filter(|setting| (setting / stride).is_multiple_of(order.len()));
         starts
@@ -370,17 +376,18 @@ impl Study {
         pairs.join(", ")
     }
 
-    /// Returns the CSV cells with a setting's values of the varied keys.
+    /// Returns the CSV cells with a setting's values of the varied keys, to match [`key_columns`].
     fn key_cells(&self, setting: usize) -> Vec<String> {
-        let cells = |(position, vary): (usize, &Vary)| {
-            let number = vary
-                .numbers
-                .as_ref()
-                .filter(|(unit, _)| !unit.is_empty())
-                .map(|(_, numbers)| numbers[position].to_string());
-            std::iter::once(text_cell(&vary.values[position])).chain(number)
-        };
-        self.positions(setting).into_iter().zip(&self.vary).flat_map(cells).collect()
+        let mut cells = Vec::new();
+        for (position, vary) in self.positions(setting).into_iter().zip(&self.vary) {
+            cells.push(text_cell(&vary.values[position]));
+            if let Some((unit, numbers)) = &vary.numbers
+                && !unit.is_empty()
+            {
+                cells.push(numbers[position].to_string());
+            }
+        }
+        cells
     }
 
     fn seed_count(&self) -> usize {
@@ -459,11 +466,13 @@ impl Study {
     /// Returns whether another version of the program wrote a row with the same command. Its
     /// built-in preset may have differed, and so may the hash.
     fn has_earlier_built_in(&self, row: &[String]) -> bool {
+        // The cell lists the assignments of `--set`, and one for each varied key.
         let set = self.cell(row, "set");
         let changes = &self.base.changes;
+        let assignments = changes.concat().matches(" = ").count() + self.vary.len();
         let has_same_changes = changes.iter().all(|change| set.contains(change))
-            && set.matches(" = ").count()
-                == changes.concat().matches(" = ").count() + self.vary.len();
+            && set.matches(" = ").count() == assignments;
+
         self.is_built_in
             && self.version(row) != THIS_VERSION
             && self.cell(row, "preset") == self.base.name
@@ -473,91 +482,89 @@ impl Study {
     /// Returns the number of the run that a CSV row is for, or `None` if its values or its seed
     /// aren't requested this time. Fails if the row is not from this study.
     pub(crate) fn find(&self, row: &[String]) -> Result<Option<usize>, String> {
-        let preset = self.cell(row, "preset");
-        let name = &self.base.name;
-        let hash = match self.version(row) {
+        self.check_preset(row)?;
+
+        let values: Vec<_> =
+            self.vary.iter().map(|vary| vary.identity(self.cell(row, &vary.key))).collect();
+        let Some(&setting) = self.setting_by_values.get(&values) else { return Ok(None) };
+        self.check_network(row, setting)?;
+
+        let Ok(seed) = self.cell(row, "seed").parse::<u64>() else { return Ok(None) };
+        let Ok(position) = self.seeds.all().binary_search(&seed) else { return Ok(None) };
+        Ok(Some(setting * self.seed_count() + position))
+    }
+
+    /// Checks that a row comes from this study's preset, overrides and protocols.
+    fn check_preset(&self, row: &[String]) -> Result<(), String> {
+        let expected = match self.version(row) {
             "0.1.0" if !self.has_programs => &self.hash_of_0_1_0,
             "0.1.0" | "0.1.1" | "0.1.2" | "0.1.3" | "0.1.4" | "0.1.5" | "0.1.6" => {
                 &self.hash_before_0_1_7
             }
             _ => &self.hash,
         };
-        if self.cell(row, HASH).split('+').next() != Some(hash) && !self.has_earlier_built_in(row) {
-            return Err(match preset == name {
-                true if self.has_programs => {
-                    format!(
-                        "it has results of the preset {name} with other values or another protocol"
-                    )
-                }
-                true => format!(
-                    "it has results of the preset {name} with other values: the file or --set has \
-                     changed since"
-                ),
-                false => format!("it has results of the preset {preset}, and this is {name}"),
-            });
+        // The hash of a varied network file may follow a `+`.
+        let has_same_hash = self.cell(row, HASH).split('+').next() == Some(expected);
+        if has_same_hash || self.has_earlier_built_in(row) {
+            return Ok(());
         }
-        let values: Vec<_> =
-            self.vary.iter().map(|vary| vary.identity(self.cell(row, &vary.key))).collect();
-        let Some(&setting) = self.keys.get(&values) else { return Ok(None) };
-        // The rows of version 0.1.0 do not have the hash of such a network. They are only shown,
-        // and never continued.
-        if self.cell(row, HASH) != self.setting_hash(setting) && self.version(row) == THIS_VERSION {
-            let network = self.settings[setting]
-                .preset
-                .topology
-                .file()
-                .map(|file| file.path().display().to_string());
-            return Err(format!(
-                "it has results of the network {}, which has changed since",
-                network.unwrap_or_default()
-            ));
+
+        let preset = self.cell(row, "preset");
+        let name = &self.base.name;
+        Err(if preset != name {
+            format!("it has results of the preset {preset}, and this is {name}")
+        } else if self.has_programs {
+            format!("it has results of the preset {name} with other values or another protocol")
+        } else {
+            format!(
+                "it has results of the preset {name} with other values: the file or --set has \
+                 changed since"
+            )
+        })
+    }
+
+    /// Checks that the network file of a row's setting hasn't changed since the row was written.
+    fn check_network(&self, row: &[String], setting: usize) -> Result<(), String> {
+        // Rows of other versions are only shown and never continued, so they needn't match. Those
+        // of 0.1.0 don't have the network's hash at all.
+        if self.cell(row, HASH) == self.setting_hash(setting) || self.version(row) != THIS_VERSION {
+            return Ok(());
         }
-        let position = self
-            .cell(row, "seed")
-            .parse()
-            .ok()
-            .and_then(|seed| self.seeds.all().binary_search(&seed).ok());
-        Ok(position.map(|position| setting * self.seed_count() + position))
+
+        let file = self.settings[setting].preset.topology.file();
+        let network = file.map(|file| file.path().display().to_string()).unwrap_or_default();
+        Err(format!("it has results of the network {network}, which has changed since"))
     }
 
     /// Explains how the columns `found` in an existing file differ from those of this study.
     pub(crate) fn difference(&self, found: &[String]) -> String {
-        let keys = |columns: &[String]| {
-            let mut keys = keys_of(columns).to_vec();
-            // The column after a key may have its values as numbers.
-            keys.dedup_by(|column, key| {
-                column.strip_prefix(&**key).is_some_and(|unit| unit.starts_with('_'))
-            });
-            if keys.is_empty() { "no key".to_owned() } else { keys.join(", ") }
-        };
         if !found.iter().any(|column| column == HASH) {
             return "this file exists, and has no results of a sweep, whose first line names the \
                     columns"
                 .to_owned();
         }
-        if found.get(keys_of(found).len() + 1).is_none_or(|column| column != HASH) {
+        if !has_sweep_layout(found) {
             return "it is a report of `rumormill cluster`, or its columns were rearranged"
                 .to_owned();
         }
-        let there = keys(found);
-        let here = keys(&self.columns);
+
+        let there = list_keys(found);
+        let here = list_keys(&self.columns);
         if there != here {
             return format!(
                 "it has the results of another sweep, which varies {there}; this one varies {here}"
             );
         }
-        let other = |columns: &[String], than: &[String]| {
-            columns.iter().find(|column| !than.contains(column)).cloned()
-        };
-        match (other(&self.columns, found), other(found, &self.columns)) {
-            (Some(missing), _) => format!(
+
+        if let Some(missing) = self.columns.iter().find(|column| !found.contains(column)) {
+            return format!(
                 "the column {missing} is missing. Another version of the program may have written \
                  it"
-            ),
-            (None, Some(more)) => {
-                format!("the column {more} is not part of the results. Remove it")
-            }
-            (None, None) => "its columns are in another order".to_owned(),
+            );
+        }
+        match found.iter().find(|column| !self.columns.contains(column)) {
+            Some(extra) => format!("the column {extra} is not part of the results. Remove it"),
+            None => "its columns are in another order".to_owned(),
         }
     }
 }
@@ -574,6 +581,38 @@ fn hash_with_draws(preset: &Preset) -> String {
 /// Returns the leading columns of a header, which are those of the varied keys.
 fn keys_of(columns: &[String]) -> &[String] {
     &columns[..columns.iter().take_while(|column| *column != VERSION).count()]
+}
+
+/// Returns whether a header has the version and then the hash after its keys, as a sweep's does.
+fn has_sweep_layout(columns: &[String]) -> bool {
+    columns.get(keys_of(columns).len() + 1).is_some_and(|column| column == HASH)
+}
+
+/// Lists the varied keys in a header, for a message.
+fn list_keys(columns: &[String]) -> String {
+    let mut keys = keys_of(columns).to_vec();
+    // Leave out the column after a key that has its values as numbers, such as `links.latency_us`.
+    keys.dedup_by(|column, key| {
+        column.strip_prefix(&**key).is_some_and(|unit| unit.starts_with('_'))
+    });
+    if keys.is_empty() { "no key".to_owned() } else { keys.join(", ") }
+}
+
+/// Rejects a varied key that is given twice, or that is one of the `result_columns`.
+fn check_keys(vary: &[Vary], result_columns: &[String]) -> Result<(), CliError> {
+    for (index, Vary { key, .. }) in vary.iter().enumerate() {
+        let problem = if key == "seed" {
+            "use --seeds"
+        } else if vary[..index].iter().any(|other| other.key == *key) {
+            "write all values of a key in one --vary"
+        } else if result_columns.contains(key) {
+            "this key does not change the results"
+        } else {
+            continue;
+        };
+        return Err(CliError::Usage(format!("--vary {key}: {problem}")));
+    }
+    Ok(())
 }
 
 /// Returns the columns of a varied key: its values as they are written and, if they have a unit, as
@@ -599,6 +638,8 @@ fn check_size(vary: &[Vary], seeds: &Seeds) -> Result<(), CliError> {
     Ok(())
 }
 
+/// Loads the preset with one combination of the varied keys' values. Fails if it is invalid, or
+/// runs on sockets.
 fn read_setting(
     preset: &str,
     set: &[String],
@@ -640,14 +681,14 @@ fn read_setting(
 /// about double spends, fees, routers and bans are included only where a run can have them, so that
 /// other files keep the columns of earlier releases.
 fn possible_figures(preset: &Preset, vary: &[Vary]) -> Figures {
-    let faults = preset
+    let mut faults = preset
         .timeline
         .iter()
         .map(|entry| &entry.fault)
         .chain(preset.triggers.iter().flat_map(|trigger| &trigger.fault));
     let has_attack =
         preset.adversaries.iter().any(|some| matches!(some.attack, AttackKind::DoubleSpend { .. }))
-            || faults.into_iter().any(|fault| matches!(fault.kind, Fault::DoubleSpend { .. }));
+            || faults.any(|fault| matches!(fault.kind, Fault::DoubleSpend { .. }));
     let has_fees =
         preset.traffic.own_fees().is_some() || vary.iter().any(|vary| vary.key.ends_with("_fee"));
     let has_routers =

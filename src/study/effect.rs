@@ -41,7 +41,7 @@ impl Effect {
                 .copied()
                 .filter(|setting| groups[*setting].figures[figure].count > 0)
                 .collect();
-            let curve = Curve { groups, figure, settings, is_ordered, lines: lines.len() };
+            let curve = Curve { groups, figure, settings, is_ordered, line_count: lines.len() };
             if let Some(effect) = curve.effect()
                 && best.as_ref().is_none_or(|best| effect.is_more_significant_than(best))
             {
@@ -69,27 +69,30 @@ struct Curve<'a> {
     /// Whether the key's values are numbers.
     is_ordered: bool,
     /// The number of lines that the key has, by which p-values are multiplied.
-    lines: usize,
+    line_count: usize,
 }
 
 impl Curve<'_> {
+    /// Returns the most significant difference along the curve, unless all are negligible.
     fn effect(&self) -> Option<Effect> {
         let last = self.settings.len().checked_sub(1)?;
         let lowest = (0..=last).min_by(|a, b| self.mean(*a).total_cmp(&self.mean(*b)))?;
         let highest = (0..=last).max_by(|a, b| self.mean(*a).total_cmp(&self.mean(*b)))?;
-        let [left, right] = [lowest.min(highest), lowest.max(highest)];
-        let pairs = last * (last + 1) / 2;
-        if !self.is_ordered || pairs == 1 {
-            return self.compare(left, right, pairs);
+        let left = lowest.min(highest);
+        let right = lowest.max(highest);
+
+        let pair_count = last * (last + 1) / 2;
+        if !self.is_ordered || pair_count == 1 {
+            return self.compare(left, right, pair_count);
         }
 
-        // Most effects show best at the ends of a range, so the ends get half of the significance
-        // level, and all other pairs share the rest.
-        let ends = self.compare(0, last, 2);
-        let extremes = self.compare(left, right, 2 * pairs.saturating_sub(1))?;
-        let mut effect = match ends {
-            Some(ends) if !extremes.is_more_significant_than(&ends) => ends,
-            _ => extremes,
+        // Most effects show best at the ends of a range, so the pair of ends gets half of the
+        // significance level, and all other pairs share the rest.
+        let between_ends = self.compare(0, last, 2);
+        let between_extremes = self.compare(left, right, 2 * pair_count.saturating_sub(1))?;
+        let mut effect = match between_ends {
+            Some(ends) if !between_extremes.is_more_significant_than(&ends) => ends,
+            _ => between_extremes,
         };
 
         if let Some(turn) = [highest, lowest].into_iter().find(|place| self.turns_at(*place, last))
@@ -120,8 +123,8 @@ impl Curve<'_> {
 
         let settings = vec![self.settings[from], self.settings[to]];
         let pairs = self.groups[settings[0]].pairs(&self.groups[settings[1]], self.figure);
-        // If some runs have no partner, the pairs can point the other way, and then confirm
-        // nothing.
+        // If some runs have no partner, the paired runs can differ in the opposite direction from
+        // the means. They then confirm nothing.
         let is_confirmed =
             pairs.iter().map(|(first, second)| second - first).sum::<f64>() * difference > 0.0;
         let p_value =
@@ -130,7 +133,7 @@ impl Curve<'_> {
             figure: self.figure,
             settings,
             size,
-            p_value: p_value.map(|p_value| p_value * (choices * self.lines) as f64),
+            p_value: p_value.map(|p_value| p_value * (choices * self.line_count) as f64),
         })
     }
 

@@ -47,7 +47,8 @@ const LEADS: &[(&str, &str)] = &[
 pub(super) fn leads(columns: &[String]) -> Vec<usize> {
     let mut names: Vec<_> =
         columns.iter().map(String::as_str).filter(|column| is_protocol_mean(column)).collect();
-    // A protocol's failure ends its run, which explains what else differs.
+    // With a custom protocol, the failure rate comes first, because a protocol's failure ends its
+    // run and so explains the other differences.
     if !names.is_empty() {
         names.insert(0, FAILURE_RATE);
     }
@@ -85,28 +86,38 @@ pub(super) fn title(column: &str) -> String {
     if let Some((_, title)) = MAIN.iter().find(|(name, _)| *name == column) {
         return (*title).to_owned();
     }
+
     let (group, part) = column.split_once('_').unwrap_or((column, ""));
-    let items =
-        [("blocks", "Block"), ("transactions", "Transaction"), ("published", "Published message")];
-    let item = items.into_iter().find(|(name, _)| *name == group).map(|(_, item)| item);
-    match (item, part.trim_end_matches("_us")) {
-        (Some(item), "count") => format!("{item}s"),
-        (Some(item), "arrived") if column == "transactions_arrived" => {
-            format!("{item}s relayed to 95% of the nodes")
+    match group {
+        "transactions" if part == "arrived" => {
+            "Transactions relayed to 95% of the nodes".to_owned()
         }
-        (Some(item), "arrived") => format!("{item}s that reached 95% of the nodes"),
-        (Some(item), "timed") => format!("{item}s with a measured time"),
-        (Some(item), "all") => format!("{item} propagation, all nodes"),
-        (Some(item), "worst") => format!("{item} propagation, worst p95"),
-        (Some(item), part) => format!("{item} propagation, {part}"),
+        "transactions" => propagation_title("Transaction", part),
+        "blocks" => propagation_title("Block", part),
+        "published" => propagation_title("Published message", part),
+        "values" => match part.rsplit_once('_') {
+            Some((name, statistic)) => format!("{name}, {statistic}"),
+            None => part.to_owned(),
+        },
+        "events" => format!("Events: {}", part.replace('_', "-")),
         _ if column == "stale" => "Stale blocks".to_owned(),
-        _ if group == "values" => part
-            .rsplit_once('_')
-            .map_or_else(|| part.to_owned(), |(name, total)| format!("{name}, {total}")),
-        _ if group == "events" => format!("Events: {}", part.replace('_', "-")),
-        _ => column.split_at_checked(1).map_or_else(String::new, |(first, rest)| {
-            first.to_uppercase() + &rest.replace('_', " ")
-        }),
+        _ => match column.split_at_checked(1) {
+            Some((first, rest)) => first.to_uppercase() + &rest.replace('_', " "),
+            None => String::new(),
+        },
+    }
+}
+
+/// Returns the title of a figure about how a kind of `item` spreads. `part` is the end of its
+/// column's name, such as `p50_us`.
+fn propagation_title(item: &str, part: &str) -> String {
+    match part.trim_end_matches("_us") {
+        "count" => format!("{item}s"),
+        "arrived" => format!("{item}s that reached 95% of the nodes"),
+        "timed" => format!("{item}s with a measured time"),
+        "all" => format!("{item} propagation, all nodes"),
+        "worst" => format!("{item} propagation, worst p95"),
+        part => format!("{item} propagation, {part}"),
     }
 }
 
@@ -187,7 +198,7 @@ pub(super) fn mean(column: &str, sample: &Sample) -> String {
 /// Returns the number of decimal places that show `value` with this many significant digits.
 fn decimals(value: f64, digits: i32) -> usize {
     const MOST: i32 = 12;
-    // The logarithm of 0 is infinite.
+    // Limit the exponent, because the logarithm of 0 is infinite.
     let exponent = value.abs().log10().floor().max(-100.0) as i32;
     digits.saturating_sub(1).saturating_sub(exponent).clamp(0, MOST) as usize
 }

@@ -58,15 +58,14 @@ impl Kind {
 /// The possible interpretations of a CSV cell as a number, each normalized to this program's
 /// format.
 enum Reading {
+    /// A text, a plain integer, or anything else that needs no conversion.
     Unchanged,
     /// A number with a decimal point, in which any commas separate thousands.
     Point(String),
     /// A number with a decimal comma, in which any points separate thousands.
     Comma(String),
-    Either {
-        point: String,
-        comma: String,
-    },
+    /// A number that is valid with either decimal mark, such as `50,050`.
+    Either { point: String, comma: String },
 }
 
 impl Reading {
@@ -151,7 +150,9 @@ impl<'a> NumberFormat<'a> {
                     self.is_foreign = true;
                 }
                 Reading::Either { point, comma } => {
-                    self.is_foreign |= point != *cell || (*kind == Kind::Whole && comma != *cell)
+                    // In a column of whole numbers, even `1.000` isn't this program's format.
+                    let is_own_format = point == *cell && (*kind != Kind::Whole || comma == *cell);
+                    self.is_foreign |= !is_own_format;
                 }
             }
         }
@@ -163,32 +164,43 @@ impl<'a> NumberFormat<'a> {
         let number = match Reading::of(cell, kind) {
             Reading::Unchanged => return Ok(cell.into()),
             Reading::Point(number) | Reading::Comma(number) => number,
-            Reading::Either { point, comma } => {
-                match (self.has_decimal_points, self.has_decimal_commas) {
-                    _ if point == comma => point,
-                    (true, false) => point,
-                    (false, true) => comma,
-                    // This is how the program has written it.
-                    (false, false) if point == cell && kind != Kind::Whole => point,
-                    _ => {
-                        return Err(format!(
-                            "{cell:?} in the column {} can mean {point} or {comma}. Save the file \
-                             with decimal points, and without separators between the thousands",
-                            self.columns[column]
-                        ));
-                    }
-                }
-            }
+            Reading::Either { point, comma } => self.disambiguate(column, cell, point, comma)?,
         };
 
-        // A seed is compared as an integer.
-        match number.split_once('.') {
-            Some((whole, fraction))
-                if kind == Kind::Whole && fraction.bytes().all(|digit| digit == b'0') =>
-            {
-                Ok(whole.to_owned().into())
-            }
-            _ => Ok(number.into()),
+        // Drop a zero fraction from a whole number, because a seed has to parse as an integer.
+        if kind == Kind::Whole
+            && let Some((whole, fraction)) = number.split_once('.')
+            && fraction.bytes().all(|digit| digit == b'0')
+        {
+            return Ok(whole.to_owned().into());
+        }
+        Ok(number.into())
+    }
+
+    /// Chooses between a cell's readings with a decimal `point` and with a decimal `comma`, by the
+    /// file's other numbers.
+    fn disambiguate(
+        &self,
+        column: usize,
+        cell: &str,
+        point: String,
+        comma: String,
+    ) -> Result<String, String> {
+        if point == comma {
+            return Ok(point);
+        }
+
+        // This program writes fractions with a point, but none in a column of whole numbers.
+        let is_own_format = point == cell && self.kinds[column] != Kind::Whole;
+        match (self.has_decimal_points, self.has_decimal_commas) {
+            (true, false) => Ok(point),
+            (false, true) => Ok(comma),
+            (false, false) if is_own_format => Ok(point),
+            _ => Err(format!(
+                "{cell:?} in the column {} can mean {point} or {comma}. Save the file with decimal \
+                 points, and without separators between the thousands",
+                self.columns[column]
+            )),
         }
     }
 }

@@ -51,7 +51,8 @@ pub(super) fn html(
         ("{hash}", escape(&study.hash).into_owned()),
         ("{preset}", escape(study.base.to_toml() + &study.base.draws.to_toml()).into_owned()),
     ];
-    // A value could contain the name of a later part, so each is searched behind the last one.
+    // Fill in the placeholders in order, each after the previous one, because an inserted text
+    // could itself contain a later placeholder.
     let mut page = String::new();
     let mut rest = TEMPLATE;
     for (name, text) in parts {

@@ -35,8 +35,8 @@ pub(crate) struct ResultsFile {
 
 impl Drop for ResultsFile {
     fn drop(&mut self) {
-        // Closing isn't enough: a process that another thread is starting has a copy of the
-        // descriptor, which keeps the lock.
+        // Unlock explicitly, because closing isn't enough: a process that another thread is
+        // starting has a copy of the descriptor, which keeps the lock.
         let _ = self.file.unlock();
     }
 }
@@ -51,14 +51,18 @@ impl ResultsFile {
     ) -> Result<Self, CliError> {
         let failed = |error: io::Error| write_error("--out", path, &error);
         let header = csv_line(columns);
-        // A pipe or a device cannot be read again, so a temporary file has the rows too.
-        let stream = is_stream(path).then(|| {
-            output::file::write_with(path, |out| unless_closed(out.write_all(header.as_bytes())))
-        });
-        let stream = stream.transpose().map_err(failed)?;
-        let open =
-            || File::options().read(true).write(true).create(true).truncate(false).open(path);
-        let file = if stream.is_some() { tempfile::tempfile() } else { open() }.map_err(failed)?;
+
+        let (file, stream) = if is_stream(path) {
+            // A pipe or a device cannot be read again, so a temporary file gets the rows too.
+            let stream = output::file::write_with(path, |out| {
+                unless_closed(out.write_all(header.as_bytes()))
+            })
+            .map_err(failed)?;
+            (tempfile::tempfile(), Some(stream))
+        } else {
+            (File::options().read(true).write(true).create(true).truncate(false).open(path), None)
+        };
+        let file = file.map_err(failed)?;
         lock(&file, path)?;
 
         let mut results =
@@ -140,11 +144,13 @@ impl ResultsFile {
         let failed = |error: io::Error| write_error("--out", &self.path, &error);
         let mut splitter = LineSplitter::new(b',');
         let columns = splitter.split(self.header.trim_end()).len();
+
         self.file.rewind().map_err(failed)?;
         let mut reader = BufReader::new(&self.file);
         let mut line = Vec::new();
         let mut position = 0;
         let mut unwanted: Vec<Range<u64>> = Vec::new();
+
         for number in 1.. {
             line.clear();
             let length = reader.read_until(b'\n', &mut line).map_err(failed)? as u64;
@@ -177,6 +183,7 @@ impl ResultsFile {
                 unwanted.push(start..position);
             }
         }
+
         self.unwanted = unwanted;
         Ok(())
     }
@@ -208,6 +215,9 @@ impl ResultsFile {
         let end = self.end;
         self.file = replace(&self.path, |new| {
             let mut position = 0;
+
+            // Copy what precedes each part. An empty part at the end stands for the rest of the
+            // rows.
             for part in parts.iter().chain([&(end..end)]) {
                 old.seek(SeekFrom::Start(position))?;
                 io::copy(&mut old.take(part.start - position), new)?;
@@ -227,16 +237,17 @@ impl ResultsFile {
             .seek(SeekFrom::Start(self.end))
             .and_then(|_| self.file.write_all(row.as_bytes()));
         if let Err(error) = written {
-            // What cannot be removed here is removed at the next start.
+            // Remove the partial row. If that fails too, the next start removes it.
             let _ = self.file.set_len(self.end);
             return Err(self.error(&error));
         }
         self.end += row.len() as u64;
-        let copied = self
-            .stream
-            .as_mut()
-            .map_or(Ok(()), |stream| unless_closed(stream.write_all(row.as_bytes())));
-        copied.map_err(|error| write_error("--out", &self.path, &error))
+
+        if let Some(stream) = &mut self.stream {
+            unless_closed(stream.write_all(row.as_bytes()))
+                .map_err(|error| write_error("--out", &self.path, &error))?;
+        }
+        Ok(())
     }
 
     /// Waits until the rows are on the disk: some file systems report only then that it is full.
@@ -261,15 +272,24 @@ pub(crate) fn foreign_file(path: &Path, difference: &str) -> CliError {
 /// Returns the header and the first row of a file; `None` if it lacks them or cannot be read, which
 /// [`ResultsFile::open`] reports.
 pub(crate) fn peek(path: &Path) -> Option<(Vec<String>, Vec<String>)> {
-    // Opening a pipe would wait for a writer.
-    let file = path.is_file().then(|| File::open(path))?.ok()?;
+    // Read only regular files, because opening a pipe would wait for a writer.
+    if !path.is_file() {
+        return None;
+    }
+    let file = File::open(path).ok()?;
     let mut lines = first_lines(&file).ok()?.map_while(Result::ok);
     let header = lines.next()?;
-    let splits = SEPARATORS
-        .map(LineSplitter::new)
-        .map(|mut splitter| (splitter.split_saved(&header, 0), splitter));
-    let (columns, mut splitter) = splits.into_iter().max_by_key(|(columns, _)| columns.len())?;
-    // In joined files, a header can follow the header.
+
+    // The file's delimiter is the one that splits the header into the most columns.
+    let candidates = SEPARATORS.map(|separator| {
+        let mut splitter = LineSplitter::new(separator);
+        let columns = splitter.split_saved(&header, 0);
+        (columns, splitter)
+    });
+    let (columns, mut splitter) =
+        candidates.into_iter().max_by_key(|(columns, _)| columns.len())?;
+
+    // In concatenated files, another header can follow the first.
     let row = lines.find(|line| *line != header && !line.trim().is_empty())?;
     let row = splitter.split_saved(&row, columns.len());
     Some((columns, row))
@@ -371,8 +391,8 @@ fn infer_number_format(rows: impl BufRead, separator: u8, columns: &[String]) ->
     let mut numbers = NumberFormat::new(columns);
     let mut splitter = LineSplitter::new(separator);
     for row in rows.lines().map_while(Result::ok) {
-        // In joined files, the half of a row can stand before a header, and its cells are in the
-        // wrong columns.
+        // Skip rows of the wrong length. In concatenated files, half a row can precede a header,
+        // whose cells are then in the wrong columns.
         let cells = splitter.split_saved(&row, columns.len());
         if cells.len() == columns.len() {
             numbers.learn(&cells);

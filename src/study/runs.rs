@@ -65,7 +65,7 @@ pub(super) fn simulate_for(
     let settings = RunSettings { duration, reports_memory: false, ..RunSettings::default() };
     let protocols = protocols.for_one_of_many();
     let mut backend = protocols.simulation(preset);
-    // Others run at the same time.
+    // Use a single thread, because other runs take place at the same time.
     backend.set_threads(1);
     finish(&mut backend, preset, &plan, settings, Arc::new(()), cancelled).unless_killed(&protocols)
 }
@@ -140,7 +140,7 @@ pub(crate) fn for_each<I: Send, R: Send>(
     mut on_result: impl FnMut(Option<R>),
 ) -> Result<(), CliError> {
     let items = Mutex::new(items);
-    // Bounded, so that results do not fill the memory.
+    // The channel is bounded, so that results do not fill the memory.
     let (sender, results) = mpsc::sync_channel(threads);
     thread::scope(|scope| {
         let mut workers = Vec::new();

@@ -26,23 +26,23 @@ impl FromStr for Seeds {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
+        const HINT: &str =
+            "write a seed, a list such as 1,5,9, or the first and the last seed, as in 1..5";
+
         let mut seeds = Vec::new();
         for part in text.split(',') {
             let (first, last) = part.split_once("..").unwrap_or((part, part));
-            let ends = first
-                .trim()
-                .parse::<u64>()
-                .ok()
-                .zip(last.trim().parse().ok())
-                .filter(|(first, last)| first <= last);
-            let (first, last) = ends.ok_or(
-                "write a seed, a list such as 1,5,9, or the first and the last seed, as in 1..5",
-            )?;
+            let first: u64 = first.trim().parse().map_err(|_| HINT)?;
+            let last: u64 = last.trim().parse().map_err(|_| HINT)?;
+            if first > last {
+                return Err(HINT.to_owned());
+            }
             if last - first >= (MAX_RUNS - seeds.len()) as u64 {
                 return Err(format!("a command can have {MAX_RUNS} runs: choose fewer seeds"));
             }
             seeds.extend(first..=last);
         }
+
         seeds.sort_unstable();
         seeds.dedup();
         Ok(Self(seeds))

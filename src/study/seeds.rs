@@ -39,47 +39,49 @@ pub(crate) fn run(
     shutdown: &Shutdown,
 ) -> Result<ExitCode, CliError> {
     let SeedSearch { seeds, jobs, stops_at_failure } = search;
-    let count = seeds.all().len() as u64;
+    let seeds = seeds.all();
+    let count = seeds.len() as u64;
     let progress = Arc::new(AtomicU64::new(0));
     let work = |seed: u64| {
         run_seed(cluster, preset.with_seed(seed)?, &progress, shutdown).map(|run| (seed, run))
     };
 
     let mut results = Results::new(cluster, preset, stops_at_failure, shutdown);
-    // Runs are shown in the order of their seeds, and wait for earlier ones.
+    // Runs are shown in the order of their seeds, so one that ends early waits for those before it.
     let mut waiting = BTreeMap::new();
     let mut next = 0;
-    runs::for_each(
-        runs::parallel_runs(preset, jobs),
-        seeds.all().iter().copied(),
-        &shutdown.flag,
-        work,
-        |result| match result {
-            Some(Ok((seed, run)))
-                if run.is_complete || run.kill.is_some() && !shutdown.is_triggered() =>
+    let on_result = |result: Option<Result<(u64, FinishedRun), CliError>>| match result {
+        Some(Ok((seed, run))) if is_reportable(&run, shutdown) => {
+            waiting.insert(seed, run);
+            while let Some(seed) = seeds.get(next)
+                && let Some(run) = waiting.remove(seed)
             {
-                waiting.insert(seed, run);
-                while let Some((seed, run)) =
-                    seeds.all().get(next).and_then(|seed| waiting.remove_entry(seed))
-                {
-                    results.add(seed, run);
-                    next += 1;
-                }
+                results.add(*seed, run);
+                next += 1;
             }
-            Some(Err(error)) => results.fail(error),
-            _ => replace_line(&format!(
-                "{}% of {count} runs",
-                progress.load(Ordering::Relaxed) / count
-            )),
-        },
-    )?;
+        }
+        Some(Err(error)) => results.fail(error),
+        Some(Ok(_)) | None => {
+            let percent = progress.load(Ordering::Relaxed) / count;
+            replace_line(&format!("{percent}% of {count} runs"));
+        }
+    };
+    let threads = runs::parallel_runs(preset, jobs);
+    runs::for_each(threads, seeds.iter().copied(), &shutdown.flag, work, on_result)?;
     replace_line("");
     cluster.protocols.check()?;
 
+    // After an interruption, some runs are still waiting for an earlier seed.
     for (seed, run) in waiting {
         results.add(seed, run);
     }
     results.finish(count)
+}
+
+/// Returns whether a run gets a line: it has a verdict, or its protocol's program was killed by
+/// something other than the shutdown.
+fn is_reportable(run: &FinishedRun, shutdown: &Shutdown) -> bool {
+    run.is_complete || (run.kill.is_some() && !shutdown.is_triggered())
 }
 
 fn run_seed(
@@ -179,7 +181,7 @@ impl<'a> Results<'a> {
             self.departures += 1;
         }
         self.cluster.protocols.print_warnings();
-        // Later errors are usually the same one.
+        // Print the details of only the first error, because later ones are usually the same.
         if self.reports.iter().all(|earlier| earlier.failure_details.is_empty()) {
             report::print_error(&run.report.failure_details.join("\n"));
         }
@@ -217,7 +219,7 @@ impl<'a> Results<'a> {
         if report::is_for_people(self.cluster.session.format) {
             write_stdout(&format!("\n{}\n", seeds_summary::text(&runs.reports, planned)));
         } else if !self.failed_seeds.is_empty() {
-            // In a long search, the lines of the failed runs have scrolled away.
+            // List the failed seeds again, because in a long search their lines have scrolled away.
             let seeds: Vec<_> = self.failed_seeds.iter().map(u64::to_string).collect();
             write_stderr(format_args!("failed seeds: {}", seeds.join(",")));
         }
@@ -242,8 +244,8 @@ impl<'a> Results<'a> {
     fn finish(mut self, count: u64) -> Result<ExitCode, CliError> {
         self.arrivals = None;
         let completed = self.reports.len() as u64;
-        let is_missing = completed < count;
-        if is_missing && self.has_stopped_at_failure() {
+        let is_incomplete = completed < count;
+        if is_incomplete && self.has_stopped_at_failure() {
             write_stderr(format_args!(
                 "stopped at the first failure, after {completed} of {count} runs"
             ));
@@ -255,7 +257,7 @@ impl<'a> Results<'a> {
         let junit = self.cluster.reports.write_junit_suites(&self.junit_suites);
 
         if completed > 0 {
-            let name = if is_missing {
+            let name = if is_incomplete {
                 format!("{completed} of {count} runs")
             } else {
                 plural(count, "run", "runs")
@@ -275,7 +277,7 @@ impl<'a> Results<'a> {
             ))),
             None => Ok(exit_code(
                 !self.failed_seeds.is_empty(),
-                is_missing,
+                is_incomplete,
                 self.shutdown.reason().unwrap_or(Reason::TimeUp),
             )),
         }

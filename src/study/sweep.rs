@@ -184,7 +184,7 @@ impl Sweep<'_> {
 
         let mut progress =
             Progress::new(before as u64, all as u64, LINE_INTERVAL, describe_progress);
-        let mut counts = Counts { done: before, failed: 0, killed: 0 };
+        let mut counts = Counts { done: before, printed_failures: 0, killed: 0 };
         let mut error = None;
         let work = |run: usize| -> Result<_, CliError> {
             let preset = study.preset(run)?;
@@ -268,16 +268,16 @@ impl Sweep<'_> {
             Some(FinishedRun { is_complete: false, .. }) => return Ok(()),
             Some(FinishedRun { report, .. }) => {
                 if let Some(failure) = &report.failure
-                    && counts.failed < SHOWN_FAILURES
+                    && counts.printed_failures < SHOWN_FAILURES
                 {
                     say(format!(
                         "a run failed: {failure}\n  To repeat it: {}",
                         self.command(run, protocols)
                     ));
-                    if counts.failed == 0 {
+                    if counts.printed_failures == 0 {
                         print_error(&report.failure_details.join("\n"));
                     }
-                    counts.failed += 1;
+                    counts.printed_failures += 1;
                 }
             }
         }
@@ -307,7 +307,7 @@ struct Counts {
     /// The number of runs that have a row in the results, including those from earlier starts.
     done: usize,
     /// The number of failures that have been printed.
-    failed: usize,
+    printed_failures: usize,
     killed: usize,
 }
 
@@ -351,15 +351,17 @@ fn new_file(old: &Path) -> PathBuf {
 
 /// Returns a command with another `--out`, quoted for a shell.
 fn with_out(command_line: &[String], out: &Path) -> String {
-    let (options, rest) =
-        command_line.split_at(command_line.iter().take_while(|word| *word != "--").count());
+    // The words from a `--` on are not options.
+    let option_count = command_line.iter().take_while(|word| *word != "--").count();
+    let (options, rest) = command_line.split_at(option_count);
     let mut options = options.to_vec();
     options.retain(|word| !word.starts_with("--out="));
+
+    // Replace `--out FILE`, or append it if there is none.
     let start = options.iter().take_while(|word| *word != "--out").count();
-    options.splice(
-        start..options.len().min(start + 2),
-        ["--out".to_owned(), out.display().to_string()],
-    );
+    let end = options.len().min(start + 2);
+    options.splice(start..end, ["--out".to_owned(), out.display().to_string()]);
+
     options.extend_from_slice(rest);
     shell::join(&options)
 }

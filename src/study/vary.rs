@@ -58,23 +58,26 @@ impl FromStr for Vary {
         let (key, list) =
             text.split_once('=').ok_or("write KEY=VALUES, as in links.latency=50ms,200ms")?;
         let mut values = read_values(list, is_param(key))?;
-        if let Some(repeated) = values
-            .iter()
-            .enumerate()
-            .find_map(|(index, value)| values[..index].contains(value).then_some(value))
-        {
-            return Err(format!("{repeated} is there twice"));
+
+        for (index, value) in values.iter().enumerate() {
+            if values[..index].contains(value) {
+                return Err(format!("{value} is there twice"));
+            }
         }
         if values.is_empty() || values.iter().any(|value| value.is_empty()) {
             return Err(
                 "a value is missing: write KEY=VALUES, as in links.latency=50ms,200ms".to_owned()
             );
         }
-        let mut distinct: HashSet<_> = values.iter().map(|value| normalize(value)).collect();
-        let is_literal = is_param(key) && distinct.len() < values.len();
+
+        // Of several spellings of one value, such as `1s` and `1000ms`, keep only the first. The
+        // parameters of a protocol keep them all, because it may tell them apart.
+        let mut unseen: HashSet<_> = values.iter().map(|value| normalize(value)).collect();
+        let is_literal = is_param(key) && unseen.len() < values.len();
         if !is_literal {
-            values.retain(|value| distinct.remove(&normalize(value)));
+            values.retain(|value| unseen.remove(&normalize(value)));
         }
+
         let key = key.trim().to_owned();
         let numbers = numbers(&values);
         Ok(Self { key, values, numbers, text: text.to_owned(), is_literal })
@@ -115,7 +118,8 @@ fn quantity(text: &str) -> Option<(&'static str, f64)> {
 }
 
 fn read_values(list: &str, keeps_spelling: bool) -> Result<Vec<String>, String> {
-    // Values in quotes and lists may contain commas.
+    // Try to read the list as TOML first, because quoted values and nested lists may contain
+    // commas.
     if let Ok(table) = toml::from_str::<toml::Table>(&format!("list = [{list}]"))
         && let Some(toml::Value::Array(values)) = table.get("list")
     {
@@ -185,7 +189,8 @@ impl<'t> Range<'t> {
     /// `n0..n3`.
     fn read(text: &'t str) -> Option<Self> {
         let (first, rest) = text.split_once("..")?;
-        // The unit of a bandwidth contains a slash too.
+        // The text after the last slash is a count only if it is a number, because the unit of a
+        // bandwidth contains a slash too.
         let counted = rest
             .rsplit_once('/')
             .and_then(|(last, count)| Some((last, count.trim().parse().ok()?)));
@@ -193,8 +198,10 @@ impl<'t> Range<'t> {
         Some(Self { text, ends: [Number::read(first)?, Number::read(last)?], count })
     }
 
+    /// Returns the range's values at equal distances, each with its unit.
     fn values(&self) -> Result<Vec<String>, String> {
-        let (text, [first, last]) = (self.text, &self.ends);
+        let text = self.text;
+        let [first, last] = &self.ends;
         if first.unit != last.unit {
             return Err(format!(
                 "{text}: write both ends with the same unit, as in 500ms..2000ms/4"
@@ -205,6 +212,8 @@ impl<'t> Range<'t> {
                 "the range {text} is empty: its first value is larger than the last one"
             ));
         }
+
+        // Without a count, the range goes in steps of its last digit: 0.1..0.3 has three values.
         let length = last.value - first.value;
         let decimals = first.decimals.max(last.decimals);
         let steps = (length * 10_f64.powi(i32::try_from(decimals).unwrap_or(i32::MAX))).round();
@@ -224,9 +233,10 @@ impl<'t> Range<'t> {
                 ));
             }
         };
-        // More digits than the ends have, for steps such as a third.
+
         let value = |index: usize| {
             let value = first.value + length * index as f64 / (count - 1).max(1) as f64;
+            // Allow more digits than the ends have, for steps such as a third.
             let digits = format!("{value:.*}", decimals + 6);
             format!("{}{}", digits.trim_end_matches('0').trim_end_matches('.'), first.unit)
         };

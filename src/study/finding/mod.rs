@@ -92,6 +92,7 @@ impl Finding {
         }
         outcomes.shared_sort_by_key(|(_, outcome)| outcome.rank());
 
+        // Without an effect to show, fall back on the most important figure that isn't zero.
         let measured = leads
             .iter()
             .copied()
@@ -123,34 +124,33 @@ fn is_compared(study: &Study, groups: &[Group], key: usize) -> bool {
 
 /// Picks the effect of a key to report, and classifies it by significance.
 fn outcome(effects: &[Effect], leads: &[usize], groups: &[Group]) -> Outcome {
-    let main: Vec<_> = leads
+    let on_leads: Vec<_> = leads
         .iter()
         .filter_map(|lead| effects.iter().find(|effect| effect.figure == *lead))
         .collect();
-    let others: Vec<_> = effects.iter().filter(|effect| !leads.contains(&effect.figure)).collect();
+    let on_others: Vec<_> =
+        effects.iter().filter(|effect| !leads.contains(&effect.figure)).collect();
 
-    // A figure that is the same everywhere can't be chosen, so it doesn't count for the correction.
+    // Divide the significance level among the figures. One that is the same everywhere can't be
+    // chosen, so it gets no share.
     let varying: Vec<_> =
         (0..groups[0].figures.len()).filter(|figure| Group::differ(groups, *figure)).collect();
     let varying_leads = varying.iter().filter(|figure| leads.contains(figure)).count();
-    let main_level = SIGNIFICANCE_OF_LEADS / varying_leads.max(1) as f64;
-    let other_level =
-        (SIGNIFICANCE - SIGNIFICANCE_OF_LEADS) / (varying.len() - varying_leads).max(1) as f64;
-    let mut clear = Vec::new();
-    clear.extend(main.iter().filter(|effect| effect.is_significant_at(main_level)));
-    clear.extend(others.iter().filter(|effect| effect.is_significant_at(other_level)));
-    if let Some(effect) = most_notable(&clear) {
+    let varying_others = varying.len() - varying_leads;
+    let lead_level = SIGNIFICANCE_OF_LEADS / varying_leads.max(1) as f64;
+    let other_level = (SIGNIFICANCE - SIGNIFICANCE_OF_LEADS) / varying_others.max(1) as f64;
+
+    let mut significant = Vec::new();
+    significant.extend(on_leads.iter().filter(|effect| effect.is_significant_at(lead_level)));
+    significant.extend(on_others.iter().filter(|effect| effect.is_significant_at(other_level)));
+    if let Some(effect) = most_notable(&significant) {
         return Outcome::Clear(effect.clone());
     }
 
-    let candidates = if main.is_empty() { others } else { main };
-    match most_notable(&candidates).cloned() {
-        None => Outcome::Same,
-        Some(effect) if effects.iter().all(|effect| effect.p_value.is_none()) => {
-            Outcome::Untested(effect)
-        }
-        Some(effect) => Outcome::Unclear(effect),
-    }
+    let candidates = if on_leads.is_empty() { on_others } else { on_leads };
+    let Some(effect) = most_notable(&candidates).cloned() else { return Outcome::Same };
+    let has_any_test = effects.iter().any(|effect| effect.p_value.is_some());
+    if has_any_test { Outcome::Unclear(effect) } else { Outcome::Untested(effect) }
 }
 
 /// Returns the first large effect in a list that is ordered by importance, or else the first of any

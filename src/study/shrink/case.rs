@@ -65,7 +65,8 @@ impl Case {
         };
         let expectations: Vec<_> =
             preset.expectations.iter().find(is_missed).cloned().into_iter().collect();
-        // What is expected of the end of a run would mean something else in a shorter one.
+        // End the run soon after the failure, unless the expectation is about the end of the run,
+        // and so would mean something else in a shorter one.
         let has_moment = failure.is_of_protocol()
             || expectations.iter().any(|expectation| expectation.time().is_some());
         let whole = Plan::new(preset).default_duration();
@@ -101,9 +102,12 @@ impl Case {
     /// permanent, because no program could recover from that.
     fn ending_at(mut self, end: Duration) -> Self {
         self.preset.duration = Some(end);
-        self.preset
-            .timeline
-            .retain(|entry| entry.at < end || entry.at == end && entry.fault.duration.is_none());
+
+        // A temporary fault that begins at the very end would have no length.
+        self.preset.timeline.retain(|entry| match entry.fault.duration {
+            Some(_) => entry.at < end,
+            None => entry.at <= end,
+        });
         for entry in &mut self.preset.timeline {
             entry.fault.duration =
                 entry.fault.duration.map(|duration| duration.min(end - entry.at));
@@ -149,42 +153,49 @@ impl Case {
     /// for more than `longest`.
     pub(super) fn smaller(&self, longest: Duration) -> Vec<Self> {
         let duration = self.preset.duration.unwrap_or(longest);
-        let with = |timeline: Vec<TimelineEntry>, earlier: Duration| {
+        let with_timeline = |timeline: Vec<TimelineEntry>, moved_by: Duration| {
             let case = Self { preset: Preset { timeline, ..self.preset.clone() }, ..self.clone() };
-            case.ending_at(longest.min(duration.saturating_sub(earlier) + SLACK))
+            case.ending_at(longest.min(duration.saturating_sub(moved_by) + SLACK))
         };
 
         let mut cases = Vec::new();
-        // The cause is usually among the last faults. An expectation has its own times, against
-        // which they cannot move.
+        // Try the last faults alone first, because the cause is usually among them. This moves them
+        // earlier, so it doesn't suit an expectation, which has its own times.
         if self.failure.is_of_protocol() {
-            cases.extend(self.last_faults().map(|(timeline, earlier)| with(timeline, earlier)));
+            for (timeline, moved_by) in self.last_faults() {
+                cases.push(with_timeline(timeline, moved_by));
+            }
         }
-        cases.extend(
-            self.fewer_faults()
-                .into_iter()
-                .chain(self.shorter_faults())
-                .map(|timeline| with(timeline, Duration::ZERO)),
-        );
+        for timeline in self.fewer_faults().into_iter().chain(self.shorter_faults()) {
+            cases.push(with_timeline(timeline, Duration::ZERO));
+        }
         cases
     }
 
     /// Returns ever longer suffixes of the timeline, moved to the start of the run, each with how
     /// far it was moved.
-    fn last_faults(&self) -> impl Iterator<Item = (Vec<TimelineEntry>, Duration)> {
+    fn last_faults(&self) -> Vec<(Vec<TimelineEntry>, Duration)> {
         let timeline = &self.preset.timeline;
+        // The lengths grow by about a third each time: 1, 2, 3, 5, 7, 10 and so on.
         let counts = successors(Some(1), |count| Some(count + 1 + count / 3))
-            .take_while(|count| *count < timeline.len());
-        counts.chain([timeline.len()]).filter_map(|count| {
-            let last = &timeline[timeline.len() - count..];
-            let earlier = last.first()?.at.checked_sub(WARM_UP).filter(|time| !time.is_zero())?;
-            Some((
-                last.iter()
-                    .map(|entry| TimelineEntry { at: entry.at - earlier, ..entry.clone() })
-                    .collect(),
-                earlier,
-            ))
-        })
+            .take_while(|count| *count < timeline.len())
+            .chain([timeline.len()]);
+
+        let mut suffixes = Vec::new();
+        for count in counts {
+            let suffix = &timeline[timeline.len() - count..];
+            let Some(first) = suffix.first() else { continue };
+            let moved_by = first.at.saturating_sub(WARM_UP);
+            if moved_by.is_zero() {
+                continue;
+            }
+
+            let moved = suffix
+                .iter()
+                .map(|entry| TimelineEntry { at: entry.at - moved_by, ..entry.clone() });
+            suffixes.push((moved.collect(), moved_by));
+        }
+        suffixes
     }
 
     /// Returns the timeline without all optional faults, without each half of them, and so on.

@@ -16,6 +16,7 @@ use case::Case;
 use rumormill_scenario::preset::TimelineEntry;
 use rumormill_scenario::report::NOTHING_CHECKED;
 use rumormill_scenario::run::{save_as_new, shrink};
+use rumormill_scenario::state::model::RunFailure;
 use rumormill_scenario::values::format::plural;
 use rumormill_scenario::values::format_duration;
 use rumormill_scenario::values::shell;
@@ -23,7 +24,7 @@ use rumormill_scenario::{Plan, Preset};
 use search::{Replay, Search};
 use std::num::NonZeroUsize;
 use std::ops::{ControlFlow, Range};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::sync::atomic::AtomicBool;
 use std::time::{Duration, Instant};
@@ -66,30 +67,11 @@ impl Shrink<'_> {
     pub(crate) fn run(&self, cancelled: &AtomicBool) -> Result<ExitCode, CliError> {
         let mut search =
             Search { protocols: self.protocols, cancelled, jobs: self.jobs, runs: 0, unchecked: 0 };
-        let progress = |runs| {
-            replace_line(&format!("looking for a failure: {runs} of {} seeds", self.seeds.len()))
+        let Some(first) = self.find_failure(&mut search)? else {
+            return Ok(report_no_failure(&search));
         };
-        let found = search.first_failing(
-            self.preset,
-            self.duration,
-            self.seeds.iter().copied(),
-            |_| true,
-            progress,
-        );
-        replace_line("");
-        self.protocols.print_warnings();
-        let Some(first) = found? else { return Ok(report_no_failure(&search)) };
-
-        let failed = self.preset.with_seed(first.preset.seed)?;
-        let after = if first.has_fixed_faults() {
-            format!(" after {}", first.faults())
-        } else {
-            String::new()
-        };
-        write_stdout(&format!("seed {} fails{after}: {}\n", failed.seed, first.failure.text));
-        if let drawn @ [_, ..] = failed.draws.drawn() {
-            write_stdout(&format!("  drawn: {}\n", drawn.join(", ")));
-        }
+        let original = self.preset.with_seed(first.preset.seed)?;
+        print_first_failure(&first, &original);
 
         let began = Instant::now();
         search.runs = 0;
@@ -98,11 +80,8 @@ impl Shrink<'_> {
         } else if search.needs_random_faults(self.preset, self.duration, &first)? {
             (first.clone(), End::NeedsRandomFaults)
         } else {
-            minimize(
-                &mut search,
-                &first,
-                self.duration.unwrap_or_else(|| Plan::new(&failed).default_duration()),
-            )?
+            let longest = self.duration.unwrap_or_else(|| Plan::new(&original).default_duration());
+            minimize(&mut search, &first, longest)?
         };
 
         let text = self.text_of(&smallest);
@@ -114,14 +93,7 @@ impl Shrink<'_> {
             ));
             return Ok(ExitCode::FAILURE);
         }
-        let path = save_as_new(
-            Path::new(""),
-            &format!("{}-shrunk", self.preset.name.trim_end_matches("-shrunk")),
-            &text,
-        );
-        let path = path
-            .inspect_err(|_| write_stderr(format_args!("{text}")))
-            .map_err(CliError::Runtime)?;
+        let path = self.save(&text)?;
 
         let conclusion = conclusion(&smallest, end, &replay);
         if end == End::NeedsWholePreset {
@@ -138,6 +110,28 @@ impl Shrink<'_> {
         }
         self.print_next_steps(&path);
         Ok(ExitCode::FAILURE)
+    }
+
+    /// Runs the seeds in order until one fails in any way.
+    fn find_failure(&self, search: &mut Search<'_>) -> Result<Option<Case>, CliError> {
+        let progress = |runs| {
+            replace_line(&format!("looking for a failure: {runs} of {} seeds", self.seeds.len()))
+        };
+        let seeds = self.seeds.iter().copied();
+        let found = search.first_failing(self.preset, self.duration, seeds, |_| true, progress);
+        replace_line("");
+        self.protocols.print_warnings();
+        found
+    }
+
+    /// Saves a shrunk preset in the current directory. If that fails, the text is printed instead,
+    /// so that the search isn't lost.
+    fn save(&self, text: &str) -> Result<PathBuf, CliError> {
+        let name = format!("{}-shrunk", self.preset.name.trim_end_matches("-shrunk"));
+        save_as_new(Path::new(""), &name, text).map_err(|error| {
+            write_stderr(format_args!("{text}"));
+            CliError::Runtime(error)
+        })
     }
 
     /// Returns the TOML text of the preset file that is saved for a failing case.
@@ -192,6 +186,18 @@ fn print_case(case: &Case) {
     ));
 }
 
+/// Announces the failure that is to be shrunk. `original` is the user's preset with its seed.
+fn print_first_failure(case: &Case, original: &Preset) {
+    let after =
+        if case.has_fixed_faults() { format!(" after {}", case.faults()) } else { String::new() };
+    write_stdout(&format!("seed {} fails{after}: {}\n", original.seed, case.failure.text));
+
+    let drawn = original.draws.drawn();
+    if !drawn.is_empty() {
+        write_stdout(&format!("  drawn: {}\n", drawn.join(", ")));
+    }
+}
+
 fn report_no_failure(search: &Search<'_>) -> ExitCode {
     if search.is_cancelled() {
         return ExitCode::from(INTERRUPTED);
@@ -215,29 +221,27 @@ fn minimize(
 ) -> Result<(Case, End), CliError> {
     let mut size = first.size();
     let mut error = None;
-    let failing = |case: &Case, distances: Range<u64>| {
+
+    // Tries a candidate with some seeds. It continues with the failing case if there is one, and
+    // breaks to end the whole search.
+    let try_case = |case: &Case, seed_offsets: Range<u64>| {
         if search.runs >= RUN_BUDGET || search.is_cancelled() {
             return ControlFlow::Break(());
         }
         let Ok(preset) = case.as_saved() else { return ControlFlow::Continue(None) };
-        let seeds = distances.map(|distance| preset.seed.wrapping_add(distance));
+
+        let seeds = seed_offsets.map(|offset| preset.seed.wrapping_add(offset));
+        let is_same_failure = |failure: &RunFailure| case.is_repeated_by(failure);
         let progress =
             |runs| replace_line(&format!("shrinking: {size}; {runs} of at most {RUN_BUDGET} runs"));
-        match search.first_failing(
-            &preset,
-            None,
-            seeds,
-            |failure| case.is_repeated_by(failure),
-            progress,
-        ) {
+        match search.first_failing(&preset, None, seeds, is_same_failure, progress) {
             Ok(None) => ControlFlow::Continue(None),
             Ok(Some(found)) => {
                 size = found.size();
-                // In this run, all faults were scripted.
-                ControlFlow::Continue(Some(Case {
-                    required_faults: case.required_faults.clone(),
-                    ..found
-                }))
+                // Keep the original required faults. In this run all faults were scripted, so it
+                // would require them all.
+                let required_faults = case.required_faults.clone();
+                ControlFlow::Continue(Some(Case { required_faults, ..found }))
             }
             Err(failed) => {
                 error = Some(failed);
@@ -246,7 +250,7 @@ fn minimize(
         }
     };
     let (smallest, is_minimal) =
-        shrink(first.clone(), &SEEDS, |case| case.smaller(longest), failing);
+        shrink(first.clone(), &SEEDS, |case| case.smaller(longest), try_case);
     replace_line("");
 
     match error {

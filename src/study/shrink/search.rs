@@ -77,6 +77,8 @@ impl Search<'_> {
         while presets.peek().is_some() && !self.is_cancelled() {
             progress(self.runs);
             let batch = presets.by_ref().take(threads).collect::<Result<Vec<_>, _>>()?;
+
+            // Run a batch in parallel, and then look at its results in the order of their seeds.
             let mut results = Vec::new();
             let work = |(position, preset)| (position, self.simulate(preset, duration));
             runs::for_each(
@@ -148,7 +150,7 @@ impl Search<'_> {
         };
         for distance in 1..=CONTROL_SEEDS {
             let whole = preset.with_seed(case.preset.seed.wrapping_add(distance))?;
-            // The default duration depends on the faults.
+            // Keep the duration of the whole preset, because the default depends on the faults.
             let duration = Some(Plan::new(&whole).default_duration());
             let calm = Preset { random_faults: Vec::new(), duration, ..whole.clone() };
             if fails(&calm)? && !fails(&whole)? {
