@@ -13,7 +13,7 @@ use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 use std::sync::Mutex;
 
-type Answer = Response<Full<Bytes>>;
+pub(super) type Answer = Response<Full<Bytes>>;
 
 /// A cache of the latest gzipped version of each requested file. A whole class asks for the
 /// WebAssembly program at the same moment.
@@ -102,9 +102,10 @@ fn file(
     let content = std::fs::read(path)?;
     let mut hasher = FixedHasher::default();
     content.hash(&mut hasher);
-    // A weak tag, because it is the same with and without compression.
+    // The tag is weak, because it is the same with and without compression.
     let tag = format!("W/\"{:016x}\"", hasher.finish());
-    // The weak comparison of RFC 9110, 8.8.3.2.
+    // Compare the tags without their `W/` prefixes, which is the weak comparison of RFC 9110,
+    // 8.8.3.2.
     let is_known = items(request, header::IF_NONE_MATCH)
         .any(|known| known == "*" || known.trim_start_matches("W/") == &tag[2..]);
     let response = Response::builder()

@@ -66,7 +66,8 @@ fn usual_directories() -> Vec<PathBuf> {
 
     let mut directories = Vec::new();
     if let Ok(program) = own_path() {
-        // On some systems, this is the path of a link to it, such as `pipx` makes.
+        // Resolve links, because on some systems the path is that of a link to the program, as
+        // `pipx` makes.
         let program = program.canonicalize().unwrap_or(program);
         directories.push(program.with_file_name("web"));
         if let Some(root) = program.parent().and_then(Path::parent) {
@@ -117,7 +118,7 @@ impl Site {
         let is_address =
             host == "localhost" || host.trim_matches(['[', ']']).parse::<IpAddr>().is_ok();
         let direct = is_address.then(|| format!(" ws://{host}:{port}"));
-        // A proxy has its own port for the node, which is not known here.
+        // Allow any port of a proxy's origin, because its port for the node isn't known here.
         let proxied = self
             .origins
             .iter()
@@ -156,53 +157,55 @@ pub(crate) fn serve_class(
 /// Renders a QR code as text, with two rows of squares in a line. Its squares are dark on a light
 /// ground.
 pub(crate) fn qr_code(text: &str) -> String {
-    // It fails for texts of thousands of characters.
+    // Encoding fails only for texts of thousands of characters.
     let Ok(code) = QrCode::with_error_correction_level(text, EcLevel::L) else {
         return String::new();
     };
     let lines =
         code.render::<Dense1x2>().dark_color(Dense1x2::Light).light_color(Dense1x2::Dark).build();
-    // Half of the margin is enough for cameras, and makes the code fit into a terminal with 24
-    // lines.
+    // Drop the first and the last line. The rest of the margin is enough for cameras, and the code
+    // then fits into a terminal with 24 lines.
     let count = lines.lines().count();
     lines.lines().skip(1).take(count.saturating_sub(2)).collect::<Vec<_>>().join("\n")
 }
 
+/// Serves the page on `listener`, with a task for each connection.
 pub(crate) async fn serve(listener: TcpListener, site: Site) {
     let permits = Arc::new(Semaphore::new(MAX_CONNECTIONS));
     let mut http = http1::Builder::new();
     http.timer(TokioTimer::new()).header_read_timeout(HEADER_TIMEOUT);
+
     loop {
         let Ok(permit) = Arc::clone(&permits).acquire_owned().await else { return };
         let Ok((stream, _)) = listener.accept().await else {
-            // Most likely there are too many open files.
+            // Most likely there are too many open files, so wait for some to close.
             tokio::time::sleep(ACCEPT_RETRY).await;
             continue;
         };
+
         let site = site.clone();
-        let answer = service_fn(move |request: Request<Incoming>| {
-            let site = site.clone();
-            async move {
-                let host = request.headers().get(HOST).and_then(|host| host.to_str().ok());
-                let policy = site.policy(host);
-                let request = request.map(drop);
-                let answer = tokio::task::spawn_blocking(move || {
-                    files::respond(&request, &site.directory, &site.compressed)
-                })
-                .await;
-                let mut response =
-                    answer.unwrap_or_else(|_| files::error(StatusCode::INTERNAL_SERVER_ERROR));
-                response.headers_mut().insert(CONTENT_SECURITY_POLICY, policy);
-                Ok::<_, Infallible>(response)
-            }
-        });
-        let connection = http.serve_connection(TokioIo::new(stream), answer);
+        let service = service_fn(move |request| respond(request, site.clone()));
+        let connection = http.serve_connection(TokioIo::new(stream), service);
         tokio::spawn(async move {
-            // Fails if the browser disconnects.
+            // An error only means that the browser has disconnected.
             let _ = connection.await;
             drop(permit);
         });
     }
+}
+
+/// Answers a request with a file of the page, and adds the content security policy.
+async fn respond(request: Request<Incoming>, site: Site) -> Result<files::Answer, Infallible> {
+    let host = request.headers().get(HOST).and_then(|host| host.to_str().ok());
+    let policy = site.policy(host);
+
+    let request = request.map(drop);
+    let read_file = move || files::respond(&request, &site.directory, &site.compressed);
+    let mut response = tokio::task::spawn_blocking(read_file)
+        .await
+        .unwrap_or_else(|_| files::error(StatusCode::INTERNAL_SERVER_ERROR));
+    response.headers_mut().insert(CONTENT_SECURITY_POLICY, policy);
+    Ok(response)
 }
 
 #[cfg(test)]

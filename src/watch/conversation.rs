@@ -38,10 +38,7 @@ async fn ask(
     aggregator: &Aggregator,
     outputs: &Outputs,
 ) -> Result<Vec<Entry>, String> {
-    let Some((source, index)) = aggregator
-        .find(reader.node())
-        .filter(|(source, _)| matches!(source, SourceName::Server(_)))
-    else {
+    let Some((source @ SourceName::Server(_), index)) = aggregator.find(reader.node()) else {
         return Err("the nodes of a class keep their messages to themselves".to_owned());
     };
     let Some(query) = reader.query() else { return Ok(Vec::new()) };
@@ -52,7 +49,8 @@ async fn ask(
         && let Some(snapshot) = outputs.state.as_ref().map(|run| run.snapshot())
         && let Some(node) = snapshot.networks().find_map(|network| network.node(reader.node()))
     {
-        // The name on this dashboard need not be the one in its cluster.
+        // Address a cluster's member by its id, because its name on this dashboard may differ from
+        // that in the cluster.
         client = Arc::new(client.for_member(&node.id));
     }
 

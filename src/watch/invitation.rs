@@ -36,7 +36,8 @@ impl Invitation {
         let host = address.map_or_else(|| "HOST".to_owned(), |address| address.to_string());
         let hint =
             if address.is_some() { "" } else { ", with the address of this machine as HOST" };
-        // After the name of the program, the header shows the whole command all the time.
+        // The title is the rest of the command, so that the header, which begins with the program's
+        // name, always shows all of it.
         let title = format!("node --join {host}:{}", self.node_port);
         let mut text = format!("To join, run: rumormill {title}{hint}");
 

@@ -53,7 +53,7 @@ pub(crate) async fn run(
     let mut remote = RemoteNodes::new(host, names, watch.token.clone(), aggregator);
 
     let (sender, mut commands) = mpsc::unbounded_channel();
-    // A command can arrive after the run has ended.
+    // Sending fails if the run has ended already, which is harmless.
     session.show(&plan, host, move |command| drop(sender.send(command)), shutdown.clone())?;
     remote.follow();
     if finds_nodes {

@@ -88,28 +88,29 @@ pub async fn follow(
         aggregator,
         was_local: false,
         outage: None,
-        attached: None,
-        ended: None,
+        subscribed_at: None,
+        ended_at: None,
     };
     commands.set(&node, None).await;
+
     let mut backoff = MIN_BACKOFF;
     let mut last_failure = None;
     loop {
         let began = Instant::now();
-        let result = async {
+        let attempt = async {
             let client = Arc::new(Client::connect(Some(&node), token.clone()).await?);
             commands.set(&node, Some(Arc::clone(&client))).await;
             watched.forward(&client).await
         };
-        // Only the next attempt tells why a connection has ended.
-        let failure = result.await.err().map(|error| watched.outage_of(error));
+        // A connection that merely ends is no failure. Only the next attempt tells why it did.
+        let failure = attempt.await.err().map(|error| watched.outage_of(error));
         commands.set(&node, None).await;
-        backoff = if failure.is_some() && last_failure.is_some() {
-            (backoff * 2).min(MAX_BACKOFF)
-        } else {
-            MIN_BACKOFF
-        };
-        // A node that starts again has no server for a moment.
+
+        let has_failed_twice = failure.is_some() && last_failure.is_some();
+        backoff = if has_failed_twice { (backoff * 2).min(MAX_BACKOFF) } else { MIN_BACKOFF };
+
+        // If a stopped node fails in a new way, wait for one more attempt before reporting that. It
+        // may be starting again, and have no server yet.
         let may_be_starting =
             matches!(last_failure, Some(Outage::Stopped(_))) && failure != last_failure;
         if let Some(outage) = &failure
@@ -117,6 +118,7 @@ pub async fn follow(
         {
             watched.report(outage.clone());
         }
+
         last_failure = failure;
         sleep_until(began + backoff).await;
     }
@@ -130,6 +132,7 @@ enum Outage {
     Silent(String),
 }
 
+/// The state of one watched node, which outlasts its connections.
 struct Watched {
     source: SourceName,
     aggregator: Aggregator,
@@ -138,12 +141,13 @@ struct Watched {
     /// The outage that the dashboard currently shows for the node, if any.
     outage: Option<Outage>,
     /// When the last subscription began.
-    attached: Option<Time>,
+    subscribed_at: Option<Time>,
     /// When the node's last run ended, as last read from its data directory.
-    ended: Option<Time>,
+    ended_at: Option<Time>,
 }
 
 impl Watched {
+    /// Decides from a failed connection attempt whether the node has stopped or is only silent.
     fn outage_of(&self, error: ClientError) -> Outage {
         match error {
             ClientError::Unreachable { is_refused: true, .. } | ClientError::NotANode { .. }
@@ -165,10 +169,14 @@ impl Watched {
         }
     }
 
+    /// Shows an outage on the dashboard, unless that shows it already.
     fn report(&mut self, outage: Outage) {
         let outage = self.explain(outage);
+        if self.outage.as_ref() == Some(&outage) {
+            return;
+        }
+
         match &outage {
-            _ if self.outage.as_ref() == Some(&outage) => {}
             Outage::Stopped(reason) => self.aggregator.on_lost(&self.source, reason),
             Outage::Silent(reason) => self.aggregator.on_silent(&self.source, reason),
         }
@@ -183,26 +191,31 @@ impl Watched {
         };
         let Some(entry) = &local.entry else { return outage };
 
-        // An earlier run, or an earlier node on this port, is not the one that was watched.
-        if let Some(stopped) = local
-            .stopped()
-            .filter(|stopped| self.attached.is_none_or(|at| stopped.at + HEARTBEAT_SLACK >= at))
+        // Ignore an end from before the subscription. It is that of an earlier run, or of an
+        // earlier node on this port.
+        if let Some(stopped) = local.stopped()
+            && self.subscribed_at.is_none_or(|at| stopped.at + HEARTBEAT_SLACK >= at)
         {
-            if self.ended != Some(stopped.at) {
+            if self.ended_at != Some(stopped.at) {
                 self.show_offline(entry, stopped.journal);
-                self.ended = Some(stopped.at);
+                self.ended_at = Some(stopped.at);
             }
             return Outage::Stopped(stopped.reason);
         }
-        // Without this, a node that was frozen all along would not even have a name.
-        if matches!(outage, Outage::Silent(_)) && self.attached.is_none() && self.outage.is_none() {
+
+        // Show what the roster knows about a node that has been frozen all along, or it would not
+        // even have a name.
+        let is_first_report = self.subscribed_at.is_none() && self.outage.is_none();
+        if is_first_report && matches!(outage, Outage::Silent(_)) {
             self.show_offline(entry, entry.journal());
         }
         outage
     }
 
+    /// Shows a node from its files. The last lines of its log are added only if the dashboard has
+    /// none yet.
     fn show_offline(&self, entry: &roster::Entry, incidents: Vec<Incident>) {
-        let has_log = self.attached.is_some() || self.ended.is_some();
+        let has_log = self.subscribed_at.is_some() || self.ended_at.is_some();
         let log = if has_log { Vec::new() } else { log::last_lines(&entry.directory) };
         let node = OfflineNode { id: entry.id, address: entry.address, incidents, log };
         self.aggregator.on_offline(&self.source, entry.run_info(), node);
@@ -221,20 +234,24 @@ impl Watched {
         );
         drop(state);
         self.outage = None;
-        self.attached = Some(system_time());
+        self.subscribed_at = Some(system_time());
+
         loop {
+            let was_silent = self.outage.is_some();
             match timeout(IDLE_BEFORE_PROBE, events.next()).await {
-                Ok(Ok(line)) if self.outage.is_none() => {
-                    self.aggregator.on_line(&self.source, line.get())
+                Ok(Ok(_)) if was_silent => return Ok(()),
+                Ok(Ok(line)) => self.aggregator.on_line(&self.source, line.get()),
+                Ok(Err(_)) => return Ok(()),
+                // No event has arrived for a while, so check whether the node still answers calls.
+                Err(_) => {
+                    let has_answered = timeout(PROBE_TIMEOUT, client.sync_status()).await.is_ok();
+                    if !has_answered {
+                        let reason = "it may be frozen, or the network may have failed";
+                        self.report(Outage::Silent(reason.to_owned()));
+                    } else if was_silent {
+                        return Ok(());
+                    }
                 }
-                Ok(_) => return Ok(()),
-                Err(_) => match timeout(PROBE_TIMEOUT, client.sync_status()).await {
-                    Ok(_) if self.outage.is_some() => return Ok(()),
-                    Ok(_) => {}
-                    Err(_) => self.report(Outage::Silent(
-                        "it may be frozen, or the network may have failed".to_owned(),
-                    )),
-                },
             }
         }
     }
@@ -243,24 +260,27 @@ impl Watched {
 /// Subscribes to a server's events. Returns the lines that describe its history and its current
 /// state, and the subscription for those that follow.
 async fn subscribe(client: &Client) -> Result<(Vec<Box<RawValue>>, Subscription), ClientError> {
+    // A single node ends its current state with a `history` line.
     if let Ok(mut events) = client.events_with_history().await {
-        let mut lines: Vec<Box<RawValue>> = Vec::new();
-        while lines
-            .last()
-            .and_then(|line| peek(line.get().as_bytes()))
-            .is_none_or(|(_, name)| name != b"history")
-        {
-            lines.push(events.next().await?);
+        let mut lines = Vec::new();
+        loop {
+            let line = events.next().await?;
+            let is_history =
+                peek(line.get().as_bytes()).is_some_and(|(_, name)| name == b"history");
+            lines.push(line);
+            if is_history {
+                return Ok((lines, events));
+            }
         }
-        return Ok((lines, events));
     }
+
+    // Clusters and earlier releases don't mark that end, so take the first pause for it.
     let mut events = client.events().await?;
     let mut lines = vec![events.next().await?];
-    let end = Instant::now() + END_OF_STATE_TIMEOUT;
-    while Instant::now() < end
-        && let Ok(line) =
-            timeout_at(end.min(Instant::now() + END_OF_STATE_PAUSE), events.next()).await
-    {
+    let deadline = Instant::now() + END_OF_STATE_TIMEOUT;
+    while Instant::now() < deadline {
+        let end_of_pause = deadline.min(Instant::now() + END_OF_STATE_PAUSE);
+        let Ok(line) = timeout_at(end_of_pause, events.next()).await else { break };
         lines.push(line?);
     }
     Ok((lines, events))

@@ -64,7 +64,8 @@ impl NodeCommands {
         let client =
             self.client(&source).await.ok_or_else(|| format!("{source} does not answer"))?;
         Ok(match shown {
-            // The name on this dashboard need not be the one in its cluster.
+            // Address a cluster's member by its id, because its name on this dashboard may differ
+            // from that in the cluster.
             Some(shown) if index > 0 => Arc::new(client.for_member(&shown.id)),
             _ => client,
         })
@@ -91,7 +92,7 @@ impl RpcNode<'_> {
             Command::ReplaceTransfer { to, amount, fee, nonce } => {
                 return client.node_pay(&to, amount, fee, Some(nonce)).await.map(Some);
             }
-            // RPC only pins an address as it connects.
+            // RPC has no method just for pinning an address, so connect to it with its id.
             Command::Pin(address, id) => client.net_connect(&format!("{id}@{address}")).await?,
             Command::Connect(address) => client.net_connect(&address.to_string()).await?,
             Command::ConnectHost(host) => client.net_connect(&as_text(host)).await?,

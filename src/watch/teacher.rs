@@ -45,12 +45,13 @@ pub(crate) async fn run(
         title: watch.name.to_owned(),
         start: system_time(),
         speed_percent: 100,
-        // The times of a class, such as those of its faults, are counted from its start.
+        // A class counts as an experiment, so that its times, such as those of its faults, are
+        // relative to its start.
         kind: RunKind::Experiment,
         nodes: vec![watch.name.to_owned()],
         ..RunInfo::default()
     };
-    // A class follows its own state, even without a dashboard.
+    // A class reads the run's state, even without a dashboard.
     let plan =
         SessionPlan { has_state_readers: true, ..SessionPlan::new(watch.display, watch.record) };
     let mut session = Session::open(&plan, info, RunClock::default(), |_| {})?;
@@ -63,7 +64,7 @@ pub(crate) async fn run(
     write_stderr(format_args!("{how_to_join}"));
 
     let (sender, mut commands) = mpsc::unbounded_channel();
-    // A command can arrive after the run has ended.
+    // Sending fails if the run has ended already, which is harmless.
     let on_command = move |command| drop(sender.send(command));
     session.show(&plan, Host::class(), on_command, shutdown.clone())?;
     teacher.remote.follow();
@@ -193,7 +194,7 @@ fn aggregate(
     report: Option<Arc<ClassReport>>,
 ) -> Aggregator {
     let output = move |record| {
-        // The report gets the events through its sink.
+        // Add only control records here, because the report gets the events through its own sink.
         if let Some(report) = &report
             && matches!(record, Record::Control { .. })
         {
