@@ -123,7 +123,7 @@ async fn compare_requests() {
     let answer: serde_json::Value =
         serde_json::from_str(&read_response(&mut stream).await).unwrap();
 
-    // The same answer from a server that does nothing else.
+    // The baseline is a server that does nothing but return the same answer.
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let bare_address = listener.local_addr().unwrap();
     let bare = tokio::spawn(serve_bare(listener, answer.to_string().into()));

@@ -51,7 +51,7 @@ async fn between_nodes(messages: usize) -> Vec<Duration> {
 
     let spec = Arc::new(ChainSpec::lab());
     let workers = Workers::new(2);
-    // With slots to spare, the hub has no reason to look for idle peers.
+    // The hub gets spare inbound slots, so that it has no reason to look for idle peers.
     let config =
         Config { discovery: Discovery::FIXED, max_inbound: 2 * PEERS, ..Config::default() };
     let builder =

@@ -250,7 +250,7 @@ fn templates(c: &mut Criterion) {
     let spec = Arc::new(spec());
     let (_, state) = spec.genesis();
     let mut mempool = Mempool::new(state);
-    // 64 pending transfers of each account are allowed.
+    // The mempool holds at most 64 pending transfers of each account.
     for n in 0..ACCOUNTS / 64 + 1 {
         let payer = keys(n);
         for nonce in 0..64 {
@@ -279,7 +279,8 @@ fn proofs_of_space(c: &mut Criterion) {
     let miner = AccountId([3; 32]);
     let plot = Plot::new(miner, 0..1_000);
     let (time, block) = ledger.mining_job(miner).build(0).wait(Some(&plot)).unwrap().unwrap();
-    // One that comes too early is verified completely and not added.
+    // A header that comes too early is verified completely but not added, so it can be inserted
+    // again and again.
     let early = Header { time: block.header.time - 1, ..block.header };
     c.bench_function("verify a proof of space", |b| {
         b.iter(|| ledger.insert_header(black_box(&early), time).is_err())

@@ -56,31 +56,58 @@ fn main() {
     let nodes = numbers.next().unwrap_or(1_000).max(2);
     let lookups = numbers.next().unwrap_or(1_000);
     let mut seed = 0x1234_5678_9abc_def0;
+
     let start = Instant::now();
     let mut sim = join(nodes, &mut seed);
     let known = sim.nodes().filter(|node| node.own_address().is_some()).count();
     let table = sim.nodes().map(|node| node.routing_table_len()).sum::<usize>() / nodes;
-    let (took, virtual_time, messages) = (start.elapsed(), sim.elapsed(), sim.delivered());
+    let took = start.elapsed();
     println!(
-        "{nodes} nodes joined in {virtual_time:.0?} of virtual time ({took:.1?} real, {messages} \
-         messages)"
+        "{nodes} nodes joined in {:.0?} of virtual time ({took:.1?} real, {} messages)",
+        sim.elapsed(),
+        sim.delivered()
     );
     println!("nodes in a table, on average: {table}; nodes that know their own address: {known}");
 
-    let mut rounds: BTreeMap<usize, usize> = BTreeMap::new();
-    let (mut found, mut asked, mut waited, mut done) = (0, 0, Vec::new(), 0);
+    let mut results = Results::default();
+    let mut done = 0;
     while done < lookups {
-        // At most one from each node.
-        let mut pending = BTreeMap::new();
-        while pending.len() < CONCURRENT.min(lookups - done).min(nodes) {
-            let from = random(&mut seed, nodes);
-            pending.entry(from).or_insert((from + 1 + random(&mut seed, nodes - 1)) % nodes);
-        }
-        done += pending.len();
+        let batch = draw_lookups(CONCURRENT.min(lookups - done).min(nodes), nodes, &mut seed);
+        done += batch.len();
+        let timed_out = results.run(&mut sim, batch);
+        eprintln!("{done} lookups, {timed_out} timed out");
+    }
+    results.print(lookups);
+}
+
+/// Draws `count` lookups, each from another node. Returns the target of each of those nodes.
+fn draw_lookups(count: usize, nodes: usize, seed: &mut u64) -> BTreeMap<usize, usize> {
+    let mut targets = BTreeMap::new();
+    while targets.len() < count {
+        let from = random(seed, nodes);
+        let to = (from + 1 + random(seed, nodes - 1)) % nodes;
+        targets.entry(from).or_insert(to);
+    }
+    targets
+}
+
+/// The totals of the lookups that have ended.
+#[derive(Default)]
+struct Results {
+    /// How many lookups found their target, by the number of rounds that they took.
+    found_by_rounds: BTreeMap<usize, usize>,
+    requests: usize,
+    times: Vec<Duration>,
+}
+
+impl Results {
+    /// Runs a batch of lookups at the same time, and returns how many of them timed out.
+    fn run(&mut self, sim: &mut Simulation, mut pending: BTreeMap<usize, usize>) -> usize {
         let start = sim.now();
         for (&from, &to) in &pending {
             sim.command(from, Command::LookUp(keys(to).node_id()));
         }
+
         while !pending.is_empty() && sim.now().since(start) < TIMEOUT {
             sim.run_for(CHECK_INTERVAL);
             pending.retain(|&from, &mut to| {
@@ -88,35 +115,39 @@ fn main() {
                 let Some(ended) = ended.filter(|ended| ended.target == keys(to).node_id()) else {
                     return true;
                 };
-                waited.push(sim.now().since(start));
-                asked += ended.asked;
+                self.times.push(sim.now().since(start));
+                self.requests += ended.asked;
                 if ended.found == Some(Simulation::address(to)) {
-                    found += 1;
-                    *rounds.entry(ended.rounds).or_default() += 1;
+                    *self.found_by_rounds.entry(ended.rounds).or_default() += 1;
                 }
                 false
             });
         }
-        eprintln!("{done} lookups, {} timed out", pending.len());
+        pending.len()
     }
-    waited.sort_unstable();
-    let percent = |count: usize| 100.0 * count as f64 / lookups as f64;
-    println!(
-        "{lookups} lookups, {found} found their target ({:.1} %), {:.1} requests each",
-        percent(found),
-        asked as f64 / lookups as f64
-    );
-    let mut within = 0;
-    for (round, count) in &rounds {
-        within += count;
-        println!("  in {round:>2} rounds: {count:>5}   up to here {:>5.1} %", percent(within));
+
+    fn print(mut self, lookups: usize) {
+        let percent = |count: usize| 100.0 * count as f64 / lookups as f64;
+        let found: usize = self.found_by_rounds.values().sum();
+        println!(
+            "{lookups} lookups, {found} found their target ({:.1} %), {:.1} requests each",
+            percent(found),
+            self.requests as f64 / lookups as f64
+        );
+
+        let mut within = 0;
+        for (round, count) in &self.found_by_rounds {
+            within += count;
+            println!("  in {round:>2} rounds: {count:>5}   up to here {:>5.1} %", percent(within));
+        }
+
+        self.times.sort_unstable();
+        let last = self.times.len().saturating_sub(1);
+        let at = |share: usize| self.times.get(last * share / 100).copied().unwrap_or_default();
+        println!(
+            "virtual time of a lookup, 50 ms one way: median {:.0?}, 99th percentile {:.0?}",
+            at(50),
+            at(99)
+        );
     }
-    let at = |share: usize| {
-        waited.get(waited.len().saturating_sub(1) * share / 100).copied().unwrap_or_default()
-    };
-    println!(
-        "virtual time of a lookup, 50 ms one way: median {:.0?}, 99th percentile {:.0?}",
-        at(50),
-        at(99)
-    );
 }

@@ -139,52 +139,79 @@ fn rate() {
         "transport", "at a node, /s", "Noise in memory, /s", "ratio"
     );
     println!("{:>16}{:>16}{:>10}", "processor, us", "in memory, us", "ratio");
+
+    let per_second = |seconds: f64| ROUND as f64 / seconds;
+    let micros_each = |seconds: f64| seconds * 1e6 / ROUND as f64;
     for &transport in Transport::VARIANTS {
         let runtime = runtime();
-        let (noise, complete) = runtime.block_on(async {
-            let node = start(transport, usize::MAX, None).await;
-            let address = node.address().unwrap();
-            let credentials = |number| {
-                Credentials::new(Transport::Noise, &KeyPair::from_seed([number; 32])).unwrap()
-            };
-            let credentials = Arc::new((credentials(2), credentials(3)));
-            let spec = Arc::new(ChainSpec::lab());
-            let (mut noise, mut complete) = ((Vec::new(), Vec::new()), (Vec::new(), Vec::new()));
-            for _ in 0..ROUNDS {
-                let credentials = Arc::clone(&credentials);
-                let processor = processor_time();
-                let handshakes = repeat(ROUND, 2, move || {
-                    let credentials = Arc::clone(&credentials);
-                    async move { noise_in_memory(&credentials).await }
-                });
-                noise.0.push(handshakes.await);
-                noise.1.push(processor_time() - processor);
-                // Keys are created before the measurement, because a node does that once.
-                let clients: Vec<_> = (0..ROUND).map(|_| client(transport, &spec)).collect();
-                let (clients, next) = (Arc::new(clients), Arc::new(AtomicUsize::new(0)));
-                let connect = move || {
-                    let (clients, index) =
-                        (Arc::clone(&clients), next.fetch_add(1, Ordering::Relaxed));
-                    async move { assert!(clients[index].connect(address).await.is_some()) }
-                };
-                let processor = processor_time();
-                complete.0.push(repeat(ROUND, CONCURRENT, connect).await);
-                complete.1.push(processor_time() - processor);
-            }
-            node.stop().await.unwrap();
-            ((median(noise.0), median(noise.1)), (median(complete.0), median(complete.1)))
-        });
-        let rate = |seconds: f64| ROUND as f64 / seconds;
-        let each = |seconds: f64| seconds * 1e6 / ROUND as f64;
+        let (noise, complete) = runtime.block_on(alternate_rounds(transport));
         print!(
             "{:<12}{:>14.0}{:>22.0}{:>10.2}",
             transport,
-            rate(complete.0),
-            rate(noise.0),
-            noise.0 / complete.0
+            per_second(complete.clock),
+            per_second(noise.clock),
+            noise.clock / complete.clock
         );
-        println!("{:>16.0}{:>16.0}{:>10.2}", each(complete.1), each(noise.1), noise.1 / complete.1);
+        println!(
+            "{:>16.0}{:>16.0}{:>10.2}",
+            micros_each(complete.processor),
+            micros_each(noise.processor),
+            noise.processor / complete.processor
+        );
     }
+}
+
+/// How many seconds the median round of handshakes took.
+struct RoundTime {
+    clock: f64,
+    processor: f64,
+}
+
+impl RoundTime {
+    /// Returns the medians of the rounds, each given as its time on the clock and its CPU time.
+    fn median(rounds: Vec<(Duration, Duration)>) -> Self {
+        let (clock, processor) = rounds.into_iter().unzip();
+        Self { clock: median(clock), processor: median(processor) }
+    }
+}
+
+/// Times Noise handshakes in memory and complete handshakes at a node, and returns them in that
+/// order.
+async fn alternate_rounds(transport: Transport) -> (RoundTime, RoundTime) {
+    let node = start(transport, usize::MAX, None).await;
+    let address = node.address().unwrap();
+    let credentials =
+        |number| Credentials::new(Transport::Noise, &KeyPair::from_seed([number; 32])).unwrap();
+    let credentials = Arc::new((credentials(2), credentials(3)));
+    let spec = ChainSpec::lab();
+
+    let mut noise = Vec::new();
+    let mut complete = Vec::new();
+    for _ in 0..ROUNDS {
+        let credentials = Arc::clone(&credentials);
+        let handshake = move || {
+            let credentials = Arc::clone(&credentials);
+            async move { noise_in_memory(&credentials).await }
+        };
+        let processor = processor_time();
+        let took = repeat(ROUND, 2, handshake).await;
+        noise.push((took, processor_time() - processor));
+
+        // Keys are created before the measurement, because a node does that once.
+        let clients: Arc<Vec<_>> = Arc::new((0..ROUND).map(|_| client(transport, &spec)).collect());
+        let next = Arc::new(AtomicUsize::new(0));
+        let connect = move || {
+            let clients = Arc::clone(&clients);
+            let index = next.fetch_add(1, Ordering::Relaxed);
+            async move { assert!(clients[index].connect(address).await.is_some()) }
+        };
+        let processor = processor_time();
+        let took = repeat(ROUND, CONCURRENT, connect).await;
+        complete.push((took, processor_time() - processor));
+    }
+
+    node.stop().await.unwrap();
+    (RoundTime::median(noise), RoundTime::median(complete))
 }
 
 fn processor_time() -> Duration {
@@ -227,7 +254,7 @@ fn node_process(transport: Transport) {
         assert_eq!(line, "connected\n");
         child
     };
-    // The first connections allocate memory that all share.
+    // A few connections come first, so that the memory which all connections share isn't counted.
     let first = connect(10);
     let before = resident_memory();
     let others = connect(OPEN);
@@ -278,8 +305,8 @@ fn refusals() {
             let connect = move || async move {
                 let mut stream = TcpStream::connect(address).await.unwrap();
                 let mut received = Vec::new();
-                // A full node accepts a few connections, to name other nodes to them. They end
-                // here.
+                // A full node accepts a few connections in order to refer them to other nodes. The
+                // timeout ends those.
                 let read = tokio::time::timeout(ACCEPTED, stream.read_to_end(&mut received)).await;
                 assert!(read.is_err() || received == answer, "{received:?}");
             };

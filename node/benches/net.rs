@@ -107,6 +107,7 @@ impl Pipe {
             while left > 0 {
                 let outbox = sender.outbox();
                 let now = tokio::time::Instant::now();
+                // A batch keeps the outbox below its limits of bytes and of messages.
                 let frames = MAX_QUEUED.saturating_sub(outbox.bytes) / frame.len();
                 let batch = (900usize.saturating_sub(outbox.messages)).min(frames).min(left);
                 for _ in 0..batch {

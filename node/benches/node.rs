@@ -99,7 +99,7 @@ fn transfers(count: u64) -> Vec<Transaction> {
 
 fn id(n: u64) -> TxId {
     let mut bytes = [0xa5; 32];
-    // Distributed like hashes.
+    // The multiplication spreads the ids as evenly as hashes.
     bytes[..8].copy_from_slice(&n.wrapping_mul(0x9e37_79b9_7f4a_7c15).to_be_bytes());
     TxId(bytes)
 }

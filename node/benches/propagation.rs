@@ -129,7 +129,7 @@ async fn propagate(threads: usize, blocks: usize) -> Vec<Duration> {
         if mined >= blocks {
             break;
         }
-        // Six transactions for each block.
+        // After each new block, the miner gets the transactions for the next one.
         if last_tips != Some(tips) {
             last_tips = Some(tips);
             for to in 1..=TRANSACTIONS {

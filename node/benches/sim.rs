@@ -47,7 +47,7 @@ fn build(nodes: usize, timing: Timing) -> Simulation {
             bootstrap: peers.into_iter().map(Simulation::address).collect(),
             discovery: Discovery::FIXED,
             max_inbound: 1_000,
-            // Nobody reads the counters.
+            // Periodic reports are off, because nobody reads their counters.
             timing: Timing { report: (Duration::ZERO, Duration::ZERO), ..timing },
             mining: (index < MINERS).then_some(Mining { tries_per_second: TRIES }),
             ..Config::default()
@@ -73,20 +73,16 @@ fn run(
     }
     sim.run_for(Duration::from_secs(5));
     let started = began.elapsed();
-    let mut seed = 0x0fed_cba9_8765_4321;
-    let (before, clock, processor) = (sim.delivered(), Instant::now(), processor_time());
-    let gap = Duration::from_secs(1).checked_div(load).unwrap_or(virtual_time);
-    let end = sim.elapsed() + virtual_time;
-    while sim.elapsed() < end {
-        if load > 0 {
-            let (from, to) =
-                (random(&mut seed, nodes), keys(random(&mut seed, nodes)).account_id());
-            sim.command(from, Command::Transfer { to, amount: 1, fee: 1 });
-        }
-        sim.run_for(gap);
-    }
-    let (wall, messages) = (clock.elapsed(), sim.delivered() - before);
-    let took = processor_time().zip(processor).map_or(wall, |(after, before)| after - before);
+
+    let delivered_before = sim.delivered();
+    let clock = Instant::now();
+    let processor_before = processor_time();
+    run_with_payments(&mut sim, nodes, load, virtual_time);
+    let wall = clock.elapsed();
+    let messages = sim.delivered() - delivered_before;
+    let took =
+        processor_time().zip(processor_before).map_or(wall, |(after, before)| after - before);
+
     let cost = took.as_secs_f64() / messages as f64;
     println!(
         "{nodes} nodes, {} intervals, {load} transactions per second: start {started:.1?}; \
@@ -100,6 +96,21 @@ fn run(
         sim.trace_hash().short(),
     );
     cost
+}
+
+/// Runs the simulation for `virtual_time`, while random nodes make `per_second` payments in all.
+fn run_with_payments(sim: &mut Simulation, nodes: usize, per_second: u32, virtual_time: Duration) {
+    let mut seed = 0x0fed_cba9_8765_4321;
+    let gap = Duration::from_secs(1).checked_div(per_second).unwrap_or(virtual_time);
+    let end = sim.elapsed() + virtual_time;
+    while sim.elapsed() < end {
+        if per_second > 0 {
+            let from = random(&mut seed, nodes);
+            let to = keys(random(&mut seed, nodes)).account_id();
+            sim.command(from, Command::Transfer { to, amount: 1, fee: 1 });
+        }
+        sim.run_for(gap);
+    }
 }
 
 /// The default length of the SimBlock benchmark, in block times.

@@ -79,7 +79,7 @@ fn main() {
         |number| {
             black_box(bucket.take(1, &RATE, Time(number / 64)));
         },
-        // Reading the clock for each message instead of once for many.
+        // The reference reads the clock for each message, instead of once for many.
         |_| {
             black_box(other.take(1, &RATE, Time(start.elapsed().as_micros() as u64)));
         },

@@ -59,15 +59,23 @@ impl Deliveries {
     /// Records that a node received a message, and checks that the data is intact.
     pub fn record(&self, node: usize, data: &[u8]) {
         let header = id(data);
-        let (number, length) = (header as u32 as usize, (header >> 32) as usize);
-        if length != data.len()
-            || data[HEADER..] != BODY[HEADER..length]
-            || number >= self.receivers.len()
-        {
+        let number = header as u32 as usize;
+        let length = (header >> 32) as usize;
+        let is_intact = length == data.len()
+            && data[HEADER..] == BODY[HEADER..length]
+            && number < self.receivers.len();
+        if !is_intact {
             self.damaged.fetch_add(1, Relaxed);
-        } else if self.copies[number * self.nodes + node].fetch_add(1, Relaxed) == 0
-            && self.receivers[number].fetch_add(1, Relaxed) + 1 == self.expected.load(Relaxed)
-        {
+            return;
+        }
+
+        let earlier_copies = self.copies[number * self.nodes + node].fetch_add(1, Relaxed);
+        if earlier_copies > 0 {
+            return;
+        }
+
+        let receivers = self.receivers[number].fetch_add(1, Relaxed) + 1;
+        if receivers == self.expected.load(Relaxed) {
             // Sending only fails once the round has ended.
             let _ = self.complete.send((number, Instant::now()));
         }

@@ -48,6 +48,8 @@ impl Node {
         }
     }
 
+    /// Decrypts the Noise records from the neighbor at index `from`, and relays the messages in
+    /// them.
     async fn receive(
         &self,
         from: usize,
@@ -55,13 +57,17 @@ impl Node {
         noise: &StatelessTransportState,
     ) -> Result<()> {
         let mut socket = BufReader::with_capacity(READ_BUFFER, socket);
-        let (mut record, mut plain, mut end) = (Vec::new(), Vec::new(), 0);
+        let mut record = Vec::new();
+        // `plain[..end]` is the plaintext that hasn't been relayed yet.
+        let mut plain = Vec::new();
+        let mut end = 0;
         for nonce in 0.. {
             record.resize(usize::from(socket.read_u16().await?), 0);
             socket.read_exact(&mut record).await?;
-            // The buffer never shrinks, because growing it again would write zeros.
+            // `plain` never shrinks, because growing it again would cost the time to write zeros.
             plain.resize(plain.len().max(end + record.len()), 0);
             end += noise.read_message(nonce, &record, &mut plain[end..])?;
+
             let mut rest = &plain[..end];
             while let Some((length, frames)) = rest.split_first_chunk()
                 && let Some((message, next)) =
@@ -70,6 +76,8 @@ impl Node {
                 self.relay(message, Some(from));
                 rest = next;
             }
+
+            // An incomplete message moves to the front, where the next record continues it.
             let left = rest.len();
             plain.copy_within(end - left..end, 0);
             end = left;
@@ -84,24 +92,33 @@ async fn send(
     mut socket: OwnedWriteHalf,
     noise: &StatelessTransportState,
 ) -> Result<()> {
-    let (mut messages, mut plain, mut sealed, mut end, mut nonce) =
-        (Vec::new(), Vec::new(), Vec::new(), 0, 0);
+    let mut messages = Vec::new();
+    let mut plain = Vec::new();
+    // `sealed[..end]` holds the records that haven't been written yet.
+    let mut sealed = Vec::new();
+    let mut end = 0;
+    let mut nonce = 0;
     while queue.recv_many(&mut messages, 256).await > 0 {
         plain.clear();
         for message in messages.drain(..) {
             plain.extend_from_slice(&(message.len() as u32).to_be_bytes());
             plain.extend_from_slice(&message);
         }
+
+        // A record is a length of two bytes, followed by the ciphertext.
         for part in plain.chunks(MAX_PLAIN) {
             sealed.resize(sealed.len().max(end + 2 + part.len() + TAG), 0);
             let length = noise.write_message(nonce, part, &mut sealed[end + 2..])?;
             sealed[end..end + 2].copy_from_slice(&(length as u16).to_be_bytes());
-            (end, nonce) = (end + 2 + length, nonce + 1);
+            end += 2 + length;
+            nonce += 1;
             if end >= WRITE_BATCH {
-                socket.write_all(&sealed[..std::mem::take(&mut end)]).await?;
+                socket.write_all(&sealed[..end]).await?;
+                end = 0;
             }
         }
-        socket.write_all(&sealed[..std::mem::take(&mut end)]).await?;
+        socket.write_all(&sealed[..end]).await?;
+        end = 0;
     }
     Ok(())
 }

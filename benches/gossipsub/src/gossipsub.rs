@@ -33,7 +33,7 @@ fn behaviour(key: &Keypair, is_tuned: bool) -> Result<Behaviour> {
             .validation_mode(ValidationMode::Anonymous)
             .message_id_fn(|message| MessageId::new(&id(&message.data).to_le_bytes()))
             .flood_publish(false)
-            // Otherwise each message of 1 KiB causes IDONTWANT messages, not only large ones.
+            // The default threshold would cause IDONTWANT messages for each message of 1 KiB too.
             .idontwant_message_size_threshold(16 << 10);
     }
     Ok(Behaviour::new(authenticity, config.build()?)?)

@@ -107,46 +107,41 @@ async fn measure(system: System, options: &Options) -> Result<Sample> {
     let nodes = options.nodes;
     let mut network = Network::new(nodes, random_links(nodes, options.dials, 0..=0));
     let (sender, complete) = unbounded_channel();
-    let piece = MAX_DATA.min(LARGE_BYTES);
-    let pieces: Vec<_> =
-        (0..LARGE_BYTES).step_by(piece).map(|start| piece.min(LARGE_BYTES - start)).collect();
-    let deliveries =
-        Arc::new(Deliveries::new(nodes, WARM_UP + TIMED + LOAD + pieces.len() + 1, sender));
-    let before = allocated()?;
+    let pieces = piece_sizes();
+    let messages = WARM_UP + TIMED + LOAD + pieces.len() + 1;
+    let deliveries = Arc::new(Deliveries::new(nodes, messages, sender));
+
+    let heap_before = allocated()?;
     let publish = system.start(&mut network, &deliveries).await?;
-    let refill = || sleep(if system == System::Rumormill { REFILL } else { Duration::ZERO });
     let mut run = Run { publish, complete, published: 0 };
+    let refill = if system == System::Rumormill { REFILL } else { Duration::ZERO };
     let rotating = |number| number * 37;
 
     run.publish(&[SMALL_BYTES; WARM_UP], 1, rotating).await;
-    let heap = (allocated()? - before) / 1024.0 / nodes as f64;
+    let heap = (allocated()? - heap_before) / 1024.0 / nodes as f64;
+
+    // The latency of small messages, one at a time.
     let times = run.publish(&[SMALL_BYTES; TIMED], 1, rotating).await;
 
-    refill().await;
-    let before = processor_time().ok_or("the CPU time is only available on Linux")?;
-    let delivered =
-        run.publish(&[SMALL_BYTES; LOAD], IN_FLIGHT, rotating).await.len() * (nodes - 1);
-    let cpu =
-        (processor_time().unwrap_or_default() - before).as_secs_f64() * 1e6 / delivered as f64;
+    // The CPU time of small messages under load.
+    sleep(refill).await;
+    let cpu_before = processor_time().ok_or("the CPU time is only available on Linux")?;
+    let completed = run.publish(&[SMALL_BYTES; LOAD], IN_FLIGHT, rotating).await.len();
+    let cpu_used = processor_time().unwrap_or_default() - cpu_before;
+    let cpu = cpu_used.as_secs_f64() * 1e6 / (completed * (nodes - 1)) as f64;
 
-    refill().await;
-    let last =
-        |times: Vec<f64>, count| if times.len() == count { times[count - 1] } else { f64::NAN };
-    let in_pieces = last(run.publish(&pieces, pieces.len(), |_| 0).await, pieces.len());
+    // The latency of a large payload, which Rumormill can only publish in pieces.
+    sleep(refill).await;
+    let in_pieces = slowest(&run.publish(&pieces, pieces.len(), |_| 0).await, pieces.len());
     let large = match system {
         System::Rumormill => in_pieces,
-        _ => last(run.publish(&[LARGE_BYTES], 1, |_| 0).await, 1),
+        _ => slowest(&run.publish(&[LARGE_BYTES], 1, |_| 0).await, 1),
     };
+
     let (missed, repeated) = deliveries.errors(run.published);
-    let at = |percent: usize| {
-        times
-            .get((times.len() * percent).div_ceil(100).saturating_sub(1))
-            .copied()
-            .unwrap_or(f64::NAN)
-    };
     Ok(Sample {
-        median: at(50),
-        p99: at(99),
+        median: nearest_rank(&times, 50),
+        p99: nearest_rank(&times, 99),
         cpu,
         large,
         pieces: in_pieces,
@@ -156,9 +151,26 @@ async fn measure(system: System, options: &Options) -> Result<Sample> {
     })
 }
 
+/// Returns the sizes of the pieces into which the large payload is cut to fit Rumormill's messages.
+fn piece_sizes() -> Vec<usize> {
+    let piece = MAX_DATA.min(LARGE_BYTES);
+    (0..LARGE_BYTES).step_by(piece).map(|start| piece.min(LARGE_BYTES - start)).collect()
+}
+
+/// Returns the longest of the sorted times, or NaN unless all `expected` messages arrived.
+fn slowest(times: &[f64], expected: usize) -> f64 {
+    if times.len() == expected { times[expected - 1] } else { f64::NAN }
+}
+
+/// Returns a percentile of the sorted times, or NaN if there are none.
+fn nearest_rank(times: &[f64], percent: usize) -> f64 {
+    let rank = (times.len() * percent).div_ceil(100);
+    times.get(rank.saturating_sub(1)).copied().unwrap_or(f64::NAN)
+}
+
 /// Returns how many bytes of the heap are in use.
 fn allocated() -> Result<f64> {
-    // The statistics change only with the epoch.
+    // jemalloc refreshes its statistics only when the epoch advances.
     let bytes = epoch::advance().and_then(|_| stats::allocated::read());
     Ok(bytes.map_err(|error| error.to_string())? as f64)
 }
@@ -169,32 +181,49 @@ fn median(samples: &[Sample], value: fn(&Sample) -> f64) -> f64 {
     values.get(values.len() / 2).copied().unwrap_or(f64::NAN)
 }
 
+/// Prints the medians of each system's samples, which are given in the order of [`SYSTEMS`].
 fn print_table(samples: &[Vec<Sample>; SYSTEMS.len()]) {
-    let print_row = |name: &str, cells: &[String]| {
-        print!("{name:<32}");
-        cells.iter().for_each(|cell| print!("{cell:>20}"));
-        println!();
-    };
-    // Without a value, the system was not selected, or a message did not arrive.
-    let cell = |value: f64| if value.is_nan() { "-".to_owned() } else { format!("{value:.2}") };
-    let names =
-        SYSTEMS.map(System::name).into_iter().chain(["rumormill/flood", "rumormill/gossipsub"]);
-    print_row("", &names.map(str::to_owned).collect::<Vec<_>>());
+    let mut header = SYSTEMS.map(|system| system.name().to_owned()).to_vec();
+    header.push("rumormill/flood".to_owned());
+    header.push("rumormill/gossipsub".to_owned());
+    print_row("", &header);
+
     for (name, value, flood_target, gossipsub_target) in ROWS {
         let medians = samples.each_ref().map(|samples| median(samples, value));
-        let ratios = [(medians[1], flood_target), (medians[2], gossipsub_target)].map(
-            |(reference, target)| {
-                let target = target.map_or(String::new(), |target| format!(" (max {target})"));
-                cell(medians[0] / reference) + &target
-            },
-        );
-        print_row(name, &medians.map(cell).into_iter().chain(ratios).collect::<Vec<_>>());
+        let [rumormill, flood, gossipsub, _] = medians;
+        let mut cells = medians.map(value_cell).to_vec();
+        cells.push(ratio_cell(rumormill / flood, flood_target));
+        cells.push(ratio_cell(rumormill / gossipsub, gossipsub_target));
+        print_row(name, &cells);
     }
+
     let sums = |count: fn(&Sample) -> usize| {
         samples.each_ref().map(|samples| samples.iter().map(count).sum::<usize>().to_string())
     };
     print_row("missed deliveries", &sums(|sample| sample.missed));
     print_row("repeated or damaged deliveries", &sums(|sample| sample.repeated));
+}
+
+fn print_row(name: &str, cells: &[String]) {
+    print!("{name:<32}");
+    for cell in cells {
+        print!("{cell:>20}");
+    }
+    println!();
+}
+
+/// Formats a value. NaN, which means that the system was not selected or that a message did not
+/// arrive, becomes a dash.
+fn value_cell(value: f64) -> String {
+    if value.is_nan() { "-".to_owned() } else { format!("{value:.2}") }
+}
+
+/// Formats a ratio, followed by the highest accepted one if there is a target.
+fn ratio_cell(ratio: f64, target: Option<f64>) -> String {
+    match target {
+        Some(target) => format!("{} (max {target})", value_cell(ratio)),
+        None => value_cell(ratio),
+    }
 }
 
 pub fn compare(options: &Options) -> Result<()> {
@@ -206,7 +235,8 @@ pub fn compare(options: &Options) -> Result<()> {
     let mut samples = [const { Vec::new() }; SYSTEMS.len()];
     for round in 1..=options.rounds {
         for (system, samples) in SYSTEMS.into_iter().zip(&mut samples) {
-            // The defaults take as much time as all others together, so one round must do.
+            // Gossipsub with its defaults takes as long as all other systems together, so it gets
+            // only one round, unless it is the only system.
             let is_done =
                 system == System::GossipsubDefaults && round > 1 && options.only.is_none();
             if is_done || !options.includes(system) {

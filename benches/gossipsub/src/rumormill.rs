@@ -40,7 +40,7 @@ pub async fn start(
         let listening: Vec<_> = nodes.iter().filter_map(Node::address).collect();
         let config = Config {
             bootstrap: network.addresses_for(index, &listening).await?,
-            // Any other dial would bypass the delay.
+            // Nodes dial only the given addresses, because any other dial would bypass the delay.
             dials_only_given: true,
             timing,
             discovery: Discovery::FIXED,

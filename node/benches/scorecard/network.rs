@@ -36,11 +36,11 @@ pub(crate) fn start(condition: &Condition, seed: u64, events: EventSink) -> Netw
     let spec = Arc::new(chain_spec(condition, &accounts));
 
     let mut sim = Simulation::new(Arc::clone(&spec), seed);
-    // The cores are busy with other rows.
+    // Each simulation uses one thread, because the other cores are busy with other rows.
     sim.set_threads(1);
     sim.set_events(events);
     sim.set_block_padding(condition.padding);
-    // The prepared chain lies in the past.
+    // The clock advances first, so that the timestamps of the prepared chain lie in the past.
     sim.run_for(Duration::from_millis(spec.block_time_ms * condition.prepared_blocks as u64));
 
     for (node, keys) in keys.into_iter().enumerate() {

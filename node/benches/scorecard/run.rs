@@ -97,7 +97,8 @@ impl Run<'_> {
 
     /// Runs until all measured items have reached all nodes, or the time is up.
     fn drain(&mut self, subject: Subject) {
-        // In other rows the miners go on, because a block can still deliver a payment.
+        // Mining stops only in rows that measure blocks. In the others, a block can still deliver a
+        // payment.
         if subject == Subject::Blocks {
             for node in 0..self.sim.len() {
                 self.sim.command(node, Command::Mine(None));

@@ -126,7 +126,8 @@ async fn join(chain: &Chain, mode: SyncMode) -> Duration {
 
 async fn reach(node: &Node, height: u64) {
     while node.tip().await.unwrap().height < height {
-        // A query after every event would cost as much as an empty block.
+        // This polls, because querying the tip after every event would cost as much as syncing an
+        // empty block.
         tokio::time::sleep(Duration::from_millis(5)).await;
     }
 }
@@ -177,7 +178,7 @@ async fn join_alone(mut arguments: impl Iterator<Item = String>) {
         .data_directory(DataDirectory::open(directory.path()).unwrap());
     let node = builder.spawn().await.unwrap();
     reach(&node, height).await;
-    // Fails on a slow disk, after a time that suffices for this purpose.
+    // Stopping may time out on a slow disk. The node has then run long enough for the measurement.
     let _ = node.stop().await;
     let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
     let most = status.lines().find_map(|line| line.strip_prefix("VmHWM:"));
@@ -312,28 +313,34 @@ fn seconds(time: Duration) -> String {
 }
 
 fn main() {
+    let has_argument = |wanted: &str| std::env::args().any(|argument| argument == wanted);
     // `cargo test --benches` only checks that the benchmark runs.
-    let is_test = std::env::args().any(|argument| argument == "--test");
+    let is_test = has_argument("--test");
     let scaled = |count: usize| if is_test { count / 100 + 1 } else { count };
     let runtime =
         tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build().unwrap();
+
     let mut arguments = std::env::args().skip(1);
     if arguments.next().as_deref() == Some(JOIN) {
         return runtime.block_on(join_alone(arguments));
     }
-
-    if std::env::args().any(|argument| argument == "newcomers") {
+    if has_argument("newcomers") {
         return runtime.block_on(newcomers::print_table(scaled));
     }
 
     print_shared_downlinks(scaled);
-    if std::env::args().any(|argument| argument == "lines") {
+    if has_argument("lines") {
         return;
     }
 
     println!();
     runtime.block_on(newcomers::print_table(scaled));
+    print_downloads(&runtime, scaled);
+    print_large_chains(&runtime, scaled);
+}
 
+/// Prints a table of download times over loopback, each beside the time of validation alone.
+fn print_downloads(runtime: &tokio::runtime::Runtime, scaled: impl Fn(usize) -> usize) {
     println!(
         "\n| Download from four peers over Noise | Time | In-memory validation alone | Ratio |"
     );
@@ -350,7 +357,10 @@ fn main() {
             seconds(chain.validation)
         );
     }
+}
 
+/// Prints what more peers and a snapshot save on large chains, and how much memory those need.
+fn print_large_chains(runtime: &tokio::runtime::Runtime, scaled: impl Fn(usize) -> usize) {
     let chain_of_1_mb = chain(scaled(100), 6_400);
     let [one, four] = [1, 4].map(|peers| join_over_slow_links(&chain_of_1_mb, peers));
     println!(
@@ -359,6 +369,7 @@ fn main() {
         seconds(four),
         one.as_secs_f64() / four.as_secs_f64()
     );
+
     let long = chain(scaled(20_000), 10);
     for (blocks, chain) in [("blocks of 1 MB", &chain_of_1_mb), ("20,000 blocks", &long)] {
         let megabytes = chain.bytes / 1_000_000;
@@ -367,6 +378,7 @@ fn main() {
             runtime.block_on(memory_to_join(chain))
         );
     }
+
     let full = runtime.block_on(join(&long, SyncMode::Full));
     let snapshot = runtime.block_on(join(&long, SyncMode::Snapshot));
     let ratio = snapshot.as_secs_f64() / full.as_secs_f64();
