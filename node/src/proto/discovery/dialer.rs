@@ -320,7 +320,7 @@ impl Discovery {
     /// Sets the dial timer for the earliest time at which another address may become available.
     fn schedule_next_round(&mut self, cx: &mut Context, is_paused: bool) {
         let backoff_ends = self.book.next_due(cx.now);
-        // One search looks at only some of the addresses that are due.
+        // One search examines only some of the addresses that are due, so another may find more.
         let next_search =
             self.book.has_more().then(|| cx.now + cx.config.timing.first_redial_pause());
         let pause_ends = is_paused.then_some(self.dialer.paused_until);
@@ -342,24 +342,24 @@ impl Discovery {
         let address = canonical(address);
         self.book.add_bootstrap(address, cx.now);
         self.dial_due(cx, peers);
+
+        // The rest handles an address that the dialer has left out, usually for lack of a slot.
         let book = &mut self.book;
-        let is_there = |peer: &Peer| {
+        let is_connected = peers.values().any(|peer| {
             peer.is_permanent() && (peer.address == address || peer.listens == Some(address))
-        };
-        if peers.values().any(is_there)
-            || !cx.may_dial()
-            || !book.is_bootstrap(&address)
-            || book.is_busy(&address)
-        {
+        });
+        let is_own = !book.is_bootstrap(&address);
+        if is_connected || is_own || book.is_busy(&address) || !cx.may_dial() {
             return;
         }
+
         let reason = if peers.is_address_banned(&address.ip(), cx.now) {
             "its address is banned: end the ban first"
         } else if peers.outbound_slots() + book.dials() >= cx.config.max_outbound + USER_CONNECTIONS
         {
             "all outbound slots are taken: it waits for a free one"
         } else if self.kademlia.is_querying(&address) {
-            // The query connection ends soon.
+            // A query connection to the address needs no warning, because it ends soon.
             return;
         } else {
             return dial(cx, book, &mut self.dialer, self.exposure, address, DialPurpose::Peer);
@@ -385,19 +385,23 @@ impl Discovery {
             book.refused(cx, address);
         }
         let online = peers.last_online();
-        if let Some(retry_in) = book.failed(cx, address, online)
+        let retry_in = book.failed(cx, address, online);
+        if let Some(retry_in) = retry_in
             && purpose != DialPurpose::Feeler
         {
             cx.event(Event::DialFailed { address, reason: error, retry_in });
         }
-        // Without a network dials fail immediately, and the dialer would go through the whole
-        // address book.
-        let failed_before = std::mem::replace(&mut self.dialer.last_failure, cx.now);
-        if online <= failed_before && self.dialer.paused_until <= cx.now {
+
+        // Dialing pauses if nothing has worked since the previous failure. Without a network, dials
+        // fail immediately, and the dialer would go through the whole address book.
+        let seems_offline = online <= self.dialer.last_failure;
+        self.dialer.last_failure = cx.now;
+        if seems_offline && self.dialer.paused_until <= cx.now {
             self.dialer.paused_until = cx.now + cx.config.timing.first_redial_pause();
         }
+
         self.dial_due(cx, peers);
-        // The address is free for a query connection.
+        // A lookup may have been waiting to open a query connection to this address.
         self.continue_lookups(cx, peers);
     }
 
@@ -422,13 +426,13 @@ impl Discovery {
                     );
                 }
             }
-            // Hole punching made the connection.
+            // Hole punching made the connection, so there is no address to redial.
             Direction::Outbound if peer.listens.is_none() => {}
             Direction::Outbound => {
                 book.ended(cx, peer.address, connection_end(peer, cx.now), peers.last_online());
                 self.redial_if_refused(peer, cx.now);
             }
-            // It may now be reachable from this side only.
+            // The peer may be reachable only from this side by now, so its address will be dialed.
             Direction::Inbound => {
                 if let Some(listens) = peer.listens {
                     book.note_inbound_lost(cx, listens);
@@ -445,8 +449,8 @@ impl Discovery {
         if !cx.config.discovery.learns() {
             return;
         }
-        // Without regular feelers, some still look for an extra peer, or test an address that
-        // another one would replace.
+        // Feelers continue even if regular ones are off, in order to look for an extra peer and to
+        // test addresses that are about to be replaced.
         let interval = cx.config.timing.feeler.unwrap_or(cx.config.timing.longest_redial_pause());
         let jitter = cx.jitter(interval / 4);
         cx.set_timer(interval + jitter, Timer::Feeler);
@@ -456,12 +460,9 @@ impl Discovery {
     /// free slot.
     pub(crate) fn on_feeler_timer(&mut self, cx: &mut Context, peers: &mut Peers) {
         self.schedule_feeler(cx);
-        let book = &mut self.book;
-        let is_dialing = cx.dials.iter().any(|(_, purpose)| purpose == DialPurpose::Feeler);
-        if !cx.may_dial()
-            || is_dialing
-            || peers.values().any(|peer| peer.purpose == Purpose::Feeler)
-        {
+        let has_feeler = cx.dials.iter().any(|(_, purpose)| purpose == DialPurpose::Feeler)
+            || peers.values().any(|peer| peer.purpose == Purpose::Feeler);
+        if has_feeler || !cx.may_dial() {
             return;
         }
 
@@ -476,10 +477,13 @@ impl Discovery {
                 && !kademlia.is_querying(&address)
                 && id.is_none_or(is_free)
         };
+
+        // The search for a peer beyond a partition goes first, when it has its turn.
+        let book = &mut self.book;
+        let tests_new_addresses = cx.config.timing.feeler.is_some();
         let extra = self.extra.choose(cx, peers, book, &wanted);
-        if let Some(address) =
-            extra.or_else(|| book.choose_feeler(now, cx.config.timing.feeler.is_some(), &wanted))
-        {
+        let chosen = extra.or_else(|| book.choose_feeler(now, tests_new_addresses, &wanted));
+        if let Some(address) = chosen {
             cx.metrics.count(Metric::Feelers);
             dial(cx, book, &mut self.dialer, self.exposure, address, DialPurpose::Feeler);
         }

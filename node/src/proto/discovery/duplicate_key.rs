@@ -77,7 +77,8 @@ impl Discovery {
             Direction::Outbound => {
                 self.postpone(cx, peer.address, &format!("runs at {}", peer.address))
             }
-            // The port is not the one that it listens on.
+            // The warning names only the IP address, since an inbound connection doesn't come from
+            // the listening port.
             Direction::Inbound => {
                 self.duplicate_key.report(cx, &format!("runs at {}", peer.address.ip()), "")
             }
@@ -92,8 +93,10 @@ impl Discovery {
         peers: &Peers,
         connection: ConnectionId,
     ) {
-        let Some(peer) = peers.get(&connection) else { return };
-        let (id, address) = (peer.id, peer.address);
+        let Some(&Peer { id, address, .. }) = peers.get(&connection) else { return };
+
+        // The refusal has an innocent reason if this node really has another connection with the
+        // peer, or had one that timed out a moment ago.
         if peers.iter().any(|(other, peer)| *other != connection && peer.id == id) {
             return;
         }
@@ -102,12 +105,14 @@ impl Discovery {
             refusing.remove(&id);
             return;
         }
+
         if refusing.len() >= REFUSING_PEERS && !refusing.contains_key(&id) {
             return;
         }
         let since = *refusing.get_or_insert_with(id, || cx.now);
-        // When this node restarts after a crash, its peers need a missing pong to notice that the
-        // old connection is dead.
+
+        // Brief refusals prove nothing: after this node has crashed and restarted, its peers need a
+        // missing pong to notice that the old connection is dead.
         if cx.now.since(since) > cx.config.timing.pong * DUPLICATE_KEY_PONGS {
             self.postpone(cx, address, &format!("is connected to {} ({address})", id.short()));
         }

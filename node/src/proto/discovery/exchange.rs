@@ -110,13 +110,15 @@ impl Discovery {
         if !cx.config.discovery.exchange {
             return;
         }
-        if let Some(peer) = peers.get_mut(&connection).filter(|peer| peer.is_ready()) {
-            if std::mem::replace(&mut peer.discovery.addresses_requested, true) {
-                cx.metrics.count(Metric::ExchangeFailures);
-            }
-            cx.metrics.count(Metric::ExchangeRequests);
-            peers.send(cx, connection, Message::GetPeers);
+        let Some(peer) = peers.get_mut(&connection).filter(|peer| peer.is_ready()) else { return };
+
+        // The previous request counts as failed if it is still unanswered.
+        if peer.discovery.addresses_requested {
+            cx.metrics.count(Metric::ExchangeFailures);
         }
+        peer.discovery.addresses_requested = true;
+        cx.metrics.count(Metric::ExchangeRequests);
+        peers.send(cx, connection, Message::GetPeers);
     }
 
     /// Requests addresses from the peers that are due. The pause doubles with each answer that
@@ -169,7 +171,8 @@ impl Discovery {
             && let Some(message) =
                 self.select_addresses(cx, peers, connection, REFERRED_ADDRESSES, &[])
         {
-            // The `Goodbye` that follows must not overtake it.
+            // The addresses get the priority of the `Goodbye` that follows, which must not overtake
+            // them.
             peers.broadcast_with_priority(
                 cx,
                 vec![connection],
@@ -190,6 +193,7 @@ impl Discovery {
         !std::mem::replace(&mut peer.discovery.referred, true)
     }
 
+    /// Builds the `Peers` answer for a peer, without its own address and those in `except`.
     fn select_addresses(
         &mut self,
         cx: &mut Context,
@@ -199,20 +203,19 @@ impl Discovery {
         except: &[PeerAddress],
     ) -> Option<Message> {
         let peer = peers.get(&connection)?;
-        let (id, kind) = (
-            peer.id,
-            (peer.range(), peer.range() == AddressReach::Internet && peer.address.is_ipv4()),
-        );
+        let is_public_ipv4 = peer.range() == AddressReach::Internet && peer.address.is_ipv4();
         let book = &self.book;
-        let answer = self.answers.get(cx, book, kind);
-        // The answer may be old, but the entries are current.
-        let known = answer
+        let cached = self.answers.get(cx, book, (peer.range(), is_public_ipv4));
+
+        // The cache only says which addresses to send. Their details come from the current book.
+        let except: SmallSet<_> = except.iter().map(PeerAddress::socket).collect();
+        let addresses = cached
             .iter()
             .filter_map(|address| book.known_at(address))
-            .filter(|known| known.node != id);
-        let except: SmallSet<_> = except.iter().map(PeerAddress::socket).collect();
-        let new = known.filter(|known| !except.contains(&known.address)).take(limit);
-        let addresses = new.map(|known| known.to_message(cx.now)).collect();
+            .filter(|known| known.node != peer.id && !except.contains(&known.address))
+            .take(limit)
+            .map(|known| known.to_message(cx.now))
+            .collect();
         Some(Message::Peers { answer: true, addresses })
     }
 
@@ -230,39 +233,49 @@ impl Discovery {
         if !cx.config.discovery.exchange {
             return;
         }
-        let (source, range) = (Source::Peer(peer.id, peer.address.ip()), peer.range());
+        let source = Source::Peer(peer.id, peer.address.ip());
+        let range = peer.range();
+
         // An answer that was not requested is limited like gossip.
-        let is_gossip = !(answer && std::mem::take(&mut peer.discovery.addresses_requested));
-        let rate = peer.scale_rate_limit(&gossip_rate(cx.config.timing.gossip_interval()));
+        let is_gossip = !(answer && peer.discovery.addresses_requested);
         let accepted = if is_gossip {
+            let rate = peer.scale_rate_limit(&gossip_rate(cx.config.timing.gossip_interval()));
             peer.discovery.gossip.accept(addresses.len(), &rate, cx.now)
         } else {
+            peer.discovery.addresses_requested = false;
             addresses.len()
         };
+
         let mut any_new = false;
-        let mut has_taught = false;
-        // Earlier releases send private addresses to everybody.
-        for entry in addresses[..accepted].iter().filter(|entry| range.carries(entry.socket().ip()))
-        {
-            let (address, node, age) =
-                (entry.socket(), entry.node, Duration::from_secs(entry.age.into()));
+        let mut is_fruitful = false;
+        for entry in &addresses[..accepted] {
+            let address = entry.socket();
+            // Earlier releases send private addresses even to peers that can't reach them.
+            if !range.carries(address.ip()) {
+                continue;
+            }
+
+            let age = Duration::from_secs(entry.age.into());
             let seen = Time(cx.now.0.saturating_sub(age.as_micros() as u64));
-            let is_new = self.learn(cx, &source, address, Some(node), seen);
+            let is_new = self.learn(cx, &source, address, Some(entry.node), seen);
             any_new |= is_new;
-            // Peers keep handing back dead addresses that the node has removed.
-            has_taught |= is_new && !self.book.has_failed(&address);
+            // An address that has failed before doesn't count, because peers keep handing back dead
+            // addresses that this node has removed.
+            is_fruitful |= is_new && !self.book.has_failed(&address);
+
             if is_gossip && let Some(peer) = peers.get_mut(&connection) {
                 peer.discovery.gossip.note_known(address, cx.now);
             }
             if is_gossip && is_new && age <= GOSSIP_FRESH {
-                announce(cx, peers, connection, KnownAddress { address, node, seen });
+                announce(cx, peers, connection, KnownAddress { address, node: entry.node, seen });
             }
         }
+
         if is_gossip {
             cx.metrics.add(Metric::GossipReceived, accepted as u64);
         } else {
             if let Some(Peer { discovery, .. }) = peers.get_mut(&connection) {
-                discovery.fruitless_answers = if has_taught {
+                discovery.fruitless_answers = if is_fruitful {
                     0
                 } else {
                     (discovery.fruitless_answers + 1).min(EXCHANGE_DOUBLINGS)

@@ -65,15 +65,14 @@ impl Discovery {
     /// Returns the port at which peers in this address range can dial this node. Peers inside the
     /// router's network do not use the port that it forwards.
     pub(crate) fn port(&self, cx: &Context, range: AddressReach) -> u16 {
-        let outer = self
-            .external
-            .announced
-            .or(self.external.mapped)
-            .map(|address| (AddressReach::of(address.ip()), address.port()));
-        // The port of an announced host name is known before its IP address.
-        let outer =
-            outer.or(cx.config.announce.as_ref().map(|(_, port)| (AddressReach::Internet, *port)));
-        outer.filter(|(outside, _)| range >= *outside).map_or(cx.config.port, |(_, port)| port)
+        let known = self.external.announced.or(self.external.mapped);
+        let (outside, outer_port) = match (known, &cx.config.announce) {
+            (Some(address), _) => (AddressReach::of(address.ip()), address.port()),
+            // The port of an announced host name is known before its IP address.
+            (None, Some((_, port))) => (AddressReach::Internet, *port),
+            (None, None) => return cx.config.port,
+        };
+        if range >= outside { outer_port } else { cx.config.port }
     }
 
     /// Finds the address that the user wants announced. A name is resolved at intervals, because it
@@ -91,6 +90,8 @@ impl Discovery {
         );
     }
 
+    /// Handles a DNS answer. If it is for the announced name and changes its address, peers are
+    /// told.
     pub(super) fn on_announced_resolved(
         &mut self,
         cx: &mut Context,
@@ -101,31 +102,28 @@ impl Discovery {
         let Some((_, port)) = cx.config.announce.as_ref().filter(|(host, _)| host == name) else {
             return;
         };
-        let found = answer
-            .as_ref()
-            .map_err(|error| format!("{error}. The node keeps trying"))
-            .and_then(|ips| {
-                let usable = ips
-                    .iter()
-                    .map(|ip| SocketAddr::new(*ip, *port))
-                    .filter(|address| cx.config.address_scope.takes(address));
+        let found = match answer {
+            Ok(ips) => ips
+                .iter()
+                .map(|ip| SocketAddr::new(*ip, *port))
+                .filter(|address| cx.config.address_scope.takes(address))
                 // Prefer IPv4, which is what routers forward ports for.
-                usable
-                    .min_by_key(|address| (address.is_ipv6(), *address))
-                    .ok_or("it cannot be dialed from outside".to_owned())
-            });
-        cx.report(
-            Failure::ANNOUNCE.into(),
-            found.as_ref().err().map(|error| format!("cannot announce {name}: {error}")),
-        );
-        let Some(address) = found.ok().filter(|address| self.external.announced != Some(*address))
-        else {
-            return;
+                .min_by_key(|address| (address.is_ipv6(), *address))
+                .ok_or("it cannot be dialed from outside".to_owned()),
+            Err(error) => Err(format!("{error}. The node keeps trying")),
         };
+        let failure = found.as_ref().err().map(|error| format!("cannot announce {name}: {error}"));
+        cx.report(Failure::ANNOUNCE.into(), failure);
+
+        let Ok(address) = found else { return };
+        if self.external.announced == Some(address) {
+            return;
+        }
         if let Some(old) = self.external.announced.replace(address) {
             self.book.remove_own(&old);
         }
         self.book.add_own(&address);
+
         self.announce_address(cx);
         for (_, peer) in peers.iter_mut() {
             self.announce_to(cx, peer);
@@ -135,14 +133,9 @@ impl Discovery {
     /// Gossips this node's announced address to a peer that sees it at another IP address. Any
     /// other peer finds that address through its dial-back check.
     pub(super) fn announce_to(&self, cx: &Context, peer: &mut Peer) {
-        let is_unknown = |address: &SocketAddr| {
-            peer.discovery.observed_ip.is_some_and(|seen| seen != address.ip())
-        };
-        if let Some(address) = self
-            .external
-            .announced
-            .filter(|address| is_unknown(address) && peer.range().carries(address.ip()))
-        {
+        let Some(address) = self.external.announced else { return };
+        let sees_other_ip = peer.discovery.observed_ip.is_some_and(|seen| seen != address.ip());
+        if sees_other_ip && peer.range().carries(address.ip()) {
             peer.discovery.gossip.push(KnownAddress { address, node: cx.id, seen: cx.now });
         }
     }
@@ -155,7 +148,7 @@ impl Discovery {
                  outside"
             );
             cx.fail(Failure::PORT_MAPPING, error);
-            // The address that it reported before is no longer valid in any case.
+            // Any address that the gateway reported before is no longer valid.
             return self.on_unmapped(cx);
         }
         cx.event(Event::Mapped { address });

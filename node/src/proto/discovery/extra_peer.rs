@@ -39,9 +39,10 @@ pub(super) struct ExtraPeer {
     contested: Option<ConnectionId>,
     /// When an extra peer last took over an outbound slot. Addresses that were unreachable before
     /// then belong to a partition that has healed.
-    swapped: Time,
+    swapped_at: Time,
 }
 
+/// An extra peer that has yet to earn an outbound slot.
 #[derive(Clone, Copy)]
 struct Trial {
     address: SocketAddr,
@@ -54,6 +55,7 @@ enum PartitionSign {
     /// The peer has a chain tip that this node doesn't know. Holds the total work of the node's own
     /// chain at that time.
     UnknownTip(u128),
+    /// The peer was unreachable, and is back.
     Return,
 }
 
@@ -88,7 +90,7 @@ impl ExtraPeer {
         if !has_turn || self.trial.is_some() || !chooses_peers(&cx.config) {
             return None;
         }
-        book.choose_extra(cx.now, self.swapped, &|address, id| {
+        book.choose_extra(cx.now, self.swapped_at, &|address, id| {
             wanted(address, id) && self.keeps_groups(peers, address)
         })
     }
@@ -144,7 +146,7 @@ impl Discovery {
             return;
         }
 
-        let sign = if self.book.was_unreachable(&address, extra.swapped)
+        let sign = if self.book.was_unreachable(&address, extra.swapped_at)
             && extra.incumbent(peers).is_some()
         {
             PartitionSign::Return
@@ -166,36 +168,43 @@ impl Discovery {
     ) {
         let Some(trial) = self.extra.trial else { return };
         cx.set_timer(MAINTENANCE, Timer::Maintenance);
+
         let found = peers
             .ready()
             .find(|(_, peer)| peer.takes_outbound_slot() && peer.address == trial.address);
         let Some((&connection, peer)) = found else {
+            // The trial goes on only while the dial or the handshake is pending.
             if !self.book.is_busy(&trial.address) {
                 self.extra.trial = None;
             }
             return;
         };
 
-        let has_passed = trial.is_passed_by(peer, ledger);
-        let patience = if has_passed || peer.sync.headers_request.is_some() {
-            CLAIM_TIMEOUT
-        } else {
-            EXTRA_PEER_TRIAL
-        };
-        let incumbent = self
-            .extra
-            .incumbent(peers)
-            .filter(|(_, peer)| !has_sent_recent_block(peer, ledger, cx.now));
-
-        if self.taken_slots(cx, peers) <= cx.config.max_outbound
-            && !shares_group(peers, trial.address)
-        {
+        // If a slot has become free, the peer stays without replacing another.
+        let has_free_slot = self.taken_slots(cx, peers) <= cx.config.max_outbound;
+        if has_free_slot && !shares_group(peers, trial.address) {
             self.extra.trial = None;
-        } else if has_passed && let Some((incumbent, _)) = incumbent {
-            self.extra =
-                ExtraPeer { contested: Some(connection), swapped: cx.now, ..ExtraPeer::default() };
-            peers.disconnect(cx, incumbent, DisconnectReason::Evicted);
-        } else if cx.now.since(trial.since) >= patience {
+            return;
+        }
+
+        // A peer that has passed replaces the incumbent, unless that is still delivering blocks.
+        let has_passed = trial.is_passed_by(peer, ledger);
+        if has_passed
+            && let Some((replaced, incumbent)) = self.extra.incumbent(peers)
+            && !has_sent_recent_block(incumbent, ledger, cx.now)
+        {
+            self.extra = ExtraPeer {
+                contested: Some(connection),
+                swapped_at: cx.now,
+                ..ExtraPeer::default()
+            };
+            peers.disconnect(cx, replaced, DisconnectReason::Evicted);
+            return;
+        }
+
+        let is_promising = has_passed || peer.sync.headers_request.is_some();
+        let patience = if is_promising { CLAIM_TIMEOUT } else { EXTRA_PEER_TRIAL };
+        if cx.now.since(trial.since) >= patience {
             self.extra.trial = None;
             peers.disconnect(cx, connection, DisconnectReason::Evicted);
         }

@@ -47,7 +47,7 @@ impl Discovery {
         for &address in &removed {
             cx.event(Event::AddressForgotten { address });
         }
-        // At once, so that a crash does not bring them back.
+        // The book is saved at once, so that a crash doesn't bring the addresses back.
         self.save(cx, peers);
         self.dial_due(cx, peers);
         !removed.is_empty()

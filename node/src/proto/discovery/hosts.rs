@@ -12,6 +12,9 @@
 //!   no connection. A node is dropped only if it has taken over an address that the name has left:
 //!   another node was found there first.
 //! - A failed lookup is a failure only if the name has never worked. Otherwise its peer is away.
+//!
+//! A name's *contact* is the connected peer that it leads to. An address's *owner* is the node that
+//! was found there first, or confirmed there later.
 
 use super::Discovery;
 use crate::chain::NodeId;
@@ -29,21 +32,21 @@ pub(super) struct Host {
     /// superfluous. They outlast a failed lookup, because only the name server may be down.
     addresses: Vec<SocketAddr>,
     /// Whether a DNS lookup of the host name is pending.
-    queried: bool,
+    is_resolving: bool,
     /// Addresses that the host name no longer resolves to, kept while a dial or a connection may
     /// still lead to another node there.
-    left: Vec<SocketAddr>,
+    former: Vec<SocketAddr>,
     /// The node that was found first, or else confirmed, at each of the host name's current and
     /// former addresses.
     owners: Vec<(SocketAddr, NodeId)>,
     /// The connected peer that the host name currently leads to, if any.
     contact: Option<NodeId>,
     /// When the host name's connected peer last changed, other than by a new DNS answer.
-    since: Time,
+    contact_since: Time,
     /// The node that DNS lookups have last confirmed as the one behind the host name.
     confirmed: Option<NodeId>,
     /// The earliest time at which the host name may be resolved again.
-    next: Time,
+    next_lookup: Time,
     /// The error of the last DNS lookup, if it failed.
     error: Option<String>,
     has_worked: bool,
@@ -53,13 +56,13 @@ pub(super) fn hosts(peers: &[HostPeer], now: Time) -> Vec<Host> {
     let host = |peer: &HostPeer| Host {
         peer: peer.clone(),
         addresses: Vec::new(),
-        queried: false,
-        left: Vec::new(),
+        is_resolving: false,
+        former: Vec::new(),
         owners: Vec::new(),
         contact: None,
-        since: now,
+        contact_since: now,
         confirmed: None,
-        next: now,
+        next_lookup: now,
         error: None,
         has_worked: false,
     };
@@ -83,13 +86,17 @@ impl Host {
             || self.addresses.iter().any(|address| is_at(peer, *address))
     }
 
+    /// Finds the connected peer that the name leads to. A change restarts the time to confirmation,
+    /// and brings the next lookup forward.
     fn update_contact(&mut self, peers: &Peers, now: Time) {
         let named = peers.ready().filter(|(_, peer)| peer.is_permanent() && self.leads_to(peer));
+        // The confirmed node is preferred to any other.
         let contact =
             named.map(|(_, peer)| peer.id).min_by_key(|node| Some(*node) != self.confirmed);
+
         if contact != self.contact && !self.has_only_rotated(peers) {
-            self.since = now;
-            self.next = self.next.min(now + HOST_PAUSE.0);
+            self.contact_since = now;
+            self.next_lookup = self.next_lookup.min(now + HOST_PAUSE.0);
         }
         self.contact = contact;
         self.note_owners(peers);
@@ -106,8 +113,9 @@ impl Host {
     }
 
     fn note_owners(&mut self, peers: &Peers) {
-        self.owners
-            .retain(|(address, _)| self.addresses.contains(address) || self.left.contains(address));
+        self.owners.retain(|(address, _)| {
+            self.addresses.contains(address) || self.former.contains(address)
+        });
 
         for address in &self.addresses {
             let Some(node) = node_at(peers, *address) else { continue };
@@ -130,7 +138,7 @@ impl Host {
     }
 
     fn has_lasting_contact(&self, now: Time) -> bool {
-        self.contact.is_some() && now.since(self.since) >= HOST_CONFIRMATION
+        self.contact.is_some() && now.since(self.contact_since) >= HOST_CONFIRMATION
     }
 
     fn needs_lookups(&self, now: Time) -> bool {
@@ -140,13 +148,17 @@ impl Host {
     /// Returns how long to wait before resolving the host name again. A name that has led nowhere
     /// for long is resolved less often, and a few lookups are enough to confirm a node.
     fn pause(&self, now: Time) -> Duration {
-        let time = now.since(self.since);
+        let time = now.since(self.contact_since);
         let pause = if self.contact.is_none() || self.error.is_some() { time / 8 } else { time };
         pause.clamp(HOST_PAUSE.0, HOST_PAUSE.1)
     }
 
+    /// Returns the error to show to the user, which only a name that has never worked has.
     fn failure(&self) -> Option<String> {
-        let error = self.error.as_ref().filter(|_| !self.has_worked)?;
+        if self.has_worked {
+            return None;
+        }
+        let error = self.error.as_ref()?;
         Some(format!(
             "the host name of the peer {} does not resolve: {error}. Check its spelling; the node \
              keeps trying",
@@ -211,8 +223,8 @@ impl Discovery {
         }
         for host in &mut self.hosts {
             host.update_contact(peers, cx.now);
-            if host.needs_lookups(cx.now) && !host.queried && host.next <= cx.now {
-                host.queried = true;
+            if host.needs_lookups(cx.now) && !host.is_resolving && host.next_lookup <= cx.now {
+                host.is_resolving = true;
                 cx.resolve(&host.peer.host);
             }
         }
@@ -229,21 +241,22 @@ impl Discovery {
         let mut left = Vec::new();
         for position in 0..self.hosts.len() {
             let host = &mut self.hosts[position];
-            if !host.queried || host.peer.host != name {
+            if !host.is_resolving || host.peer.host != name {
                 continue;
             }
-            host.queried = false;
+            host.is_resolving = false;
             host.update_contact(peers, cx.now);
 
             let newly_left = match answer {
-                Ok(found) => self.take_addresses(cx, peers, position, found),
+                Ok(found) => self.apply_lookup(cx, peers, position, found),
                 Err(error) => self.note_failed_lookup(cx, peers, position, error),
             };
             let host = &mut self.hosts[position];
-            host.left.retain(|address| self.book.is_busy(address) && !newly_left.contains(address));
-            host.left.extend(newly_left);
-            left.extend(&host.left);
-            host.next = cx.now + host.pause(cx.now);
+            host.former
+                .retain(|address| self.book.is_busy(address) && !newly_left.contains(address));
+            host.former.extend(newly_left);
+            left.extend(&host.former);
+            host.next_lookup = cx.now + host.pause(cx.now);
         }
 
         self.release(cx, peers, &left);
@@ -256,7 +269,7 @@ impl Discovery {
 
     /// Applies a successful DNS lookup: schedules dials of the addresses found, and returns those
     /// that the host name no longer resolves to.
-    fn take_addresses(
+    fn apply_lookup(
         &mut self,
         cx: &mut Context,
         peers: &Peers,
@@ -264,24 +277,26 @@ impl Discovery {
         found: &[IpAddr],
     ) -> Vec<SocketAddr> {
         let host = &mut self.hosts[position];
-        let is_back = host.error.take().is_some();
+        let had_failed = host.error.take().is_some();
         host.has_worked = true;
 
+        // Once an address has answered, only its IP version is used, as in `settle_host`.
         let mut found: Vec<SocketAddr> =
             found.iter().map(|ip| SocketAddr::new(*ip, host.peer.port)).collect();
-        let is_connected =
-            |address: &SocketAddr| peers.ready().any(|(_, peer)| is_at(peer, *address));
-        if let Some(answered) = found.iter().copied().find(is_connected) {
-            // As in `settle_host`.
+        if let Some(answered) = found.iter().copied().find(|found| node_at(peers, *found).is_some())
+        {
             found.retain(|address| address.is_ipv4() == answered.is_ipv4());
         }
-        let is_found = |peer: &Peer| {
+
+        // A lasting contact is confirmed if the name still leads to it.
+        let is_contact_found = peers.ready().any(|(_, peer)| {
             Some(peer.id) == host.contact && found.iter().any(|address| is_at(peer, *address))
-        };
-        if host.has_lasting_contact(cx.now) && peers.ready().any(|(_, peer)| is_found(peer)) {
+        });
+        if host.has_lasting_contact(cx.now) && is_contact_found {
             host.confirmed = host.contact;
         }
 
+        // A node id that was given with the name follows the name to its new addresses.
         let before = std::mem::replace(&mut host.addresses, found.clone());
         let left: Vec<SocketAddr> =
             before.iter().copied().filter(|address| !found.contains(address)).collect();
@@ -295,16 +310,22 @@ impl Discovery {
         // IPv4 goes first, because nodes listen on the IPv4 loopback address by default.
         let has_ipv4 = found.iter().any(SocketAddr::is_ipv4);
         for address in found {
-            // Those that are known are dialed less and less often.
-            if is_back || !before.contains(&address) {
+            // An address that was known before keeps its backoff, unless the last lookup had
+            // failed.
+            if had_failed || !before.contains(&address) {
                 let delay =
                     if has_ipv4 && address.is_ipv6() { HOST_FAMILY_DELAY } else { Duration::ZERO };
                 self.book.add_bootstrap(address, cx.now + delay);
                 self.book.note_name(&address, &host.peer.host);
             }
-            // The dialer skips the address of a connected node, but that one may have moved.
+
+            // The dialer skips an address whose expected node is connected. If that node is
+            // connected elsewhere, it may have moved, so `postpone` makes the book forget whom to
+            // expect.
             let expected = self.book.node_at(address);
-            if !is_connected(&address) && peers.ready().any(|(_, peer)| Some(peer.id) == expected) {
+            let may_have_moved = node_at(peers, address).is_none()
+                && peers.ready().any(|(_, peer)| Some(peer.id) == expected);
+            if may_have_moved {
                 self.book.postpone(&address, cx.now);
             }
         }
@@ -321,10 +342,11 @@ impl Discovery {
         error: &str,
     ) -> Vec<SocketAddr> {
         let host = &mut self.hosts[position];
-        // The saved address book tells of earlier runs.
+        // The name may have worked in an earlier run, which the saved address book shows.
         host.has_worked |= self.book.has_name(&host.peer.host);
-        let is_news = host.error.replace(error.to_owned()).is_none();
-        if let Some(failure) = host.failure().filter(|_| is_news) {
+        let is_first_failure = host.error.is_none();
+        host.error = Some(error.to_owned());
+        if is_first_failure && let Some(failure) = host.failure() {
             cx.warn(failure);
         }
 

@@ -77,25 +77,21 @@ impl Discovery {
         if !cx.config.timing.anchors {
             return Vec::new();
         }
-        let book = &self.book;
-        let outbound = peers
-            .values()
-            .filter(|peer| peer.takes_outbound_slot() && book.may_anchor(peer.address, &peer.id));
-        let mut best: Vec<_> = outbound
-            .filter_map(|peer| {
-                let since = peer.times.ready?;
-                let reputation = peers.reputation(&peer.id, cx.now);
-                let healthy = cx.now.since(since) >= HEALTHY_CONNECTION;
-                (reputation >= 0).then_some((
-                    Reverse(healthy),
-                    since,
-                    Reverse(reputation),
-                    peer.address,
-                ))
-            })
-            .collect();
-        best.shared_sort();
-        best.into_iter().take(ANCHORS).map(|(.., address)| address).collect()
+
+        let mut ranked = Vec::new();
+        for peer in peers.values() {
+            if !peer.takes_outbound_slot() || !self.book.may_anchor(peer.address, &peer.id) {
+                continue;
+            }
+            let Some(since) = peer.times.ready else { continue };
+            let reputation = peers.reputation(&peer.id, cx.now);
+            if reputation >= 0 {
+                let is_healthy = cx.now.since(since) >= HEALTHY_CONNECTION;
+                ranked.push((Reverse(is_healthy), since, Reverse(reputation), peer.address));
+            }
+        }
+        ranked.shared_sort();
+        ranked.into_iter().take(ANCHORS).map(|(.., address)| address).collect()
     }
 
     /// Handles the result of saving the address book. A failed attempt is reported, and repeated at

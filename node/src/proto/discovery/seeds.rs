@@ -18,13 +18,47 @@ pub(super) struct Seed {
     host: String,
     ports: Vec<u16>,
     /// Whether a DNS lookup of this seed is pending.
-    queried: bool,
+    is_resolving: bool,
     /// The number of failed DNS lookups of this seed in a row.
     failures: u32,
     /// The earliest time at which this DNS seed may be queried again.
-    next: Time,
+    next_lookup: Time,
     /// Whether the user has been warned that this DNS seed does not answer.
     warned: bool,
+}
+
+impl Seed {
+    /// Records a successful lookup, and returns the addresses to learn from it.
+    fn on_answer(&mut self, cx: &mut Context, ips: &[IpAddr]) -> Vec<SocketAddr> {
+        self.failures = 0;
+        self.next_lookup = cx.now + cx.config.timing.dns;
+        cx.failures.remove(Failure::SEEDS);
+        cx.metrics.count(Metric::SeedAnswers);
+
+        let mut found = Vec::new();
+        for port in &self.ports {
+            found.extend(ips.iter().take(SEED_ADDRESSES).map(|ip| SocketAddr::new(*ip, *port)));
+        }
+        found
+    }
+
+    /// Records a failed lookup, which doubles the pause. Only the first failure causes a warning.
+    fn on_failure(&mut self, cx: &mut Context, error: &str) {
+        let pause = cx.config.timing.dns.saturating_mul(1 << self.failures.min(16));
+        self.next_lookup = cx.now + pause.min(SEED_LONGEST_PAUSE);
+        self.failures = self.failures.saturating_add(1);
+        cx.metrics.count(Metric::SeedFailures);
+
+        let error = format!(
+            "no addresses from the DNS seed {}: {error}; it is queried again at growing intervals",
+            self.host
+        );
+        if !self.warned {
+            self.warned = true;
+            cx.warn(error.clone());
+        }
+        cx.failures.insert(Failure::SEEDS.into(), error);
+    }
 }
 
 /// Parses DNS seeds from names such as `host` or `host:port`. A host with two ports is resolved
@@ -73,8 +107,10 @@ impl Discovery {
         }
         if self.needs_seeds(cx, peers) {
             let now = cx.now;
-            for seed in self.seeds.iter_mut().filter(|seed| !seed.queried && seed.next <= now) {
-                seed.queried = true;
+            for seed in
+                self.seeds.iter_mut().filter(|seed| !seed.is_resolving && seed.next_lookup <= now)
+            {
+                seed.is_resolving = true;
                 cx.metrics.count(Metric::SeedQueries);
                 cx.resolve(&seed.host);
             }
@@ -94,6 +130,7 @@ impl Discovery {
         outbound < wanted && (outbound == 0 || untried < SEED_UNTRIED)
     }
 
+    /// Handles a DNS answer, which may be for the announced name, for a peer's name, or for a seed.
     pub(crate) fn on_resolved(
         &mut self,
         cx: &mut Context,
@@ -101,44 +138,23 @@ impl Discovery {
         name: &str,
         answer: Result<Vec<IpAddr>, String>,
     ) {
-        let answer = answer.and_then(|all| {
-            if all.is_empty() { Err("it has no address".to_owned()) } else { Ok(all) }
-        });
+        let answer = match answer {
+            Ok(ips) if ips.is_empty() => Err("it has no address".to_owned()),
+            answer => answer,
+        };
         self.on_announced_resolved(cx, peers, name, &answer);
         self.on_host_resolved(cx, peers, name, &answer);
-        let dns = cx.config.timing.dns;
-        let Some(seed) = self.seeds.iter_mut().find(|seed| seed.queried && seed.host == name)
+
+        let Some(seed) = self.seeds.iter_mut().find(|seed| seed.is_resolving && seed.host == name)
         else {
             return;
         };
-        seed.queried = false;
-        let mut found = Vec::new();
-        match answer {
-            Ok(all) => {
-                (seed.failures, seed.next) = (0, cx.now + dns);
-                cx.failures.remove(Failure::SEEDS);
-                cx.metrics.count(Metric::SeedAnswers);
-                for port in &seed.ports {
-                    found.extend(
-                        all.iter().take(SEED_ADDRESSES).map(|ip| SocketAddr::new(*ip, *port)),
-                    );
-                }
-            }
-            Err(error) => {
-                seed.next =
-                    cx.now + dns.saturating_mul(1 << seed.failures.min(16)).min(SEED_LONGEST_PAUSE);
-                seed.failures = seed.failures.saturating_add(1);
-                cx.metrics.count(Metric::SeedFailures);
-                let error = format!(
-                    "no addresses from the DNS seed {name}: {error}; it is queried again at \
-                     growing intervals"
-                );
-                if !std::mem::replace(&mut seed.warned, true) {
-                    cx.warn(error.clone());
-                }
-                cx.failures.insert(Failure::SEEDS.into(), error);
-            }
-        }
+        seed.is_resolving = false;
+        let found = match answer {
+            Ok(ips) => seed.on_answer(cx, &ips),
+            Err(error) => return seed.on_failure(cx, &error),
+        };
+
         let mut any_new = false;
         for address in found {
             any_new |= self.learn(cx, &Source::Seed(name.into()), address, None, Time(0));

@@ -11,8 +11,8 @@ struct BackOff {
     /// The time before which the removed address cannot be added again.
     until: Time,
     failures: u32,
-    failing: Time,
-    answered: Time,
+    failing_since: Time,
+    answered_at: Time,
 }
 
 #[derive(Default)]
@@ -22,8 +22,8 @@ impl RemovedAddresses {
     /// Remembers a removed address, and keeps it out of the book until its next dial would have
     /// been due.
     pub(super) fn insert(&mut self, address: SocketAddr, entry: &AddressEntry) {
-        let AddressEntry { next: until, failures, failing, answered, .. } = *entry;
-        self.0.insert(address, BackOff { until, failures, failing, answered });
+        let AddressEntry { next_dial: until, failures, failing_since, answered_at, .. } = *entry;
+        self.0.insert(address, BackOff { until, failures, failing_since, answered_at });
         if self.0.len() > DROPPED_ADDRESSES
             && let Some((&earliest, _)) = self.0.iter().min_by_key(|(_, back_off)| back_off.until)
         {
@@ -43,8 +43,8 @@ impl RemovedAddresses {
     pub(super) fn resume(&self, address: &SocketAddr, entry: &mut AddressEntry) {
         if let Some(back_off) = self.0.get(address) {
             entry.failures = back_off.failures;
-            entry.failing = back_off.failing;
-            entry.answered = back_off.answered;
+            entry.failing_since = back_off.failing_since;
+            entry.answered_at = back_off.answered_at;
         }
     }
 

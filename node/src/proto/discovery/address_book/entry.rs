@@ -34,23 +34,23 @@ pub(super) struct AddressEntry {
     /// The number of dials of this address that ended in a completed handshake.
     pub(super) successes: u16,
     /// When a failed dial last counted against the address's quality; `Time(0)` for never.
-    pub(super) counted_failure: Time,
+    pub(super) counted_failure_at: Time,
     /// The number of failed dials and short connections in a row, which sets the backoff.
     pub(super) failures: u32,
     /// When the current run of consecutive failures began.
-    pub(super) failing: Time,
+    pub(super) failing_since: Time,
     /// When a dial last failed, unless one has succeeded since; `Time(0)` otherwise.
-    pub(super) unreachable: Time,
+    pub(super) unreachable_at: Time,
     /// The earliest time at which the address may be dialed again.
-    pub(super) next: Time,
+    pub(super) next_dial: Time,
     pub(super) connection: ConnectionState,
     /// When the node at this address was last known to be alive; `Time(0)` for never.
     pub(super) seen: Time,
     /// When a connection with this address last worked, in either direction, since the node
     /// started; `Time(0)` for never.
-    pub(super) answered: Time,
+    pub(super) answered_at: Time,
     /// When the address was added to the book.
-    pub(super) since: Time,
+    pub(super) added_at: Time,
     /// A random sort key that gives the address its position in the dial queue.
     pub(super) order: u64,
 }
@@ -71,15 +71,15 @@ impl AddressEntry {
             previous: Vec::new(),
             attempts: 0,
             successes: 0,
-            counted_failure: Time(0),
+            counted_failure_at: Time(0),
             failures: 0,
-            failing: now,
-            unreachable: Time(0),
-            next: now,
+            failing_since: now,
+            unreachable_at: Time(0),
+            next_dial: now,
             connection: ConnectionState::None,
             seen: seen.min(now),
-            answered: Time(0),
-            since: now,
+            answered_at: Time(0),
+            added_at: now,
             order,
         }
     }

@@ -36,7 +36,7 @@ impl Index {
             AddressKind::Tried => self.tried.insert(&group(address.ip()), entry.rank(), address),
         }
         match entry.connection {
-            ConnectionState::None => self.idle.insert(entry.kind(), entry.next, address),
+            ConnectionState::None => self.idle.insert(entry.kind(), entry.next_dial, address),
             ConnectionState::Dialing { feeler: false } => drop(self.dialing.insert(address)),
             ConnectionState::Dialing { feeler: true } | ConnectionState::Connected(_) => {}
         }
@@ -53,7 +53,7 @@ impl Index {
         }
         match entry.connection {
             ConnectionState::None => {
-                self.idle.remove(entry.kind(), entry.next, entry.order, address)
+                self.idle.remove(entry.kind(), entry.next_dial, entry.order, address)
             }
             ConnectionState::Dialing { feeler: false } => drop(self.dialing.remove(&address)),
             ConnectionState::Dialing { feeler: true } | ConnectionState::Connected(_) => {}

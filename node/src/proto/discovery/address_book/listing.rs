@@ -30,10 +30,10 @@ fn describe(address: SocketAddr, entry: &AddressEntry, now: Time) -> BookEntry {
         source: (!entry.bootstrap).then(|| entry.origin.clone()),
         last_seen: age(entry.seen),
         has_answered: entry.successes > 0,
-        last_success: age(entry.answered),
+        last_success: age(entry.answered_at),
         failures: entry.failures,
         state: match entry.connection {
-            ConnectionState::None => DialState::Idle(entry.next.since(now)),
+            ConnectionState::None => DialState::Idle(entry.next_dial.since(now)),
             ConnectionState::Dialing { .. } => DialState::Dialing,
             ConnectionState::Connected(_) => DialState::Connected,
         },

@@ -7,6 +7,9 @@
 //! that of Bitcoin Core's address manager (Heilman et al. 2015, *Eclipse Attacks on Bitcoin's
 //! Peer-to-Peer Network*), with exact shares instead of buckets.
 //!
+//! A source's *share* is its number of new addresses. An address is *idle* while it has neither a
+//! connection nor a pending dial, and only then can it be evicted.
+//!
 //! | File | Topic |
 //! |---|---|
 //! | `entry` | one address, and its source |
@@ -184,7 +187,7 @@ impl AddressBook {
         }
         self.update(&address, |entry| {
             entry.bootstrap = true;
-            entry.next = now;
+            entry.next_dial = now;
         });
     }
 
@@ -244,7 +247,9 @@ impl AddressBook {
             return false;
         }
 
-        // A node that connects to this one is back. What others say proves nothing.
+        // A node that connects to this one has proved that it is back, so its address starts
+        // afresh. An address that others report is still subject to the backoff that it had when it
+        // was removed.
         let is_hearsay = *source != Source::Inbound;
         let is_blocked = is_hearsay && self.dropped.is_blocked(&address, now);
         let is_recent = now.since(seen.min(now)) <= STALE_NEW || seen == Time(0);
@@ -286,7 +291,7 @@ impl AddressBook {
         }
 
         self.update(&address, |entry| {
-            // Addresses from others never replace what this node found itself.
+            // A reported node id never replaces a known one, which this node may have found itself.
             entry.node = entry.node.or(node);
             if is_more_recent {
                 entry.seen = seen;
@@ -390,38 +395,47 @@ impl AddressBook {
     /// Makes room for a new entry in its source's share and in the book. Returns false if no
     /// address is worse.
     fn make_room(&mut self, entry: &AddressEntry) -> bool {
-        // Each round but the last returns an address to a smaller source.
-        loop {
-            let share = self.index.new.share(&entry.origin);
-            let full = self.index.new.len() >= self.limits.new_addresses()
-                || self.entries.len() >= self.limits.addresses;
-            let source = if share >= ADDRESSES_PER_SOURCE {
-                entry.origin.clone()
-            } else if full {
-                // If this source would then have the most addresses, it loses one itself.
-                let largest = self
-                    .index
-                    .new
-                    .largest()
-                    .filter(|largest| share.saturating_add(1) < self.index.new.share(largest));
-                largest.unwrap_or(&entry.origin).clone()
-            } else {
-                return true;
-            };
-            let own = source == entry.origin;
+        // A round that only returns an address to a smaller source may not have made room yet.
+        while let Some(source) = self.source_to_shrink(&entry.origin) {
             let Some(worst) = self.index.new.worst(&source).find(|address| self.is_idle(address))
             else {
                 return false;
             };
-            // Within a share only a worse address is replaced.
-            if own && self.entries.get(&worst).is_none_or(|worst| worst.rank() >= entry.rank()) {
+
+            // A source that makes room in its own share can only replace a worse address.
+            if source == entry.origin
+                && self.entries.get(&worst).is_none_or(|worst| worst.rank() >= entry.rank())
+            {
                 return false;
             }
-            if !self.return_to_previous(&worst) {
+
+            let has_other_source = self.return_to_previous(&worst);
+            if !has_other_source {
                 self.remove(&worst);
-                return true;
+                break;
             }
         }
+        true
+    }
+
+    /// Returns the source that must give up an address before `origin` can add one, or `None` if
+    /// there is room already.
+    fn source_to_shrink(&self, origin: &AddressSource) -> Option<AddressSource> {
+        let new = &self.index.new;
+        let share = new.share(origin);
+        if share >= ADDRESSES_PER_SOURCE {
+            return Some(origin.clone());
+        }
+
+        let is_full =
+            new.len() >= self.limits.new_addresses() || self.entries.len() >= self.limits.addresses;
+        if !is_full {
+            return None;
+        }
+
+        // If `origin` would then have the most addresses, it loses one itself.
+        let larger = new.largest().filter(|largest| share.saturating_add(1) < new.share(largest));
+        Some(larger.unwrap_or(origin).clone())
     }
 
     /// Reassigns an address to the most recent of its previous sources that has fewer addresses.
@@ -464,8 +478,8 @@ impl AddressBook {
     pub(crate) fn note_inbound(&mut self, address: SocketAddr, node: NodeId, now: Time) {
         self.learn(&Source::Inbound, address, Some(node), now, now);
         self.update(&address, |entry| {
-            // Its IP address is proven, its port is not. So it does not replace a node that this
-            // node found there itself or was configured with.
+            // The connection proves the peer's IP address, but not its port. So the peer doesn't
+            // replace a node that was found at this address by dialing, or that was configured.
             if entry.node.is_none() || !(entry.tried || entry.bootstrap) {
                 entry.node = Some(node);
             }
@@ -510,7 +524,7 @@ impl AddressBook {
             let max_age = if entry.tried { STALE_TRIED } else { STALE_NEW };
             !entry.bootstrap
                 && entry.connection == ConnectionState::None
-                && now.since(entry.seen.max(entry.since)) > max_age
+                && now.since(entry.seen.max(entry.added_at)) > max_age
         };
         let stale: Vec<_> = self
             .entries
@@ -527,7 +541,7 @@ impl AddressBook {
     /// was in the book.
     fn block(&mut self, address: SocketAddr, until: Time) -> bool {
         let Some(mut entry) = self.remove(&address) else { return false };
-        entry.next = entry.next.max(until);
+        entry.next_dial = entry.next_dial.max(until);
         self.dropped.insert(address, &entry);
         true
     }
@@ -545,7 +559,7 @@ impl AddressBook {
 
     /// Returns whether the last dial of an address failed, and did so later than `after`.
     pub(super) fn was_unreachable(&self, address: &SocketAddr, after: Time) -> bool {
-        self.entry(address).is_some_and(|entry| entry.unreachable > after)
+        self.entry(address).is_some_and(|entry| entry.unreachable_at > after)
     }
 
     pub(crate) fn is_bootstrap(&self, address: &SocketAddr) -> bool {
@@ -572,7 +586,7 @@ impl AddressBook {
     /// alive, or is unreliable and only kept in case it comes back.
     pub(crate) fn known_at(&self, address: &SocketAddr) -> Option<KnownAddress> {
         let entry = self.entries.get(address)?;
-        if entry.is_unreliable() && entry.unreachable > entry.seen {
+        if entry.is_unreliable() && entry.unreachable_at > entry.seen {
             None
         } else {
             known(*address, entry)

@@ -52,12 +52,12 @@ impl AddressBook {
         let address = canonical(address);
         let was_new = self.update(&address, |entry| {
             entry.attempted(true);
-            (entry.seen, entry.answered) = (now, now);
-            entry.unreachable = Time(0);
+            (entry.seen, entry.answered_at) = (now, now);
+            entry.unreachable_at = Time(0);
             !entry.tried
         });
         self.changed = true;
-        // It has passed any pending test, so it is not replaced.
+        // The address has passed any pending liveness test, so its challenger doesn't replace it.
         self.challenges.remove(&address);
         if was_new == Some(true) {
             self.promote(address);
@@ -68,26 +68,32 @@ impl AddressBook {
     /// test of the worst one, which it replaces if the test fails.
     pub(super) fn promote(&mut self, address: SocketAddr) {
         let Some(entry) = self.entries.get(&address) else { return };
-        let area = group(address.ip());
+
+        // The network group in which a tried address would have to make room, if a limit is
+        // reached.
+        let own_group = group(address.ip());
         let tried = &self.index.tried;
-        let full = if entry.bootstrap {
+        let crowded_group = if entry.bootstrap {
             None
-        } else if area.is_some() && tried.share(&area) >= TRIED_PER_GROUP {
-            Some(area)
+        } else if own_group.is_some() && tried.share(&own_group) >= TRIED_PER_GROUP {
+            Some(own_group)
         } else if tried.len() >= self.limits.tried_addresses() {
             tried.largest().copied()
         } else {
             None
         };
-        let Some(full) = full else {
+        let Some(crowded_group) = crowded_group else {
             self.update(&address, |entry| entry.tried = true);
             return;
         };
-        if self.challenges.len() < TRIED_CHALLENGES
-            && let Some(worst) = tried
-                .worst(&full)
-                .find(|worst| !self.challenges.contains_key(worst) && self.is_idle(worst))
-        {
+
+        if self.challenges.len() >= TRIED_CHALLENGES {
+            return;
+        }
+        let worst = tried
+            .worst(&crowded_group)
+            .find(|worst| !self.challenges.contains_key(worst) && self.is_idle(worst));
+        if let Some(worst) = worst {
             self.challenges.insert(worst, address);
         }
     }
@@ -95,21 +101,21 @@ impl AddressBook {
     /// Delays the next dial of an address whose node is on another chain, version or transport,
     /// since that rarely changes.
     pub(crate) fn refused(&mut self, cx: &Context, address: SocketAddr) {
-        self.update(&address, |entry| entry.next = cx.now + cx.config.timing.refused);
+        self.update(&address, |entry| entry.next_dial = cx.now + cx.config.timing.refused);
     }
 
     /// Delays the next dial of an address to `until` at least, and forgets its node id, since
     /// another node may be there by then.
     pub(crate) fn postpone(&mut self, address: &SocketAddr, until: Time) {
         self.update(address, |entry| {
-            entry.next = entry.next.max(until);
+            entry.next_dial = entry.next_dial.max(until);
             entry.node = None;
         });
     }
 
     /// Brings the next dial of an address forward to `at`, if it was scheduled for later.
     pub(crate) fn hasten(&mut self, address: &SocketAddr, at: Time) {
-        self.update(address, |entry| entry.next = entry.next.min(at));
+        self.update(address, |entry| entry.next_dial = entry.next_dial.min(at));
     }
 
     /// Records a failed dial and backs off. Returns the time until the next dial, or `None` if the
@@ -125,13 +131,13 @@ impl AddressBook {
         let mut redials = self.redials;
         let wait = self.update(&address, |entry| {
             entry.connection = ConnectionState::None;
-            entry.unreachable = cx.now;
+            entry.unreachable_at = cx.now;
             back_off_further(entry, cx);
-            // A node with fixed neighbors dials only those.
+            // A node with fixed neighbors dials only those few, so it needs no rate limit.
             if cx.config.neighbors.is_none() {
                 redials.throttle(entry, cx.now);
             }
-            entry.next.since(cx.now)
+            entry.next_dial.since(cx.now)
         })?;
         self.redials = redials;
 
@@ -147,16 +153,18 @@ impl AddressBook {
     /// before lose less, so that a restarting node is still recommended.
     fn count_failure(&mut self, cx: &Context, address: SocketAddr, online: Time) {
         let now = cx.now;
-        let Some(entry) = self.entries.get(&address).filter(|entry| online > entry.counted_failure)
-        else {
+        let Some(entry) = self.entries.get(&address) else { return };
+        if online <= entry.counted_failure_at {
             return;
-        };
-        if entry.successes == 0
-            || now.since(entry.counted_failure) >= cx.config.timing.longest_redial_pause()
-        {
+        }
+
+        let has_answered = entry.successes > 0;
+        let was_counted_recently =
+            now.since(entry.counted_failure_at) < cx.config.timing.longest_redial_pause();
+        if !(has_answered && was_counted_recently) {
             self.update(&address, |entry| {
                 entry.attempted(false);
-                entry.counted_failure = now;
+                entry.counted_failure_at = now;
             });
             self.changed = true;
         }
@@ -167,29 +175,40 @@ impl AddressBook {
     /// has failed too often.
     fn after_failure(&mut self, cx: &Context, address: SocketAddr) {
         if let Some(challenger) = self.challenges.remove(&address) {
-            // It failed its test and is replaced. It becomes a new address again if there is room.
-            let origin = Source::Inbound.origin(address.ip(), self.node_at(address));
-            if self.is_bootstrap(&address) {
-                // The user has added it as a bootstrap address meanwhile.
-            } else if self.index.new.len() < self.limits.new_addresses()
-                && self.index.new.share(&origin) < ADDRESSES_PER_SOURCE
-            {
-                self.update(&address, |entry| (entry.tried, entry.origin) = (false, origin));
-            } else {
-                self.remove(&address);
-            }
-            if self
+            self.demote(address);
+            let still_qualifies = self
                 .entries
                 .get(&challenger)
-                .is_some_and(|entry| !entry.tried && entry.successes > 0)
-            {
+                .is_some_and(|entry| !entry.tried && entry.successes > 0);
+            if still_qualifies {
                 self.promote(challenger);
             }
         }
 
-        // One that has answered before may be beyond an outage, and the only way back to that side.
+        // A tried address stays however unreliable it is, because it may lie beyond an outage and
+        // be the only way back to that side.
         if self.entries.get(&address).is_some_and(|entry| !entry.tried && entry.is_unreliable()) {
             self.block(address, cx.now + cx.config.timing.longest_redial_pause());
+        }
+    }
+
+    /// Turns a tried address that failed its liveness test into a new one, or removes it if there
+    /// is no room. An address that the user has made a bootstrap address meanwhile stays as it is.
+    fn demote(&mut self, address: SocketAddr) {
+        if self.is_bootstrap(&address) {
+            return;
+        }
+
+        let origin = Source::Inbound.origin(address.ip(), self.node_at(address));
+        let has_room = self.index.new.len() < self.limits.new_addresses()
+            && self.index.new.share(&origin) < ADDRESSES_PER_SOURCE;
+        if has_room {
+            self.update(&address, |entry| {
+                entry.tried = false;
+                entry.origin = origin;
+            });
+        } else {
+            self.remove(&address);
         }
     }
 
@@ -209,13 +228,14 @@ impl AddressBook {
                 entry.failures = 0;
             }
             if end == ConnectionEnd::Failed {
-                entry.unreachable = cx.now;
+                entry.unreachable_at = cx.now;
             } else {
-                (entry.seen, entry.answered) = (cx.now, cx.now);
+                (entry.seen, entry.answered_at) = (cx.now, cx.now);
             }
             match end {
                 ConnectionEnd::Healthy => wait_for(entry, 0, cx),
-                // A node that redialed immediately would only evict another one.
+                // An evicted node waits longer, because an immediate redial would only evict
+                // another peer.
                 ConnectionEnd::Evicted => wait_for(entry, EVICTED_BACK_OFF, cx),
                 _ => back_off_further(entry, cx),
             }
@@ -233,7 +253,7 @@ impl AddressBook {
         self.update(&address, |entry| {
             entry.connection = ConnectionState::None;
             entry.failures = 0;
-            entry.next = entry.next.max(cx.now + cx.config.timing.first_redial_pause());
+            entry.next_dial = entry.next_dial.max(cx.now + cx.config.timing.first_redial_pause());
         });
     }
 
@@ -241,8 +261,8 @@ impl AddressBook {
     /// and is not dialed immediately.
     pub(crate) fn note_inbound_lost(&mut self, cx: &Context, address: SocketAddr) {
         self.update(&address, |entry| {
-            entry.answered = cx.now;
-            entry.next = entry.next.max(cx.now + cx.config.timing.first_redial_pause());
+            entry.answered_at = cx.now;
+            entry.next_dial = entry.next_dial.max(cx.now + cx.config.timing.first_redial_pause());
         });
     }
 }
@@ -251,11 +271,11 @@ impl AddressBook {
 /// next dial.
 fn back_off_further(entry: &mut AddressEntry, cx: &mut Context) -> Duration {
     if entry.failures == 0 {
-        entry.failing = cx.now;
+        entry.failing_since = cx.now;
     }
     entry.failures = entry.failures.saturating_add(1);
-    let pause = cx.now.since(entry.failing) / DEAD_ADDRESS_SHARE;
-    entry.next = entry.next.max(cx.now + pause.min(DEAD_ADDRESS_PAUSE));
+    let pause = cx.now.since(entry.failing_since) / DEAD_ADDRESS_SHARE;
+    entry.next_dial = entry.next_dial.max(cx.now + pause.min(DEAD_ADDRESS_PAUSE));
     wait_for(entry, entry.failures - 1, cx)
 }
 
@@ -263,8 +283,8 @@ fn back_off_further(entry: &mut AddressEntry, cx: &mut Context) -> Duration {
 /// until then.
 fn wait_for(entry: &mut AddressEntry, failures: u32, cx: &mut Context) -> Duration {
     let wait = back_off(failures, cx);
-    entry.next = entry.next.max(cx.now + wait);
-    entry.next.since(cx.now)
+    entry.next_dial = entry.next_dial.max(cx.now + wait);
+    entry.next_dial.since(cx.now)
 }
 
 /// Returns the exponential backoff after this many failures, which doubles from the shortest redial

@@ -24,7 +24,7 @@ impl Redials {
         }
 
         let budget = if entry.tried { &mut self.tried } else { &mut self.new };
-        entry.next = entry.next.max(budget.reserve(now));
+        entry.next_dial = entry.next_dial.max(budget.reserve(now));
     }
 }
 

@@ -64,16 +64,21 @@ impl AddressBook {
         kinds.into_iter().find_map(|kind| self.choose_of(kind, wanted))
     }
 
+    /// Selects a due address of one kind. If every candidate is passed over for its failures, it
+    /// returns the first of them anyway.
     fn choose_of(&mut self, kind: AddressKind, wanted: AddressFilter<'_>) -> Option<SocketAddr> {
         let from = self.rng.next_u64();
         let mut passed_over = None;
         for address in self.index.idle.draw(kind, from).take(SELECT_DRAWS) {
-            let Some(entry) =
-                self.entries.get(&address).filter(|entry| wanted(address, entry.node.as_ref()))
-            else {
+            let Some(entry) = self.entries.get(&address) else { continue };
+            if !wanted(address, entry.node.as_ref()) {
                 continue;
-            };
-            if (0..entry.failures.min(FAILURES_WEIGHED)).all(|_| self.rng.random_range(0..3) > 0) {
+            }
+
+            // For each failure, the address must survive a draw with a chance of two in three.
+            let draws = entry.failures.min(FAILURES_WEIGHED);
+            let survives = (0..draws).all(|_| self.rng.random_range(0..3) > 0);
+            if survives {
                 return Some(address);
             }
             passed_over.get_or_insert(address);
@@ -91,10 +96,9 @@ impl AddressBook {
     ) -> Option<SocketAddr> {
         self.promote_due(now);
         let is_due = |address: &&SocketAddr| {
-            let idle = self
-                .entries
-                .get(*address)
-                .filter(|entry| entry.connection == ConnectionState::None && entry.next <= now);
+            let idle = self.entries.get(*address).filter(|entry| {
+                entry.connection == ConnectionState::None && entry.next_dial <= now
+            });
             idle.is_some_and(|entry| wanted(**address, entry.node.as_ref()))
         };
         let challenged = self.challenges.keys().find(is_due).copied();
@@ -113,15 +117,17 @@ impl AddressBook {
         wanted: AddressFilter<'_>,
     ) -> Option<SocketAddr> {
         let prefers_lost: bool = self.rng.random();
-        let idle = self
-            .entries
-            .iter()
-            .filter(|(_, entry)| entry.connection == ConnectionState::None && entry.next <= now);
-        // `choose` leaves out bootstrap addresses.
-        let lost = idle.filter(|(_, entry)| entry.unreachable > since || entry.bootstrap);
-        let lost: Vec<_> =
-            lost.filter(|(address, entry)| wanted(**address, entry.node.as_ref())).collect();
-        let lost = lost.choose(&mut self.rng).map(|(address, _)| **address);
+
+        let mut candidates = Vec::new();
+        for (address, entry) in &self.entries {
+            let is_due = entry.connection == ConnectionState::None && entry.next_dial <= now;
+            // Bootstrap addresses count as lost too, because `choose` never returns them.
+            let is_lost = entry.unreachable_at > since || entry.bootstrap;
+            if is_due && is_lost && wanted(*address, entry.node.as_ref()) {
+                candidates.push(*address);
+            }
+        }
+        let lost = candidates.choose(&mut self.rng).copied();
 
         if prefers_lost && lost.is_some() { lost } else { self.choose(now, wanted).or(lost) }
     }

@@ -699,13 +699,15 @@ proptest! {
                 Step::Own(n) => book.add_own(&place(n)),
                 Step::Choose => {
                     if let Some(address) = book.choose(now, &|_, _| true) {
-                        prop_assert!(book.is_idle(&address) && book.entries[&address].next <= now);
+                        prop_assert!(book.is_idle(&address));
+                        prop_assert!(book.entries[&address].next_dial <= now);
                         book.dialing(address, false);
                     }
                 }
                 Step::Feeler(new_too) => {
                     if let Some(address) = book.choose_feeler(now, new_too, &|_, _| true) {
-                        prop_assert!(book.is_idle(&address) && book.entries[&address].next <= now);
+                        prop_assert!(book.is_idle(&address));
+                        prop_assert!(book.entries[&address].next_dial <= now);
                         book.dialing(address, true);
                     }
                 }

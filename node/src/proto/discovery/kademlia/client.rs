@@ -107,7 +107,7 @@ impl Discovery {
     /// Refreshes the routing table: looks up the node's own id until that has answers, then ids in
     /// the bucket that was not refreshed for longest.
     pub(crate) fn on_refresh_timer(&mut self, cx: &mut Context, peers: &mut Peers) {
-        // An earlier refresh replaced this one.
+        // This timer is outdated if the refresh has been rescheduled since it was set.
         if cx.now < self.kademlia.next_refresh || cx.stopping {
             return;
         }
@@ -192,31 +192,32 @@ impl Discovery {
         node: NodeId,
         record: Option<NodeRecord>,
     ) -> QueryAttempt {
-        // There may also be a feeler or a query connection with the same node. Only a permanent
-        // connection is used.
+        // There may be several connections with the node. Any that is ready will do, except a
+        // feeler.
         let open = || peers.iter().filter(|(_, peer)| peer.id == node && !peer.is_closing());
-        if let Some((connection, peer)) =
+        if let Some((&connection, peer)) =
             open().find(|(_, peer)| peer.is_ready() && peer.purpose != ConnectionPurpose::Feeler)
         {
-            let connection = *connection;
             if !peer.capabilities.has(Capabilities::DHT) {
                 return QueryAttempt::Impossible;
             }
             self.send_query(cx, peers, lookup, connection);
             return QueryAttempt::Sent;
         }
-        // A dial of this node has a timeout. An inbound connection may stay in its handshake for as
-        // long as the other node chooses.
+
+        // The query waits for a connection that this node dialed, which has a timeout. It doesn't
+        // wait for an inbound one, which may stay in its handshake for as long as the other node
+        // chooses.
         if open().any(|(_, peer)| peer.direction == Direction::Outbound) {
             return QueryAttempt::Later;
         }
-        match record {
-            Some(record) if self.has_to_wait(peers, &record.socket()) => QueryAttempt::Later,
-            Some(record) if self.dial_for_query(cx, peers, &record, Some(lookup)) => {
-                QueryAttempt::Sent
-            }
-            Some(_) | None => QueryAttempt::Impossible,
+
+        let Some(record) = record else { return QueryAttempt::Impossible };
+        if self.has_to_wait(peers, &record.socket()) {
+            return QueryAttempt::Later;
         }
+        let is_dialed = self.dial_for_query(cx, peers, &record, Some(lookup));
+        if is_dialed { QueryAttempt::Sent } else { QueryAttempt::Impossible }
     }
 
     pub(super) fn send_query(
@@ -261,19 +262,26 @@ impl Discovery {
         let Some(Query { lookup, node, deadline, .. }) = self.kademlia.queries.remove(nonce) else {
             return;
         };
+
         cx.timers.cancel(deadline, Timer::FindNode(*nonce));
         cx.metrics.count(Metric::LookupAnswers);
         if let Some(lookup) = self.kademlia.lookups.get_mut(&lookup) {
             lookup.answered(&node);
         }
         self.kademlia.table.alive(&node);
+
         let Some(peer) = peers.get(&connection) else { return };
-        let (source, range) = (Source::Lookup(node, peer.address.ip()), peer.range());
-        // A node that sends a wrong record of itself is not trusted about others.
-        let honest =
-            own.as_ref().is_none_or(|own| self.take_peer_record(cx, peers, connection, own));
-        for record in records.iter().filter(|record| honest && range.carries(record.socket().ip()))
-        {
+        let source = Source::Lookup(node, peer.address.ip());
+        let range = peer.range();
+
+        // A node that sends an invalid record of itself is not trusted about others.
+        let is_honest = match own {
+            Some(own) => self.take_peer_record(cx, peers, connection, own),
+            None => true,
+        };
+        let trusted: &[NodeRecord] = if is_honest { records } else { &[] };
+
+        for record in trusted.iter().filter(|record| range.carries(record.socket().ip())) {
             match self.check_record(cx, record) {
                 RecordCheck::Invalid => {
                     peers.penalize(cx, connection, Misbehavior::InvalidRecord);
@@ -281,14 +289,15 @@ impl Discovery {
                 }
                 RecordCheck::Useless => {}
                 RecordCheck::Valid => {
-                    let new = self.learn_record(cx, record, &source);
+                    let is_new = self.learn_record(cx, record, &source);
                     if let Some(lookup) = self.kademlia.lookups.get_mut(&lookup) {
-                        lookup.found_new |= new;
+                        lookup.found_new |= is_new;
                         lookup.offer(record.node, Some(*record));
                     }
                 }
             }
         }
+
         self.kademlia.close_connection(cx, peers, connection);
         self.continue_lookups(cx, peers);
     }
@@ -310,19 +319,24 @@ impl Discovery {
     ) {
         let lost = self.kademlia.queries.iter().filter(|(_, query)| query.connection == connection);
         let lost: Vec<u64> = lost.map(|(nonce, _)| *nonce).collect();
-        let was_alive = self.kademlia.forget_connection(cx, connection, lost.is_empty());
+
+        let closed = self.kademlia.remove_connection(connection);
+        let is_alive = closed.as_ref().is_some_and(|closed| closed.is_alive);
+        // A query connection that closes before its query was sent counts as a failed query too.
+        if let Some(closed) = &closed
+            && lost.is_empty()
+        {
+            self.kademlia.query_failed(cx, &closed.node, closed.lookup, is_alive);
+        }
+
         for nonce in &lost {
             if let Some(query) = self.kademlia.queries.remove(nonce) {
                 cx.timers.cancel(query.deadline, Timer::FindNode(*nonce));
-                self.kademlia.query_failed(
-                    cx,
-                    &query.node,
-                    Some(query.lookup),
-                    was_alive == Some(true),
-                );
+                self.kademlia.query_failed(cx, &query.node, Some(query.lookup), is_alive);
             }
         }
-        if was_alive.is_some() || !lost.is_empty() {
+
+        if closed.is_some() || !lost.is_empty() {
             self.continue_lookups(cx, peers);
         }
     }

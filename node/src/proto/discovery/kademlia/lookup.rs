@@ -76,9 +76,14 @@ impl Lookup {
     /// Adds a node to the lookup's candidates, and notes if it is the target. The record's
     /// signature must have been verified.
     pub(crate) fn offer(&mut self, node: NodeId, record: Option<NodeRecord>) {
-        if let Some(record) = record.filter(|_| node == self.target && self.found.is_none()) {
+        if let Some(record) = record
+            && node == self.target
+            && self.found.is_none()
+        {
             self.found = Some((record, self.rounds()));
         }
+
+        // A known candidate only gets the newer of its two records.
         let key = distance(&self.target, &node);
         if let Some(known) = self.candidates.get_mut(&key) {
             known.record = match (known.record, record) {
@@ -87,10 +92,13 @@ impl Lookup {
             };
             return;
         }
+
         if record.is_some_and(|record| self.is_subnet_full(&record)) {
             return;
         }
         self.candidates.insert(key, Candidate { node, record, state: QueryStatus::Fresh });
+
+        // If there are too many candidates, the farthest one that hasn't been queried goes.
         if self.candidates.len() > LOOKUP_CANDIDATES {
             let farthest = self
                 .candidates
@@ -98,7 +106,9 @@ impl Lookup {
                 .rev()
                 .find(|(_, candidate)| candidate.state == QueryStatus::Fresh)
                 .map(|(key, _)| *key);
-            farthest.map(|key| self.candidates.remove(&key));
+            if let Some(farthest) = farthest {
+                self.candidates.remove(&farthest);
+            }
         }
     }
 
@@ -157,6 +167,7 @@ impl Lookup {
         }
     }
 
+    /// Changes a candidate's status if it is `from`, and returns whether it was.
     fn set(&mut self, node: &NodeId, from: QueryStatus, to: QueryStatus) -> bool {
         match self.candidates.get_mut(&distance(&self.target, node)) {
             Some(candidate) if candidate.state == from => {

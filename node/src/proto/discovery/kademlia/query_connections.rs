@@ -15,14 +15,14 @@ use std::net::SocketAddr;
 
 pub(super) struct QueryConnection {
     /// The node that is expected at the other end of the query connection.
-    node: NodeId,
+    pub(super) node: NodeId,
     /// The id of the lookup that sends the query, or `None` if the connection only tests whether
     /// the node is alive.
-    lookup: Option<u64>,
+    pub(super) lookup: Option<u64>,
     /// The id of the established connection, or `None` while it is being dialed.
     connection: Option<ConnectionId>,
     /// Whether the node answered, if only to refuse the connection.
-    is_alive: bool,
+    pub(super) is_alive: bool,
 }
 
 impl Kademlia {
@@ -50,20 +50,13 @@ impl Kademlia {
         query.map(|(address, _)| *address)
     }
 
-    /// Forgets a closed query connection and returns whether its node is alive, or `None` if it was
-    /// another kind of connection. `is_unused` means that no query was sent over it, so the attempt
-    /// counts as failed.
-    pub(super) fn forget_connection(
+    /// Forgets a query connection and returns it, or `None` if it is another kind of connection.
+    pub(super) fn remove_connection(
         &mut self,
-        cx: &mut Context,
         connection: ConnectionId,
-        is_unused: bool,
-    ) -> Option<bool> {
-        let query = self.connections.remove(&self.address_of(connection)?)?;
-        if is_unused {
-            self.query_failed(cx, &query.node, query.lookup, query.is_alive);
-        }
-        Some(query.is_alive)
+    ) -> Option<QueryConnection> {
+        let address = self.address_of(connection)?;
+        self.connections.remove(&address)
     }
 
     /// Handles a `Goodbye` on a query connection. A node that merely has no room counts as alive.
@@ -86,10 +79,9 @@ impl Discovery {
         address: &SocketAddr,
         id: &NodeId,
     ) -> bool {
-        self.kademlia.connections.get_mut(address).is_some_and(|query| {
-            query.connection = Some(connection);
-            query.node == *id
-        })
+        let Some(query) = self.kademlia.connections.get_mut(address) else { return false };
+        query.connection = Some(connection);
+        query.node == *id
     }
 
     /// Returns whether a query connection with an address has to wait, because there are too many,
@@ -141,7 +133,7 @@ impl Discovery {
             self.kademlia.query_failed(cx, &query.node, query.lookup, query.is_alive);
         }
         self.continue_lookups(cx, peers);
-        // Meanwhile the address could not be dialed for a connection.
+        // The dialer has skipped the address while the query connection was being dialed.
         self.dial_soon(cx);
     }
 
@@ -156,17 +148,21 @@ impl Discovery {
     ) {
         let Some(peer) = peers.get_mut(&connection) else { return };
         peer.phase = Phase::Querying;
-        let (address, id) = (peer.address, peer.id);
-        let Some(lookup) = self.kademlia.connections.get(&address).map(|query| query.lookup) else {
-            return;
-        };
-        let answers = hello.capabilities.has(Capabilities::DHT);
-        if let Some(lookup) =
-            lookup.filter(|lookup| answers && self.kademlia.lookups.contains_key(lookup))
+        let id = peer.id;
+        let Some(query) = self.kademlia.connections.get(&peer.address) else { return };
+        let lookup = query.lookup;
+
+        let answers_queries = hello.capabilities.has(Capabilities::DHT);
+        if answers_queries
+            && let Some(lookup) = lookup
+            && self.kademlia.lookups.contains_key(&lookup)
         {
             return self.send_query(cx, peers, lookup, connection);
         }
-        if answers {
+
+        // There is nothing to ask: the connection was only a probe, its lookup has ended, or the
+        // node doesn't answer queries.
+        if answers_queries {
             self.kademlia.table.alive(&id);
         } else {
             self.kademlia.table.failed(&id);

@@ -85,7 +85,8 @@ impl RoutingTable {
         let index = bucket_of(&distance(&self.own, &record.node))?;
         let subnet_full = self.is_subnet_full(index, &record);
         if let Some(entry) = self.alive(&record.node) {
-            // A new address has to respect the limits for its network.
+            // A newer record replaces the known one, unless it moves the node into a subnet that is
+            // full.
             if record.sequence > entry.record.sequence
                 && (!subnet_full || record.ip == entry.record.ip)
             {
@@ -107,7 +108,8 @@ impl RoutingTable {
             bucket.entries.push_back(entry);
             return None;
         }
-        // The newest one waits, because it is most likely to be still alive.
+        // The newest candidate waits for a place, because it is the most likely to be still alive
+        // then.
         bucket.waiting = Some(record);
         if bucket.probed.is_some_and(|last| now.since(last) < BUCKET_PROBE) {
             return None;
@@ -151,7 +153,8 @@ impl RoutingTable {
         let Some((bucket, at)) = self.find(node) else { return };
         let entry = &mut bucket.entries[at];
         entry.failures = entry.failures.saturating_add(1);
-        // Without a replacement it may stay: during an outage of this node all others seem down.
+        // A node without a replacement gets several chances, because during an outage of this node
+        // all others seem down.
         if entry.failures < TABLE_FAILURES && bucket.waiting.is_none() {
             return;
         }
@@ -159,7 +162,7 @@ impl RoutingTable {
         if let Some(next) = bucket.waiting.take()
             && let Some(index) = bucket_of(&distance(&self.own, node))
             && !self.is_subnet_full(index, &next)
-            // It may have taken a place that became free meanwhile.
+            // The replacement may have taken another place that became free meanwhile.
             && self.get(&next.node).is_none()
         {
             self.buckets
@@ -205,7 +208,7 @@ impl RoutingTable {
     pub(crate) fn next_to_refresh(&self) -> Option<(u8, Time)> {
         let (nearest, _) = self.buckets.iter().next()?;
         let since = |index: u8| self.refreshed.get(&index).copied().unwrap_or(Time(0));
-        // The farthest first: it covers half of all nodes.
+        // On a tie the farthest bucket goes first, since it covers half of all nodes.
         (*nearest..=u8::MAX)
             .rev()
             .map(|index| (index, since(index)))
@@ -222,19 +225,15 @@ impl RoutingTable {
     /// Returns a node id that falls into the bucket at `index`, with its remaining bits taken from
     /// `random`.
     pub(crate) fn target_in(&self, index: u8, random: [u8; 32]) -> NodeId {
-        let (byte, bit) = (usize::from(255 - index) / 8, 7 - usize::from(255 - index) % 8);
+        // The id equals this node's own up to one bit, differs in that bit, and is random after it.
+        let common_bits = usize::from(255 - index);
+        let byte = common_bits / 8;
+        let differing_bit = 1u8 << (7 - common_bits % 8);
+        let later_bits = differing_bit - 1;
+
         let mut id = self.own.0;
-        for (at, digit) in id.iter_mut().enumerate() {
-            let open = match at.cmp(&byte) {
-                std::cmp::Ordering::Less => 0,
-                std::cmp::Ordering::Equal => (1u8 << bit) - 1,
-                std::cmp::Ordering::Greater => u8::MAX,
-            };
-            *digit = (*digit & !open) | (random[at] & open);
-            if at == byte {
-                *digit ^= 1 << bit;
-            }
-        }
+        id[byte] = ((id[byte] ^ differing_bit) & !later_bits) | (random[byte] & later_bits);
+        id[byte + 1..].copy_from_slice(&random[byte + 1..]);
         NodeId(id)
     }
 }
