@@ -7,7 +7,8 @@ pub const BLOCK_TIME: u64 = 4_000;
 
 /// A chain on which every nonce is a valid seal, with 20 funded accounts.
 pub fn easy_spec() -> Arc<ChainSpec> {
-    // Tests need it thousands of times, and deriving the keys is slow.
+    // The spec is built once, because tests need it thousands of times and deriving the keys is
+    // slow.
     static SPEC: LazyLock<Arc<ChainSpec>> = LazyLock::new(|| {
         let allocation = (0..20).map(|n| (keys(n).account_id(), 1_000_000)).collect();
         Arc::new(ChainSpec {

@@ -16,7 +16,8 @@ pub(super) fn message_kind(code: u8) -> Option<(MessageKind, bool)> {
     let kind = MessageKind::from_code(code & !COMPRESSED)?;
     let is_compressed = code & COMPRESSED != 0;
 
-    // A small frame must not expand to a large block that was not requested.
+    // A compressed block counts as an unknown message. Otherwise a small frame could expand to a
+    // large block that was not requested.
     if kind == MessageKind::Block && is_compressed {
         return None;
     }

@@ -134,7 +134,7 @@ impl Decoder {
             }
         };
 
-        // The message may have to wait for the node, but its bytes aren't needed any more.
+        // The frame's buffer is freed at once, although its message may have to wait for the node.
         self.frames.release();
         decoded
     }
@@ -153,8 +153,8 @@ impl Decoder {
         let mut reader =
             slot.take().unwrap_or_else(|| Box::new(FrameReader::new(self.largest_block)));
         reader.set_established();
-        // Blocks have this priority. With others, a peer could make the node buffer several at a
-        // time.
+        // A large block is accepted only at the priority that blocks are sent with. Otherwise a
+        // peer could make the node buffer several at a time.
         reader.set_block_requested(self.is_block_requested && priority == Priority::Normal);
 
         let error = match reader.next(&mut data) {

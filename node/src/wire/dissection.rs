@@ -182,9 +182,10 @@ impl Dissector<'_> {
         let is_whole = data.len() as u64 == length;
 
         let text = data.utf8_chunks().next().map_or("", |chunk| chunk.valid());
-        // The bytes can end within a character.
-        let is_text = !text.contains('\0')
-            && data.len() - text.len() < if is_whole { 1 } else { char::MAX.len_utf8() };
+        // Data that is cut off may end within a character, and still counts as text.
+        let tolerated = if is_whole { 0 } else { char::MAX.len_utf8() - 1 };
+        let is_text = !text.contains('\0') && data.len() - text.len() <= tolerated;
+
         let value = if is_text { Value::Text(text.to_owned()) } else { Value::Bytes(length) };
         self.add(name, u64::ENCODED_SIZE + data.len(), value);
         is_whole.then_some(())

@@ -59,13 +59,26 @@ struct Skip {
     left: usize,
 }
 
-/// A checked frame header, with the size of the frame.
+/// A chunk whose data is passed on as it arrives.
+#[derive(Clone, Copy, Debug)]
+struct Chunk {
+    priority: usize,
+    /// The size of the chunk's data, without its header.
+    bytes: usize,
+    /// How many bytes of the data are still to come.
+    left: usize,
+}
+
+/// A checked frame header, which says how to read the rest of the frame.
 enum Header {
     Incomplete,
-    Known(u8, usize),
-    Unknown(u8, usize),
-    /// The header of a chunk, with its priority and the size of its data.
-    Chunk(usize, usize),
+    /// The header of a message, with the size of its whole frame.
+    Known {
+        code: u8,
+        bytes: usize,
+    },
+    Skipped(Skip),
+    Chunk(Chunk),
 }
 
 /// Splits a stream into frames.
@@ -77,9 +90,8 @@ pub struct FrameReader {
     /// cleared.
     delivered: bool,
     skip: Option<Skip>,
-    /// The chunk that is being received: its priority, how many of its bytes are still to come, and
-    /// its size.
-    chunk: Option<(usize, usize, usize)>,
+    /// The chunk that is being received.
+    chunk: Option<Chunk>,
     established: bool,
     largest_block: usize,
     block_requested: bool,
@@ -138,44 +150,51 @@ impl FrameReader {
         input: &mut &'i [u8],
     ) -> Result<Option<Frame<'a>>, WireError> {
         self.release();
+
+        // A skipped frame or a chunk from an earlier call goes on.
         if let Some(skip) = self.skip.take() {
             return Ok(self.skip(skip, input));
         }
-        if let Some((priority, left, bytes)) = self.chunk.take() {
-            return Ok(self.chunk(priority, left, bytes, input));
+        if let Some(chunk) = self.chunk.take() {
+            return Ok(self.chunk(chunk, input));
         }
+
+        // The fast path reads a new frame straight from `input`, without copying it.
         if self.buffer.is_empty() {
             match self.header(input)? {
-                Header::Chunk(priority, bytes) => {
+                Header::Chunk(chunk) => {
                     take(input, FRAME_HEADER);
-                    return Ok(self.chunk(priority, bytes, bytes, input));
+                    return Ok(self.chunk(chunk, input));
                 }
-                Header::Unknown(code, bytes) => {
+                Header::Skipped(skip) => {
                     take(input, FRAME_HEADER);
-                    return Ok(self.skip(Skip { code, bytes, left: bytes - FRAME_HEADER }, input));
+                    return Ok(self.skip(skip, input));
                 }
-                Header::Known(code, bytes) if bytes <= input.len() => {
+                Header::Known { code, bytes } if bytes <= input.len() => {
                     let payload = take(input, bytes).get(FRAME_HEADER..).unwrap_or_default();
                     return Ok(Some(Frame::Known { code, payload, bytes }));
                 }
-                Header::Known(..) | Header::Incomplete => {}
+                Header::Known { .. } | Header::Incomplete => {}
             }
         }
+
+        // The frame arrives in pieces. Its header is checked after each byte, so that a bad length
+        // fails as early as possible.
         while self.buffer.len() < FRAME_HEADER {
             let [byte] = take(input, 1) else { return Ok(None) };
             self.buffer.push(*byte);
             self.header(&self.buffer)?;
         }
         match self.header(&self.buffer)? {
-            Header::Unknown(code, bytes) => {
+            Header::Skipped(skip) => {
                 self.buffer.clear();
-                Ok(self.skip(Skip { code, bytes, left: bytes - FRAME_HEADER }, input))
+                Ok(self.skip(skip, input))
             }
-            Header::Chunk(priority, bytes) => {
+            Header::Chunk(chunk) => {
                 self.buffer.clear();
-                Ok(self.chunk(priority, bytes, bytes, input))
+                Ok(self.chunk(chunk, input))
             }
-            Header::Known(code, bytes) => {
+            Header::Known { code, bytes } => {
                 self.fill(bytes, input);
                 if self.buffer.len() < bytes {
                     return Ok(None);
@@ -191,17 +210,18 @@ impl FrameReader {
     /// Returns the size in bytes of the incomplete frame, as far as it is known, or `None` between
     /// frames.
     pub fn partial(&self) -> Option<usize> {
-        if let Some((_, _, bytes)) = self.chunk {
-            return Some(bytes);
+        if let Some(chunk) = self.chunk {
+            return Some(chunk.bytes);
         }
-        match (&self.skip, self.delivered || self.buffer.is_empty()) {
-            (Some(skip), _) => Some(skip.bytes),
-            (None, true) => None,
-            (None, false) => Some(
-                length(&self.buffer)
-                    .map_or(FRAME_HEADER, |length| length.saturating_add(LENGTH_BYTES)),
-            ),
+        if let Some(skip) = self.skip {
+            return Some(skip.bytes);
         }
+        if self.delivered || self.buffer.is_empty() {
+            return None;
+        }
+        Some(
+            length(&self.buffer).map_or(FRAME_HEADER, |length| length.saturating_add(LENGTH_BYTES)),
+        )
     }
 
     /// Returns the bytes of the current frame that arrived in earlier reads.
@@ -216,32 +236,44 @@ impl FrameReader {
 
     /// Checks the header of a frame, as far as it has arrived.
     fn header(&self, bytes: &[u8]) -> Result<Header, WireError> {
+        // The length alone is checked against the limit for all frames. It includes the code's
+        // byte.
         let Some(length) = length(bytes) else { return Ok(Header::Incomplete) };
         let max = if self.established { MAX_PAYLOAD } else { MAX_HANDSHAKE_PAYLOAD };
         let payload = length.checked_sub(1).ok_or(WireError::Empty)?;
         if payload > max {
             return Err(WireError::TooLong { length: payload, max });
         }
+
         let Some(&code) = bytes.get(LENGTH_BYTES) else { return Ok(Header::Incomplete) };
         if self.established && (CHUNK..CHUNK + Priority::ALL.len() as u8).contains(&code) {
+            let priority = usize::from(code - CHUNK);
             return match payload {
                 0 => Err(WireError::Empty),
-                1..=MAX_CHUNK => Ok(Header::Chunk(usize::from(code - CHUNK), payload)),
+                1..=MAX_CHUNK => {
+                    Ok(Header::Chunk(Chunk { priority, bytes: payload, left: payload }))
+                }
                 _ => Err(WireError::TooLong { length: payload, max: MAX_CHUNK }),
             };
         }
-        let size = FRAME_HEADER + payload;
-        let Some((kind, _)) = message_kind(code) else { return Ok(Header::Unknown(code, size)) };
+
+        // With the code, the size cap of its message applies too.
+        let bytes = FRAME_HEADER + payload;
+        let skipped = Header::Skipped(Skip { code, bytes, left: payload });
+        let Some((kind, _)) = message_kind(code) else { return Ok(skipped) };
         let is_block = kind == MessageKind::Block;
-        let max =
-            max.min(kind.max_payload()).min(if is_block { self.largest_block } else { usize::MAX });
+        let mut max = max.min(kind.max_payload());
+        if is_block {
+            max = max.min(self.largest_block);
+        }
         if payload > max {
             return Err(WireError::TooLong { length: payload, max });
         }
+
         if is_block && payload > MAX_UNREQUESTED_BLOCK && !self.block_requested {
-            return Ok(Header::Unknown(code, size));
+            return Ok(skipped);
         }
-        Ok(Header::Known(code, size))
+        Ok(Header::Known { code, bytes })
     }
 
     fn skip<'a>(&mut self, mut skip: Skip, input: &mut &[u8]) -> Option<Frame<'a>> {
@@ -253,16 +285,13 @@ impl FrameReader {
         Some(Frame::Unknown { code: skip.code, bytes: skip.bytes })
     }
 
-    fn chunk<'a>(
-        &mut self,
-        priority: usize,
-        left: usize,
-        bytes: usize,
-        input: &mut &'a [u8],
-    ) -> Option<Frame<'a>> {
-        let data = take(input, left);
-        self.chunk = (data.len() < left).then_some((priority, left - data.len(), bytes));
-        (!data.is_empty()).then_some(Frame::Chunk { priority, data })
+    /// Returns as much of a chunk's data as `input` has, and remembers the chunk if more is to
+    /// come.
+    fn chunk<'a>(&mut self, mut chunk: Chunk, input: &mut &'a [u8]) -> Option<Frame<'a>> {
+        let data = take(input, chunk.left);
+        chunk.left -= data.len();
+        self.chunk = (chunk.left > 0).then_some(chunk);
+        (!data.is_empty()).then_some(Frame::Chunk { priority: chunk.priority, data })
     }
 
     /// Buffers the next bytes of a frame of size `bytes`. The capacity at most doubles, and never
