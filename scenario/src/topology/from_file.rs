@@ -99,7 +99,8 @@ impl NetworkFile {
     /// Reads the network file that a preset names. `path` is relative to the directory of the
     /// `preset` file.
     pub fn read(preset: &str, path: &str) -> Result<Self, String> {
-        // The file is only read, so no release has put it into a directory named `~` by mistake.
+        // The warning about a directory named `~` is ignored. This file is only ever read, so no
+        // release has put it into such a directory by mistake.
         let (path, _) = crate::values::resolve_path(
             Path::new(preset).parent().unwrap_or(Path::new("")),
             Path::new(path),
@@ -148,16 +149,15 @@ impl NetworkFile {
     /// whole kilometers, because the last digits of a sine differ between systems.
     pub(crate) fn distance(&self, from: u32, to: u32) -> Option<u32> {
         const EARTH_RADIUS: f64 = 6_371.0;
-        let ((north, east), (other_north, other_east)) =
-            (self.node(from)?.place?, self.node(to)?.place?);
+        let (north, east) = self.node(from)?.place?;
+        let (other_north, other_east) = self.node(to)?.place?;
+
         let haversine = |degrees: f64| (degrees.to_radians() / 2.0).sin().powi(2);
         let across = north.to_radians().cos()
             * other_north.to_radians().cos()
             * haversine(other_east - east);
-        Some(
-            (2.0 * EARTH_RADIUS * (haversine(other_north - north) + across).sqrt().min(1.0).asin())
-                .round() as u32,
-        )
+        let half_angle = (haversine(other_north - north) + across).sqrt().min(1.0).asin();
+        Some((2.0 * EARTH_RADIUS * half_angle).round() as u32)
     }
 
     /// Returns the number of nodes in the network file.

@@ -77,6 +77,7 @@ impl Layout {
     }
 }
 
+/// Returns the position of a node on a line that runs back and forth in rows.
 fn on_line(node: u32) -> Point {
     let (column, row) = (node % LINE_WIDTH, node / LINE_WIDTH);
     (f64::from(if row % 2 == 0 { column } else { LINE_WIDTH - 1 - column }), f64::from(row))
@@ -84,6 +85,7 @@ fn on_line(node: u32) -> Point {
 
 /// Lays out a tree, with evenly spaced leaves and each parent above the middle of its children.
 fn tree(count: u32, arity: u32) -> Vec<Point> {
+    /// Places a subtree, and returns the column of its root. `leaves` counts those placed so far.
     fn place(node: u32, depth: f64, arity: u32, leaves: &mut f64, points: &mut [Point]) -> f64 {
         let first = node.saturating_mul(arity).saturating_add(1);
         let children = first..first.saturating_add(arity).min(points.len() as u32);
@@ -203,18 +205,20 @@ fn relaxed_position(own: Point, points: &[Point], distances: &[f64]) -> Point {
 
 /// Scales the points to fill the layout's whole coordinate range on both axes.
 fn scaled(points: &[Point]) -> Vec<(u16, u16)> {
-    let scale = |axis: fn(&Point) -> f64| {
-        let (low, high) = points
-            .iter()
-            .map(axis)
-            .fold((f64::MAX, f64::MIN), |(low, high), at| (low.min(at), high.max(at)));
-        let share = move |point: &Point| {
-            if high - low < 1e-6 { 0.5 } else { (axis(point) - low) / (high - low) }
-        };
-        move |point: &Point| (share(point) * f64::from(Layout::SIZE)).round() as u16
+    let columns = scaled_axis(points.iter().map(|point| point.0).collect());
+    let rows = scaled_axis(points.iter().map(|point| point.1).collect());
+    columns.into_iter().zip(rows).collect()
+}
+
+/// Scales coordinates to the range from 0 to [`Layout::SIZE`], or centers them if all are equal.
+fn scaled_axis(coordinates: Vec<f64>) -> Vec<u16> {
+    let low = coordinates.iter().copied().fold(f64::MAX, f64::min);
+    let high = coordinates.iter().copied().fold(f64::MIN, f64::max);
+    let scale = |at: f64| {
+        let share = if high - low < 1e-6 { 0.5 } else { (at - low) / (high - low) };
+        (share * f64::from(Layout::SIZE)).round() as u16
     };
-    let (column, row) = (scale(|point| point.0), scale(|point| point.1));
-    points.iter().map(|point| (column(point), row(point))).collect()
+    coordinates.into_iter().map(scale).collect()
 }
 
 #[cfg(test)]

@@ -246,9 +246,10 @@ impl Topology {
             Self::Mesh { degree: Some(degree) }
             | Self::Random { degree }
             | Self::ScaleFree { degree } => count * u64::from(*degree),
-            // Besides half the degree, one link for each component that is connected again.
+            // The bound allows for half the degree per node, plus one link to reconnect each
+            // component.
             Self::SmallWorld { degree, .. } => count * u64::from(*degree).max(2),
-            // Besides the links of each node, one for each component that is connected.
+            // The bound allows for the links of each node, plus one to connect each component.
             Self::Degrees { degrees } => {
                 count * u64::from(degrees.iter().map(|entry| entry.degree).max().unwrap_or(0))
                     + count
@@ -285,6 +286,7 @@ pub fn components(edges: &[(u32, u32)], count: u32) -> Vec<u32> {
 
 /// Returns, for each node of a graph, the lowest-numbered node of its connected component.
 pub fn lowest_reachable(edges: &[(u32, u32)], count: u32) -> Vec<u32> {
+    // This is union-find with path halving, in which the lower of two roots becomes the parent.
     let mut parent: Vec<u32> = (0..count).collect();
     fn root(parent: &mut [u32], mut node: u32) -> u32 {
         while parent[node as usize] != node {

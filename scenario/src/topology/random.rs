@@ -17,7 +17,7 @@ pub(super) fn generator(seed: u64) -> ChaCha8Rng {
 pub(super) fn random_cycles(nodes: &[u32], degree: u32, rng: &mut ChaCha8Rng) -> Vec<(u32, u32)> {
     let degree = degree.max(2) as usize;
     if nodes.len() <= degree {
-        // A full mesh.
+        // So few nodes form a full mesh.
         return nodes
             .iter()
             .enumerate()
@@ -84,7 +84,7 @@ pub(super) fn scale_free(count: u32, degree: u32, seed: u64) -> Vec<(u32, u32)> 
     let mut rng = generator(seed);
     let degree = degree.clamp(1, count.saturating_sub(1).max(1));
     let mut edges = super::full(count.min(degree + 1));
-    // Has each node once per link, so that a uniform choice favors nodes with many links.
+    // `ends` lists each node once per link, so that a uniform choice favors nodes with many links.
     let mut ends: Vec<u32> = edges.iter().flat_map(|(a, b)| [*a, *b]).collect();
     for new_node in degree + 1..count {
         let mut chosen = BTreeSet::new();
@@ -105,22 +105,24 @@ pub(super) fn with_degrees(count: u32, degrees: &[DegreeShare], seed: u64) -> Ve
     let mut rng = generator(seed);
     let mut nodes: Vec<u32> = (0..count).collect();
     shuffle(&mut nodes, &mut rng);
+
+    // Each entry takes the next nodes. Rounding the running sum of the shares leaves no node out.
     let total: u64 = degrees.iter().map(|entry| u64::from(entry.share)).sum::<u64>().max(1);
-    let (mut ends, mut below, mut first) = (Vec::new(), 0, 0);
+    let mut ends = Vec::new();
+    let mut shares_so_far = 0;
+    let mut start = 0;
     for entry in degrees {
-        below += u64::from(entry.share);
-        let last = (u64::from(count) * below / total) as usize;
-        for node in &nodes[first..last] {
+        shares_so_far += u64::from(entry.share);
+        let end = (u64::from(count) * shares_so_far / total) as usize;
+        for node in &nodes[start..end] {
             ends.extend(std::iter::repeat_n(*node, entry.degree as usize));
         }
-        first = last;
+        start = end;
     }
+
     shuffle(&mut ends, &mut rng);
-    connect_components(
-        ends.chunks_exact(2).map(|pair| (pair[0], pair[1])).collect(),
-        count,
-        &mut rng,
-    )
+    let edges = ends.chunks_exact(2).map(|pair| (pair[0], pair[1])).collect();
+    connect_components(edges, count, &mut rng)
 }
 
 /// Makes a graph connected, by linking the lowest node of each further component to a random lower

@@ -1,4 +1,9 @@
 //! Assembles the nodes and links that are read from a file into a network, and checks it.
+//!
+//! The reader of each format collects the texts of one node or link in [`Values`], and passes them
+//! to [`Builder::node`] or [`Builder::link`], which parse them. A node is *listed* if the file has
+//! an entry for it, rather than only links that mention it. [`Builder::finish`] does the checks
+//! that need the whole file, and merges the entries for each pair of nodes into one link.
 
 use super::columns::{Column, Field, is_common_node_name, is_drawing};
 use super::near_matrix::is_total;
@@ -24,6 +29,7 @@ use std::time::Duration;
 /// The attributes of one node or link in a network file, as unparsed text.
 #[derive(Debug, Default)]
 pub(super) struct Values<'t> {
+    /// For each [`Field`], the column that gave it, its text, and the byte offset of that text.
     slots: [Option<(Column, Cow<'t, str>, usize)>; Field::COUNT],
 }
 
@@ -41,10 +47,12 @@ impl<'t> Values<'t> {
                 is_missing(number) || quantity == Quantity::Bandwidth && is_infinite(number)
             }
             (Field::LatencyUnit | Field::BandwidthUnit, _) => is_missing(&text),
-            // NA is also North America.
+            // A region called NA is North America, not a missing value.
             (Field::Region, _) => is_missing(&text) && text != "NA",
             _ => text.is_empty(),
         };
+
+        // Of several columns for one field, the one with the lowest rank wins.
         let slot = &mut self.slots[column.field as usize];
         if !is_missing && slot.as_ref().is_none_or(|(known, ..)| column.rank < known.rank) {
             *slot = Some((column, text, at));
@@ -55,6 +63,7 @@ impl<'t> Values<'t> {
         self.slots[field as usize].is_some()
     }
 
+    /// Takes a field as a name, and returns it with its byte offset.
     fn text(&mut self, field: Field) -> Result<Option<(String, usize)>, ParseError> {
         let Some((_, text, at)) = self.slots[field as usize].take() else { return Ok(None) };
         if text.chars().count() > limits::NAME {
@@ -63,7 +72,7 @@ impl<'t> Values<'t> {
                 format!("a name has more than {} characters", limits::NAME),
             ));
         }
-        // The labels of drawings can have several lines.
+        // A name with several lines, as the labels of drawings have, is joined into one.
         let text = if text.contains(['\n', '\r', '\t']) {
             text.split_whitespace().collect::<Vec<_>>().join(" ")
         } else {
@@ -93,7 +102,7 @@ struct NodeDraft {
     id: String,
     at: usize,
     /// The node's index among those that the file lists, or `None` if only links mention it.
-    described: Option<usize>,
+    listed_as: Option<usize>,
     node: Node,
 }
 
@@ -102,7 +111,7 @@ struct NodeDraft {
 struct LinkEntry {
     from: u32,
     to: u32,
-    is_both: bool,
+    is_both_ways: bool,
     conditions: Conditions,
 }
 
@@ -133,7 +142,7 @@ pub(super) struct Builder {
     ids: HashMap<String, u32>,
     /// The number of nodes that the file lists explicitly, rather than only mentioning them in
     /// links.
-    described: usize,
+    listed_nodes: usize,
     entries: Vec<LinkEntry>,
     /// The highest latency and the highest jitter that were given without a unit.
     without_unit: [Option<UnitlessTimes>; 2],
@@ -142,7 +151,7 @@ pub(super) struct Builder {
     are_seconds: [bool; 2],
     unused: Vec<String>,
     /// The number of bandwidths in the file that exceed the limit and were capped.
-    too_fast: u64,
+    capped_bandwidths: u64,
 }
 
 impl Builder {
@@ -170,7 +179,7 @@ impl Builder {
     /// Returns whether `id` is likely to be the end of a link. If the file has listed its nodes,
     /// only those count.
     pub(super) fn is_likely_node(&self, id: &str) -> bool {
-        self.ids.contains_key(id) || self.described == 0 && is_common_node_name(id)
+        self.ids.contains_key(id) || self.listed_nodes == 0 && is_common_node_name(id)
     }
 
     /// Warns if the links that were read suggest that their header row was really a link too.
@@ -188,33 +197,40 @@ impl Builder {
 
     /// Adds the node that the file describes at byte offset `at`.
     pub(super) fn node(&mut self, mut values: Values<'_>, at: usize) -> Result<(), ParseError> {
-        let (id, name) = (values.text(Field::Id)?, values.text(Field::Name)?.map(|(name, _)| name));
-        let Some((id, place)) = id.or_else(|| Some((name.clone()?, at))) else {
-            return Err(ParseError::new(at, "a node has neither an id nor a name"));
+        let id = values.text(Field::Id)?;
+        let name = values.text(Field::Name)?.map(|(name, _)| name);
+        let (id, id_at) = match (id, &name) {
+            (Some(id), _) => id,
+            (None, Some(name)) => (name.clone(), at),
+            (None, None) => return Err(ParseError::new(at, "a node has neither an id nor a name")),
         };
+
         let index = self.index(&id, at)?;
-        if self.nodes[index as usize].described.is_some() {
-            return Err(ParseError::new(
-                place,
-                format!("the node {id:?} is listed twice: remove one of them"),
-            ));
+        if self.nodes[index as usize].listed_as.is_some() {
+            let cause = format!("the node {id:?} is listed twice: remove one of them");
+            return Err(ParseError::new(id_at, cause));
         }
-        let both = self.bandwidth(&mut values, Field::Bandwidth, MIN_SEND_BANDWIDTH)?;
+
+        let both_ways = self.bandwidth(&mut values, Field::Bandwidth, MIN_SEND_BANDWIDTH)?;
         let node = Node {
             name: name.unwrap_or(id),
             region: values.text(Field::Region)?.map(|(region, _)| region),
             hash_power: self
                 .number(&mut values, Field::HashPower)?
                 .map(|(power, ..)| power.to_f64()),
-            upload: self.bandwidth(&mut values, Field::Upload, MIN_SEND_BANDWIDTH)?.or(both),
-            download: self.bandwidth(&mut values, Field::Download, MIN_SEND_BANDWIDTH)?.or(both),
+            upload: self.bandwidth(&mut values, Field::Upload, MIN_SEND_BANDWIDTH)?.or(both_ways),
+            download: self
+                .bandwidth(&mut values, Field::Download, MIN_SEND_BANDWIDTH)?
+                .or(both_ways),
             place: values
                 .degrees(Field::Latitude, 90.0)
                 .zip(values.degrees(Field::Longitude, 360.0)),
         };
+
         let draft = &mut self.nodes[index as usize];
-        (draft.node, draft.described) = (node, Some(self.described));
-        self.described += 1;
+        draft.node = node;
+        draft.listed_as = Some(self.listed_nodes);
+        self.listed_nodes += 1;
         Ok(())
     }
 
@@ -235,11 +251,14 @@ impl Builder {
                 format!("the row {source:?} is a total, not a link: remove it"),
             ));
         }
+
         let mut end = |field, name| match values.text(field)? {
             Some((id, at)) => self.index(&id, at),
             None => Err(ParseError::new(at, format!("the {name} of a link is missing"))),
         };
-        let (from, to) = (end(Field::Source, "source")?, end(Field::Target, "target")?);
+        let from = end(Field::Source, "source")?;
+        let to = end(Field::Target, "target")?;
+
         let directed = match values.text(Field::Directed)? {
             Some((text, _)) => match &*text.to_lowercase() {
                 "undirected" | "false" | "0" | "no" => false,
@@ -254,9 +273,10 @@ impl Builder {
             loss: self.loss(&mut values)?,
             bandwidth: self.bandwidth(&mut values, Field::Bandwidth, MIN_BANDWIDTH)?,
         };
-        // Shadow has the conditions within a place as a link of the place to itself.
+        // A link from a node to itself is skipped. Shadow uses those for the conditions within a
+        // place.
         if from != to {
-            self.entries.push(LinkEntry { from, to, is_both: !directed, conditions });
+            self.entries.push(LinkEntry { from, to, is_both_ways: !directed, conditions });
         }
         if self.entries.len() > 2 * limits::LINKS {
             return Err(ParseError::new(
@@ -281,7 +301,7 @@ impl Builder {
         }
         self.ids.insert(id.to_owned(), index);
         let node = Node { name: id.to_owned(), ..Node::default() };
-        self.nodes.push(NodeDraft { id: id.to_owned(), at, described: None, node });
+        self.nodes.push(NodeDraft { id: id.to_owned(), at, listed_as: None, node });
         Ok(index)
     }
 
@@ -384,8 +404,8 @@ impl Builder {
         let Some((nanos, at, _)) = self.number(values, field)? else { return Ok(None) };
         let time = nanos.round().map(Duration::from_nanos).filter(|time| *time <= MAX_LINK_LATENCY);
         if time.is_none() {
-            let (seconds, limit) =
-                (nanos.times(Decimal::new(1, -9)).to_f64(), MAX_LINK_LATENCY.as_secs());
+            let seconds = nanos.times(Decimal::new(1, -9)).to_f64();
+            let limit = MAX_LINK_LATENCY.as_secs();
             let cause = format!(
                 "{seconds} s is too long: above {limit} s nodes cannot connect. Without a unit, \
                  times are in milliseconds"
@@ -411,10 +431,10 @@ impl Builder {
         least: u64,
     ) -> Result<Option<u64>, ParseError> {
         let Some((rate, at, unit)) = self.number(values, field)? else { return Ok(None) };
-        // Backbones are faster than the limit, but without a unit such a number is rather one in
-        // bit/s.
+        // Backbones can be faster than the limit, so their bandwidth is capped. A number without a
+        // unit is rejected instead, because it is more likely in bit/s.
         if unit != UnitSource::Assumed && rate.to_f64() > MAX_BANDWIDTH as f64 {
-            self.too_fast += 1;
+            self.capped_bandwidths += 1;
             return Ok(Some(MAX_BANDWIDTH));
         }
         let bytes = rate.round().filter(|bytes| (least..=MAX_BANDWIDTH).contains(bytes));
@@ -444,8 +464,9 @@ impl Builder {
         self.sort_nodes();
         let links = self.links();
 
-        if self.too_fast > 0 {
-            let bandwidths = format::plural(self.too_fast, "bandwidth is", "bandwidths are");
+        if self.capped_bandwidths > 0 {
+            let bandwidths =
+                format::plural(self.capped_bandwidths, "bandwidth is", "bandwidths are");
             let what = format!("{bandwidths} above 100 Gbit/s");
             self.remarks.warnings.push((what, "the run uses 100 Gbit/s, which is the limit"));
         }
@@ -458,6 +479,7 @@ impl Builder {
             return Err(ParseError::new(0, cause));
         }
 
+        // A `weight` isn't reported as unused if the links have latencies anyway.
         if links.iter().any(|link| link.there.latency.is_some()) {
             self.unused.retain(|name| !name.eq_ignore_ascii_case("weight"));
         }
@@ -507,47 +529,48 @@ impl Builder {
 
     /// Checks that every link leads to a listed node, if the file lists its nodes.
     fn check_ends(&self) -> Result<(), ParseError> {
-        let is_missing = |draft: &&NodeDraft| self.described > 0 && draft.described.is_none();
-        let Some(NodeDraft { id, at, .. }) = self.nodes.iter().find(is_missing) else {
+        if self.listed_nodes == 0 {
             return Ok(());
+        }
+        let unlisted = self.nodes.iter().find(|draft| draft.listed_as.is_none());
+        let Some(NodeDraft { id, at, .. }) = unlisted else { return Ok(()) };
+
+        let listed = || self.nodes.iter().filter(|draft| draft.listed_as.is_some());
+        let advice = if let Some(named) = listed().find(|draft| draft.node.name == *id) {
+            format!("that is the name of {:?}, and links need its id", named.id)
+        } else if let Some(meant) = nearest(id, listed().map(|draft| &*draft.id)) {
+            format!("did you mean {meant:?}?")
+        } else {
+            "add it to the nodes, or remove the link".to_owned()
         };
-        let described = || self.nodes.iter().filter(|draft| draft.described.is_some());
-        let advice = match (
-            described().find(|draft| draft.node.name == *id),
-            nearest(id, described().map(|draft| &*draft.id)),
-        ) {
-            (Some(named), _) => {
-                format!("that is the name of {:?}, and links need its id", named.id)
-            }
-            (None, Some(meant)) => format!("did you mean {meant:?}?"),
-            (None, None) => "add it to the nodes, or remove the link".to_owned(),
-        };
-        Err(ParseError::new(
-            *at,
-            format!("a link leads to the node {id:?}, which does not exist: {advice}"),
-        ))
+        let cause = format!("a link leads to the node {id:?}, which does not exist: {advice}");
+        Err(ParseError::new(*at, cause))
     }
 
     /// Sorts the nodes by number, if their names differ in nothing else, as in `7`, `n7` or
     /// `node-7`. Otherwise they keep the order of the file.
     fn sort_nodes(&mut self) {
+        // `numbers` is `None` unless every name is the first one's prefix followed by a number.
         let prefix = self.nodes[0].node.name.trim_end_matches(|c: char| c.is_ascii_digit());
         let number = |draft: &NodeDraft| draft.node.name.strip_prefix(prefix)?.parse::<u64>().ok();
         let numbers: Option<Vec<_>> = self.nodes.iter().map(number).collect();
+
         let mut order: Vec<usize> = (0..self.nodes.len()).collect();
         order.shared_sort_by_key(|index| {
-            (numbers.as_ref().map(|numbers| numbers[*index]), self.nodes[*index].described)
+            (numbers.as_ref().map(|numbers| numbers[*index]), self.nodes[*index].listed_as)
         });
-        let mut places = vec![0; order.len()];
-        for (place, index) in (0..).zip(&order) {
-            places[*index] = place;
+        let mut new_index = vec![0; order.len()];
+        for (new, old) in (0..).zip(&order) {
+            new_index[*old] = new;
         }
-        for direction in &mut self.entries {
-            (direction.from, direction.to) =
-                (places[direction.from as usize], places[direction.to as usize]);
+
+        for entry in &mut self.entries {
+            entry.from = new_index[entry.from as usize];
+            entry.to = new_index[entry.to as usize];
         }
-        let mut nodes: Vec<_> = places.into_iter().zip(std::mem::take(&mut self.nodes)).collect();
-        nodes.shared_sort_by_key(|(place, _)| *place);
+        let mut nodes: Vec<_> =
+            new_index.into_iter().zip(std::mem::take(&mut self.nodes)).collect();
+        nodes.shared_sort_by_key(|(index, _)| *index);
         self.nodes = nodes.into_iter().map(|(_, draft)| draft).collect();
     }
 
@@ -607,7 +630,7 @@ impl Builder {
 /// Returns the best conditions for the direction that leaves `from`, among the entries for one pair
 /// of nodes, and how many entries cover that direction.
 fn best_conditions(entries: &[LinkEntry], from: u32) -> (Option<Conditions>, usize) {
-    let candidates = entries.iter().filter(|entry| entry.is_both || entry.from == from);
+    let candidates = entries.iter().filter(|entry| entry.is_both_ways || entry.from == from);
     let count = candidates.clone().count();
     let best = candidates.map(|entry| entry.conditions).min_by_key(|link| {
         (link.latency.unwrap_or(Duration::MAX), Reverse(link.bandwidth), link.loss, link.jitter)

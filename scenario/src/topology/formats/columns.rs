@@ -360,8 +360,9 @@ fn with_unit(column: Column, quantity: Quantity, name: &str, stem_end: usize) ->
     let mut unit = name[unit_start..].trim_end_matches([' ', '_', '-', ')', ']', '.', ':']);
 
     if unit == "s" && name[..unit_start].ends_with(char::is_alphanumeric) {
-        // `delays` can be a plural, or `delay_s`. `latencys` is no word, so it has seconds wherever
-        // that is possible.
+        // A final `s` may be a plural or a unit: `delays` can also be `delay_s`. The numbers decide
+        // later. `latencys` is no word, so it means seconds whenever its numbers are possible as
+        // seconds.
         let limit = if column.stem.ends_with("cy") { MAX_LINK_LATENCY.as_secs_f64() } else { 1.0 };
         let seconds_below = (quantity == Quantity::Time).then_some(limit);
         return Some(Column { seconds_below, ..column });

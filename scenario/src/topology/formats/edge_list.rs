@@ -121,7 +121,8 @@ pub(super) fn has_link_at(text: &str, at: usize) -> bool {
         return false;
     }
 
-    // A header belongs in the first line, so that one needs more evidence.
+    // A header belongs in the first line, so that line is a link only if it has values and shares a
+    // node with another line.
     if index > 0 {
         return true;
     }
@@ -136,13 +137,20 @@ pub(super) fn is_edge_list(text: &str) -> bool {
     let Some(first) = lines(text).next().filter(|first| first.cells.len() >= 2) else {
         return false;
     };
+    if header(&first).is_some() {
+        return true;
+    }
+
     let has_only_numbers = first.cells[2..]
         .iter()
         .all(|cell| is_missing(cell) || cell.replace(',', "").parse::<f64>().is_ok());
-    let is_connected = || lines(text).skip(1).any(|line| line.shares_node_with(&first));
-    let has_numbered_nodes = first.cells[..2].iter().all(|node| node.parse::<u64>().is_ok())
-        && lines(text).nth(1).is_some();
-    header(&first).is_some() || has_only_numbers && (has_numbered_nodes || is_connected())
+    if !has_only_numbers {
+        return false;
+    }
+
+    // The first two cells are nodes if they are numbers, or if a later link has one of them.
+    let has_numbered_nodes = first.ends().iter().all(|node| node.parse::<u64>().is_ok());
+    lines(text).skip(1).any(|line| has_numbered_nodes || line.shares_node_with(&first))
 }
 
 /// Reads the links of an edge list into `builder`.

@@ -24,6 +24,26 @@ struct Element {
     at: usize,
 }
 
+/// What a `<key>` element means. One key can apply to both nodes and links.
+#[derive(Clone, Copy, Default)]
+struct Meaning {
+    of_nodes: Option<Column>,
+    of_links: Option<Column>,
+}
+
+impl Meaning {
+    fn is_unknown(&self) -> bool {
+        self.of_nodes.is_none() && self.of_links.is_none()
+    }
+}
+
+/// The `<data>` or `<default>` element that is being read, with its text so far.
+struct OpenValue {
+    meaning: Meaning,
+    text: String,
+    at: usize,
+}
+
 #[derive(Default)]
 struct GraphReader {
     builder: Builder,
@@ -32,12 +52,10 @@ struct GraphReader {
     /// Whether the graph's links are directed by default.
     is_directed: bool,
     has_graph: bool,
-    /// The meaning of the most recent `<key>` element, for nodes and for links.
-    key: [Option<Column>; 2],
+    /// The meaning of the most recent `<key>` element, to which a `<default>` belongs.
+    last_key: Meaning,
     open: Option<Element>,
-    /// The attribute value that is being read: its meaning for nodes and for links, its text so
-    /// far, and its byte offset.
-    text: Option<([Option<Column>; 2], String, usize)>,
+    value: Option<OpenValue>,
 }
 
 pub(super) fn read(text: &str, builder: Builder) -> Result<Builder, ParseError> {
@@ -110,7 +128,8 @@ impl Attributes {
         if tag.attributes_raw().len() > limits::VALUE {
             return Err(ParseError::new(at, "this tag is too long: is a quotation mark missing?"));
         }
-        // Many attributes take long to compare with each other, and the first of a name counts.
+        // The check for duplicate attributes is off, because it's slow if there are many. The first
+        // attribute with a name counts.
         let mut attributes = tag.attributes();
         let attributes = attributes.with_checks(false).map(|attribute| {
             let attribute =
@@ -145,7 +164,9 @@ impl GraphReader {
         let attributes = Attributes::of(tag, at)?;
         match name {
             "key" => self.key(&attributes),
-            "default" => self.text = Some((self.key, String::new(), at)),
+            "default" => {
+                self.value = Some(OpenValue { meaning: self.last_key, text: String::new(), at })
+            }
             "graph" if self.open.is_some() => {
                 return Err(ParseError::new(
                     at,
@@ -164,9 +185,13 @@ impl GraphReader {
             }
             "data" => {
                 let key = attributes.get("key").unwrap_or_default();
-                let columns =
-                    [&self.of_nodes, &self.of_links].map(|keys| keys.columns.get(key).copied());
-                self.text = self.open.is_some().then(|| (columns, String::new(), at));
+                let meaning = Meaning {
+                    of_nodes: self.of_nodes.columns.get(key).copied(),
+                    of_links: self.of_links.columns.get(key).copied(),
+                };
+                // Data outside of a node or link describes the graph, and is ignored.
+                self.value =
+                    self.open.is_some().then(|| OpenValue { meaning, text: String::new(), at });
             }
             "hyperedge" => {
                 return Err(ParseError::new(at, "links of more than two nodes are not possible"));
@@ -200,81 +225,98 @@ impl GraphReader {
     /// Records what a `<key>` element means for nodes and for links.
     fn key(&mut self, attributes: &Attributes) {
         let id = attributes.get("id").unwrap_or_default();
-        // yEd has the names of nodes in its drawings.
+        // yEd keeps the name of a node in its drawing, so that counts as its label.
         let is_drawing = attributes.get("yfiles.type") == Some("nodegraphics");
         let name = if is_drawing { "label" } else { attributes.get("attr.name").unwrap_or(id) };
-        let of = attributes.get("for").unwrap_or("all");
-        let ends = [Field::Id, Field::Source, Field::Target, Field::Directed];
-        let column = |element: &str, column: Option<Column>| {
-            column.filter(|column| (of == element || of == "all") && !ends.contains(&column.field))
+        let owner = attributes.get("for").unwrap_or("all");
+
+        // These fields come from the attributes of the tags, and never from `<data>`.
+        let in_tags = [Field::Id, Field::Source, Field::Target, Field::Directed];
+        let applies = |column: &Column, element: &str| {
+            (owner == element || owner == "all") && !in_tags.contains(&column.field)
         };
-        let columns = [
-            column("node", Column::of_graphml_nodes(name)),
-            column("edge", Column::of_links(name)),
-        ];
-        for (keys, column) in [&mut self.of_nodes, &mut self.of_links].into_iter().zip(columns) {
-            keys.columns.extend(column.map(|column| (id.to_owned(), column)));
-        }
-        // Keys without a name are the drawings of yEd.
-        if columns == [None, None] && of != "graph" && attributes.get("attr.name").is_some() {
-            self.builder.name(name, None);
-        }
-        for column in columns.into_iter().flatten() {
+        let meaning = Meaning {
+            of_nodes: Column::of_graphml_nodes(name).filter(|column| applies(column, "node")),
+            of_links: Column::of_links(name).filter(|column| applies(column, "edge")),
+        };
+
+        if let Some(column) = meaning.of_nodes {
+            self.of_nodes.columns.insert(id.to_owned(), column);
             self.builder.name(name, Some(column));
         }
-        self.key = columns;
+        if let Some(column) = meaning.of_links {
+            self.of_links.columns.insert(id.to_owned(), column);
+            self.builder.name(name, Some(column));
+        }
+        // A key without a name isn't reported as unused, because it is one of yEd's drawings.
+        if meaning.is_unknown() && owner != "graph" && attributes.get("attr.name").is_some() {
+            self.builder.name(name, None);
+        }
+        self.last_key = meaning;
     }
 
     /// Appends text to the attribute value that is being read, unless that attribute is
     /// unrecognized.
     fn add(&mut self, more: &str, at: usize) -> Result<(), ParseError> {
-        if let Some((columns, text, _)) = &mut self.text
-            && *columns != [None, None]
+        if let Some(value) = &mut self.value
+            && !value.meaning.is_unknown()
         {
-            if text.len() + more.len() > limits::VALUE {
+            if value.text.len() + more.len() > limits::VALUE {
                 return Err(ParseError::new(at, "this value is too long"));
             }
-            text.push_str(more);
+            value.text.push_str(more);
         }
         Ok(())
     }
 
+    /// Handles an end tag, which completes a default, a value, a node or a link.
     fn end(&mut self, name: &str) -> Result<(), ParseError> {
         match name {
             "default" => {
-                let Some((columns, text, at)) = self.text.take() else { return Ok(()) };
-                for (keys, column) in
-                    [&mut self.of_nodes, &mut self.of_links].into_iter().zip(columns)
-                {
-                    keys.defaults.extend(column.map(|column| (column, text.clone(), at)));
+                let Some(OpenValue { meaning, text, at }) = self.value.take() else {
+                    return Ok(());
+                };
+                if let Some(column) = meaning.of_nodes {
+                    self.of_nodes.defaults.push((column, text.clone(), at));
+                }
+                if let Some(column) = meaning.of_links {
+                    self.of_links.defaults.push((column, text, at));
                 }
             }
             "data" => {
-                if let (Some((columns, text, at)), Some(open)) = (self.text.take(), &mut self.open)
-                    && let Some(column) = columns[usize::from(open.is_link)]
-                {
+                let Some(OpenValue { meaning, text, at }) = self.value.take() else {
+                    return Ok(());
+                };
+                let Some(open) = &mut self.open else { return Ok(()) };
+                let column = if open.is_link { meaning.of_links } else { meaning.of_nodes };
+                if let Some(column) = column {
                     open.values.set(column, text, at);
                 }
             }
             "node" | "edge" => {
-                let Some(Element { is_link, is_directed, mut values, at }) = self.open.take()
-                else {
-                    return Ok(());
-                };
-                let keys = if is_link { &self.of_links } else { &self.of_nodes };
-                for (column, text, at) in &keys.defaults {
-                    if !values.has(column.field) {
-                        values.set(*column, text.clone(), *at);
-                    }
-                }
-                if is_link {
-                    self.builder.link(values, is_directed, at)?
-                } else {
-                    self.builder.node(values, at)?
+                if let Some(element) = self.open.take() {
+                    self.finish_element(element)?;
                 }
             }
             _ => {}
         }
         Ok(())
+    }
+
+    /// Fills in the defaults of a complete node or link, and passes it to the builder.
+    fn finish_element(&mut self, element: Element) -> Result<(), ParseError> {
+        let Element { is_link, is_directed, mut values, at } = element;
+        let keys = if is_link { &self.of_links } else { &self.of_nodes };
+        for (column, text, at) in &keys.defaults {
+            if !values.has(column.field) {
+                values.set(*column, text.clone(), *at);
+            }
+        }
+
+        if is_link {
+            self.builder.link(values, is_directed, at)
+        } else {
+            self.builder.node(values, at)
+        }
     }
 }

@@ -36,7 +36,7 @@ impl Matrix {
     pub(super) fn recognize(text: &str) -> Option<Self> {
         let (_, first) = lines(text).next()?;
         match delimiter(first) {
-            // The commas may be those of numbers, as in `0 1,200 80`.
+            // Commas that don't work as delimiters may belong to numbers, as in `0 1,200 80`.
             Some(b',') => {
                 Self::with_delimiter(text, Some(b',')).or_else(|| Self::with_delimiter(text, None))
             }
@@ -44,47 +44,35 @@ impl Matrix {
         }
     }
 
+    /// Reads a text as a matrix whose cells `delimiter` separates, or returns `None` if it isn't
+    /// one.
     fn with_delimiter(text: &str, delimiter: Option<u8>) -> Option<Self> {
-        let (_, first) = lines(text).next()?;
-        // Labels and a trailing delimiter can each add a cell.
-        let width = split(first, delimiter)?.len();
-        let size = lines(text).take(width + 3).count();
-        if size < 2 || size.abs_diff(width) > 2 {
-            return None;
-        }
-        let rows = lines(text).map(|(at, line)| Some(Row { at, cells: split(line, delimiter)? }));
-        let mut rows: Vec<Row> = rows.collect::<Option<_>>()?;
-
-        if rows.iter().all(|row| row.cells.len() > 2 && row.cells.iter().next_back() == Some(""))
-            && width > size
-        {
-            for row in &mut rows {
-                row.cells.truncate(row.cells.len() - 1);
-            }
-        }
-
+        let mut rows = nearly_square_rows(text, delimiter)?;
         let top = rows[0].cells.clone();
-        let has_header = is_header(&top, size);
+        let has_header = is_header(&top, rows.len());
         if has_header {
             rows.remove(0);
         }
+
+        // Each row has one cell for each node, and possibly a label before them.
         let count = rows.len();
         let indent = rows[0].cells.len().checked_sub(count).filter(|indent| *indent <= 1)?;
         if count < 2 || rows.iter().any(|row| row.cells.len() != indent + count) {
             return None;
         }
+        let has_row_labels = indent == 1;
 
-        let row_labels: Vec<String> = rows.iter().map(|row| row.cells[0].to_owned()).collect();
-        let receivers: Vec<String> = match (has_header, indent) {
-            (true, _) => top
-                .iter()
-                .skip(top.len().checked_sub(count)?)
-                .map(|label| spelled_as(label, &row_labels))
-                .collect(),
-            (false, 1) => row_labels.clone(),
-            (false, _) => (0..count).map(|node| format!("n{node}")).collect(),
+        // The rows and the columns must name the same nodes, each once, but in any order.
+        let first_cells: Vec<String> = rows.iter().map(|row| row.cells[0].to_owned()).collect();
+        let receivers: Vec<String> = if has_header {
+            let labels = top.iter().skip(top.len().checked_sub(count)?);
+            labels.map(|label| spelled_as(label, &first_cells)).collect()
+        } else if has_row_labels {
+            first_cells.clone()
+        } else {
+            (0..count).map(|node| format!("n{node}")).collect()
         };
-        let senders = if indent == 1 { row_labels } else { receivers.clone() };
+        let senders = if has_row_labels { first_cells } else { receivers.clone() };
         let names: SmallSet<_> = senders.iter().collect();
         if names.len() != count || names != receivers.iter().collect() {
             return None;
@@ -93,13 +81,24 @@ impl Matrix {
         let corner =
             if has_header && top.len() > count { top[0].to_owned() } else { String::new() };
         let matrix = Self { rows, indent, senders, receivers, corner, delimiter };
-        let names_ends = has_both_ends(&top.iter().map(Column::of_links).collect::<Vec<_>>());
+
+        // Matching labels on both sides are proof enough. Otherwise the numbers have to show it.
+        if has_header && has_row_labels {
+            return Some(matrix);
+        }
+        (!matrix.is_table_of_links(&top) && matrix.is_unambiguous()).then_some(matrix)
+    }
+
+    /// Returns whether the first row, `top`, is the header of a table of links. Names such as
+    /// `node1` and `node2` may also be nodes, and are taken as such if the numbers clearly form a
+    /// matrix.
+    fn is_table_of_links(&self, top: &StringRecord) -> bool {
+        if !has_both_ends(&top.iter().map(Column::of_links).collect::<Vec<_>>()) {
+            return false;
+        }
         let may_name_nodes =
             top.iter().all(|name| Column::of_links(name).is_none() || is_common_node_name(name));
-        let is_table_of_links =
-            names_ends && !(may_name_nodes && matrix.has_empty_diagonal() && matrix.is_symmetric());
-        (has_header && indent == 1 || !is_table_of_links && matrix.is_unambiguous())
-            .then_some(matrix)
+        !(may_name_nodes && self.has_empty_diagonal() && self.is_symmetric())
     }
 
     fn has_empty_diagonal(&self) -> bool {
@@ -123,21 +122,30 @@ impl Matrix {
     /// is an empty diagonal, symmetry, its width, or fractions in the columns where an edge list
     /// has its nodes.
     fn is_unambiguous(&self) -> bool {
+        // One cell that isn't a number is tolerated, so that a typo is reported instead of turning
+        // the matrix into an edge list.
+        let words = self.positions().filter(|(from, to)| !is_value(self.cell(*from, *to))).count();
+        if words > 1 {
+            return false;
+        }
+
         let count = self.rows.len();
         let mut ends = self.rows.iter().flat_map(|row| row.cells.iter().take(2));
         let has_fractions =
             ends.any(|cell| number(cell).is_some_and(|number| number.fract() != 0.0));
+        if has_fractions || count > EDGE_COLUMNS {
+            return true;
+        }
+
+        // Two columns prove nothing, since `0 1` and `1 0` are also the two directions of a link.
+        if count <= 2 {
+            return false;
+        }
         let is_closest_to_itself = self.positions().all(|(from, to)| {
             is_no_link(self.cell(from, to))
                 || number(self.cell(from, from)) <= number(self.cell(from, to))
         });
-        // With two columns, `0 1` and `1 0` are the two directions of a link.
-        let has_shape = count > 2
-            && (self.has_empty_diagonal() || self.is_symmetric() && is_closest_to_itself)
-            || count > EDGE_COLUMNS;
-        // A single typo is reported, instead of turning the matrix into an edge list.
-        let words = self.positions().filter(|(from, to)| !is_value(self.cell(*from, *to))).count();
-        (has_fractions || has_shape) && words <= 1
+        self.has_empty_diagonal() || (self.is_symmetric() && is_closest_to_itself)
     }
 
     /// Fails if the last row and column are totals. Such a matrix is still square, so they would
@@ -148,7 +156,8 @@ impl Matrix {
             ends_with_sum(&(0..=last).map(|from| self.cell(from, to)).collect::<Vec<_>>())
         });
         let label = &self.senders[last];
-        if last < 2 || !has_sums && !is_total(label) {
+        let is_totals = has_sums || is_total(label);
+        if last < 2 || !is_totals {
             return Ok(());
         }
         let cause = format!(
@@ -160,6 +169,8 @@ impl Matrix {
     pub(super) fn read(&self, mut builder: Builder) -> Result<Builder, ParseError> {
         self.check_totals()?;
         builder.numbers.delimiter = self.delimiter;
+
+        // The corner may name the quantity, as in `rtt_ms`, or only the unit of the latencies.
         let corner = Column::of_links(&self.corner)
             .or_else(|| Column::of_links(&format!("latency_{}", self.corner)));
         let (name, column) = match corner.filter(|column| column.field.quantity().is_some()) {
@@ -228,12 +239,22 @@ pub(super) fn split(line: &str, delimiter: Option<u8>) -> Option<StringRecord> {
 /// Returns whether `top`, the first of `rows` rows, holds column labels. pandas and R number the
 /// columns if they have no names.
 fn is_header(top: &StringRecord, rows: usize) -> bool {
-    let corner = usize::from(rows == top.len());
-    let labels = || top.iter().skip(corner);
+    // A header adds a row. A square table can only have one if it has row labels too, and then its
+    // first cell is a corner that holds no number.
+    let is_square = rows == top.len();
+    let has_room = rows > top.len() || (is_square && number(&top[0]).is_none());
+    if !has_room {
+        return false;
+    }
+
+    let labels = || top.iter().skip(usize::from(is_square));
+    let has_words = !labels().all(is_value);
     let is_numbered = [0, 1]
         .into_iter()
         .any(|first| labels().zip(first..).all(|(label, number)| label.parse() == Ok(number)));
-    // A mistyped zero, such as `about 0`, must not turn the first row of latencies into ids.
+
+    // Integers after a word are ids. But a mistyped zero, such as `about 0`, must not turn the
+    // first row of latencies into ids.
     let ends_with_number = top[0]
         .split_whitespace()
         .next_back()
@@ -241,8 +262,35 @@ fn is_header(top: &StringRecord, rows: usize) -> bool {
     let has_ids = !is_value(&top[0])
         && !ends_with_number
         && labels().all(|label| label.parse::<u64>().is_ok());
-    let has_room = rows > top.len() || rows == top.len() && number(&top[0]).is_none();
-    has_room && (is_numbered || has_ids || !labels().all(is_value))
+
+    has_words || is_numbered || has_ids
+}
+
+/// Splits a text into rows of cells, or returns `None` unless it has at least two rows, and about
+/// as many as the first has cells.
+fn nearly_square_rows(text: &str, delimiter: Option<u8>) -> Option<Vec<Row>> {
+    let (_, first) = lines(text).next()?;
+    let width = split(first, delimiter)?.len();
+    // Labels and a trailing delimiter can each add a cell. The count stops just beyond that, so
+    // that a long edge list isn't read to its end.
+    let height = lines(text).take(width + 3).count();
+    if height < 2 || height.abs_diff(width) > 2 {
+        return None;
+    }
+
+    let mut rows = Vec::new();
+    for (at, line) in lines(text) {
+        rows.push(Row { at, cells: split(line, delimiter)? });
+    }
+
+    let has_trailing_delimiters =
+        rows.iter().all(|row| row.cells.len() > 2 && row.cells.iter().next_back() == Some(""));
+    if has_trailing_delimiters && width > height {
+        for row in &mut rows {
+            row.cells.truncate(row.cells.len() - 1);
+        }
+    }
+    Some(rows)
 }
 
 /// Returns a column's label in the spelling of the matching row label, since headers are often

@@ -170,26 +170,23 @@ impl Network {
     }
 
     fn parse_with_remarks(name: &str, text: &str) -> Result<(Self, Remarks), NetworkFileError> {
-        let read = |builder| match text.trim_start() {
-            "" => Err(ParseError::new(0, "the file is empty")),
-            start if start.starts_with('<') => graphml::read(text, builder),
-            start if gml::is_gml(start) => gml::read(text, builder),
-            _ if let Some(matrix) = matrix::Matrix::recognize(text) => matrix.read(builder),
-            _ if let Some(error) = near_matrix::find_error(text) => Err(error),
-            _ if !csv::has_header(text) && edge_list::is_edge_list(text) => {
-                edge_list::read(text, builder)
-            }
-            _ => csv::read(text, builder),
-        };
-        let parts =
-            read(Builder::default()).and_then(|parts| parts.with_seconds().map_or(Ok(parts), read));
-        parts.and_then(Builder::finish).map_err(|ParseError { at, cause }| {
+        Self::build(text).map_err(|ParseError { at, cause }| {
             let before = &text[..text.floor_char_boundary(at)];
             let line_start = before.rfind('\n').map_or(0, |end| end + 1);
-            let (line, column) =
-                (before.matches('\n').count() + 1, before[line_start..].chars().count() + 1);
+            let line = before.matches('\n').count() + 1;
+            let column = before[line_start..].chars().count() + 1;
             NetworkFileError { file: name.to_owned(), place: format!(":{line}:{column}"), cause }
         })
+    }
+
+    fn build(text: &str) -> Result<(Self, Remarks), ParseError> {
+        let mut builder = read_any_format(text, Builder::default())?;
+        // Only the whole file can show that its times are in seconds. It is then read a second
+        // time.
+        if let Some(in_seconds) = builder.with_seconds() {
+            builder = read_any_format(text, in_seconds)?;
+        }
+        builder.finish()
     }
 
     /// Returns the link conditions that the file gives for the direction from one node to another,
@@ -227,6 +224,7 @@ fn decode(bytes: Vec<u8>) -> Result<String, String> {
     Err(advice.to_owned())
 }
 
+/// Decodes one byte of Windows-1252.
 fn western(byte: u8) -> char {
     match byte {
         0x80..=0x9f => WINDOWS_1252
@@ -234,6 +232,21 @@ fn western(byte: u8) -> char {
             .nth(usize::from(byte - 0x80))
             .unwrap_or(char::REPLACEMENT_CHARACTER),
         _ => char::from(byte),
+    }
+}
+
+/// Recognizes the format of a text by its content, and reads its nodes and links into `builder`.
+fn read_any_format(text: &str, builder: Builder) -> Result<Builder, ParseError> {
+    match text.trim_start() {
+        "" => Err(ParseError::new(0, "the file is empty")),
+        start if start.starts_with('<') => graphml::read(text, builder),
+        start if gml::is_gml(start) => gml::read(text, builder),
+        _ if let Some(matrix) = matrix::Matrix::recognize(text) => matrix.read(builder),
+        _ if let Some(error) = near_matrix::find_error(text) => Err(error),
+        _ if !csv::has_header(text) && edge_list::is_edge_list(text) => {
+            edge_list::read(text, builder)
+        }
+        _ => csv::read(text, builder),
     }
 }
 

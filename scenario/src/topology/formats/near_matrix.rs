@@ -22,21 +22,26 @@ const ROUNDING: f64 = 0.001;
 /// one.
 pub(super) fn find_error(text: &str) -> Option<ParseError> {
     let (title_at, title) = lines(text).next()?;
+    // The matrix may begin in any of the first lines, if those above it are a title.
     for (skipped, (at, line)) in lines(text).take(EXTRA + 1).enumerate() {
         let top = split(line, delimiter(line))?;
-        if has_both_ends(&top.iter().map(Column::of_links).collect::<Vec<_>>()) {
+        let is_header_of_links =
+            has_both_ends(&top.iter().map(Column::of_links).collect::<Vec<_>>());
+        if is_header_of_links {
             return None;
         }
 
         let error = rows_from(text, at)
             .and_then(|rows| error_in_labels(&rows).or_else(|| error_in_shape(&rows)));
-        if skipped == 0 && error.is_some() {
-            return error;
+        if skipped == 0 {
+            if error.is_some() {
+                return error;
+            }
+            continue;
         }
-        if skipped > 0
-            && is_title(title)
-            && (error.is_some() || Matrix::recognize(&text[at..]).is_some())
-        {
+
+        // The title is reported first, whether the matrix below it is faulty or valid.
+        if is_title(title) && (error.is_some() || Matrix::recognize(&text[at..]).is_some()) {
             let title = title.trim().trim_matches([',', ';']);
             let cause = format!(
                 "{} is a title above the matrix: remove this line, or start it with #",
@@ -91,19 +96,25 @@ fn is_title(line: &str) -> bool {
 /// there is one.
 fn error_in_labels(rows: &[Row]) -> Option<ParseError> {
     let (header, body) = rows.split_first()?;
-    if number(header.cells.get(0)?).is_some()
-        || body.iter().filter(|row| has_numbers(row)).count() * 2 <= body.len()
-    {
+    let starts_with_number = number(header.cells.get(0)?).is_some();
+    let is_mostly_numbers = body.iter().filter(|row| has_numbers(row)).count() * 2 > body.len();
+    if starts_with_number || !is_mostly_numbers {
         return None;
     }
 
     let row_labels: SmallSet<String> =
         body.iter().map(|row| row.cells[0].to_ascii_lowercase()).collect();
-    let corner = usize::from(!is_among(&row_labels, &header.cells[0]));
-    let columns: Vec<&str> =
-        header.cells.iter().skip(corner).filter(|label| !label.is_empty()).collect();
+    let has_corner = !is_among(&row_labels, &header.cells[0]);
+    let columns: Vec<&str> = header
+        .cells
+        .iter()
+        .skip(usize::from(has_corner))
+        .filter(|label| !label.is_empty())
+        .collect();
+
+    // The table is meant as a matrix if at least half of its columns have a row. With numeric
+    // labels it takes two, because one can match by chance.
     let matching = columns.iter().filter(|label| is_among(&row_labels, label)).count();
-    // A number can match by chance.
     let enough = if columns.iter().any(|label| is_value(label)) { 2 } else { 1 };
     if columns.len() < 2 || matching < enough || matching * 2 < columns.len() {
         return None;
@@ -114,6 +125,7 @@ fn error_in_labels(rows: &[Row]) -> Option<ParseError> {
     let lone_row = body.iter().find(|row| !is_among(&column_labels, &row.cells[0]));
     let lone_column = columns.iter().find(|label| !is_among(&row_labels, label));
     match (lone_row, lone_column) {
+        // A lone row and a lone column are probably one node in two spellings.
         (Some(row), Some(column)) if !is_total(&row.cells[0]) && !is_total(column) => {
             let cause = format!(
                 "the matrix has a row {} and a column {}, which don't match: give a node the same \
@@ -179,18 +191,21 @@ fn error_in_labeled_rows(body: &[Row], columns: usize) -> Option<ParseError> {
 /// Returns the error in the shape or cells of a table whose numbers look like latencies, if there
 /// is one. The table may have labels on its rows or its columns.
 fn error_in_shape(rows: &[Row]) -> Option<ParseError> {
+    // `table` is what remains without the labels.
     let header =
         rows.first().filter(|top| top.cells.len() >= MIN_SIDE && !top.cells.iter().any(is_value));
-    let body = &rows[usize::from(header.is_some())..];
-    let indent = usize::from(!body.iter().any(|row| row.cells.get(0).is_none_or(is_value)));
+    let body = if header.is_some() { &rows[1..] } else { rows };
+    let has_row_labels =
+        body.iter().all(|row| row.cells.get(0).is_some_and(|cell| !is_value(cell)));
+    let indent = usize::from(has_row_labels);
     let table: Vec<Vec<&str>> =
         body.iter().map(|row| row.cells.iter().skip(indent).collect()).collect();
+
+    // The table is meant as a matrix if its top left square looks like one.
     let width = table.first()?.len();
     let side = width.min(table.len());
-    if side < MIN_SIDE
-        || table[..side].iter().any(|row| row.len() != width)
-        || !has_latencies(&table, side)
-    {
+    let is_ragged = table[..side].iter().any(|row| row.len() != width);
+    if side < MIN_SIDE || is_ragged || !has_latencies(&table, side) {
         return None;
     }
 
@@ -202,25 +217,22 @@ fn error_in_shape(rows: &[Row]) -> Option<ParseError> {
         );
         return Some(ParseError::new(row.at, cause));
     }
+
     if width > side {
-        let start = quoted(
-            header.and_then(|header| header.cells.iter().next_back()).unwrap_or(table[0][side]),
-        );
+        let last_label = header.and_then(|header| header.cells.iter().next_back());
+        let start = quoted(last_label.unwrap_or(table[0][side]));
         let cause = format!(
             "the matrix has {side} rows, so the column that starts with {start} is one too many: \
              remove it if it's a total"
         );
         return Some(ParseError::new(rows[0].at, cause));
     }
+
     body.iter().find_map(|row| {
-        let word = row.cells.iter().skip(indent).find(|cell| !is_value(cell))?;
-        Some(ParseError::new(
-            row.at,
-            format!(
-                "{} in the matrix is not a number: write a time such as 20 or 20ms",
-                quoted(word)
-            ),
-        ))
+        let word = quoted(row.cells.iter().skip(indent).find(|cell| !is_value(cell))?);
+        let cause =
+            format!("{word} in the matrix is not a number: write a time such as 20 or 20ms");
+        Some(ParseError::new(row.at, cause))
     })
 }
 

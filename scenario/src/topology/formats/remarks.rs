@@ -76,32 +76,40 @@ impl Remarks {
 }
 
 impl ColumnUsage {
+    /// Returns the column's sentence, or `None` if no number was read from it.
     fn describe(&self) -> Option<String> {
-        let (Self { column, name, .. }, (low, high), quantity) =
-            (self, self.range?, self.column.field.quantity()?);
-        let named = |factor| quantity.unit_name(factor).unwrap_or("the unit in its name");
-        let unit = |unit: &UnitSource| match unit {
-            _ if quantity == Quantity::Relative => "relative to each other".to_owned(),
-            UnitSource::Value => "in the units of its values".to_owned(),
-            UnitSource::OtherColumn => "in the units of another column".to_owned(),
-            UnitSource::Name(factor) => format!("in {}", named(*factor)),
-            UnitSource::Assumed => format!("in {} (assumed)", named(quantity.default_factor())),
-        };
-        let mut units: Vec<_> = self.units.iter().map(unit).collect();
-        units.dedup();
+        let column = &self.column;
+        let (low, high) = self.range?;
+        let quantity = column.field.quantity()?;
+
+        let owners = if column.is_of_links { "links" } else { "nodes" };
         let what = match column.field {
             Field::Latency if column.is_round_trip => {
                 "the round trip of links, and half of it their latency".to_owned()
             }
-            field => {
-                format!("the {field} of {}", if column.is_of_links { "links" } else { "nodes" })
-            }
+            field => format!("the {field} of {owners}"),
         };
+
+        let mut units: Vec<_> =
+            self.units.iter().map(|unit| describe_unit(*unit, quantity)).collect();
+        units.dedup();
+
         let range = if low < high {
             format!("{} to {}", quantity.format(low), quantity.format(high))
         } else {
             quantity.format(low)
         };
-        Some(format!("`{name}` is {what}, {}: {range}", units.join(" or ")))
+        Some(format!("`{}` is {what}, {}: {range}", self.name, units.join(" or ")))
+    }
+}
+
+fn describe_unit(unit: UnitSource, quantity: Quantity) -> String {
+    let name = |factor| quantity.unit_name(factor).unwrap_or("the unit in its name");
+    match unit {
+        _ if quantity == Quantity::Relative => "relative to each other".to_owned(),
+        UnitSource::Value => "in the units of its values".to_owned(),
+        UnitSource::OtherColumn => "in the units of another column".to_owned(),
+        UnitSource::Name(factor) => format!("in {}", name(factor)),
+        UnitSource::Assumed => format!("in {} (assumed)", name(quantity.default_factor())),
     }
 }

@@ -85,18 +85,26 @@ impl Quantity {
 /// `KiB/s`, `bytes_per_second` or `MBs`. A lower-case b is a bit.
 fn bandwidth_factor(unit: &str) -> Option<Decimal> {
     let unit = unit.replace(['_', '-', '.', ' '], "");
+
+    // `size` is the unit without its "per second", in the original case.
     let lower = unit.to_ascii_lowercase();
-    let rest = ["second", "sec", "s"].into_iter().find_map(|end| lower.strip_suffix(end));
-    let rest = rest.map(|rest| {
-        ["/", "per", "p"].into_iter().find_map(|end| rest.strip_suffix(end)).unwrap_or(rest)
-    });
-    let size = &unit[..rest.unwrap_or(&lower).len()];
-    // In capital letters, as in a header, the case says nothing, and bits are usual.
-    match size.strip_suffix('b').or_else(|| size.strip_suffix('B').filter(|_| unit.ends_with("PS")))
-    {
+    let size_end = match strip_any_suffix(&lower, ["second", "sec", "s"]) {
+        Some(rest) => strip_any_suffix(rest, ["/", "per", "p"]).unwrap_or(rest).len(),
+        None => lower.len(),
+    };
+    let size = &unit[..size_end];
+
+    // In a unit that is all capitals, such as `MBPS`, the case says nothing, and bits are usual.
+    let bit_letters: &[char] = if unit.ends_with("PS") { &['b', 'B'] } else { &['b'] };
+    match size.strip_suffix(bit_letters) {
         Some(prefix) => size_unit(&format!("{prefix}bit")),
         None => size_unit(size),
     }
+}
+
+/// Removes the first of the suffixes that `text` ends with, or returns `None` if it has none.
+fn strip_any_suffix<'t>(text: &'t str, suffixes: [&str; 3]) -> Option<&'t str> {
+    suffixes.into_iter().find_map(|suffix| text.strip_suffix(suffix))
 }
 
 /// Returns whether a text is what spreadsheets, R, pandas, NetworkX or igraph write for a missing
@@ -120,11 +128,13 @@ pub(super) fn is_infinite(text: &str) -> bool {
 /// Unwraps the number in `np.float64(1.5)`, which NetworkX writes for NumPy values. Other texts are
 /// returned unchanged.
 pub(super) fn without_numpy(text: &str) -> &str {
-    let is_wrapped = text.get(..3).is_some_and(|start| start.eq_ignore_ascii_case("np."));
-    text.strip_suffix(')')
-        .filter(|_| is_wrapped)
-        .and_then(|text| text.split_once('('))
-        .map_or(text, |(_, number)| number)
+    if text.get(..3).is_some_and(|start| start.eq_ignore_ascii_case("np."))
+        && let Some(call) = text.strip_suffix(')')
+        && let Some((_, number)) = call.split_once('(')
+    {
+        return number;
+    }
+    text
 }
 
 /// A number with its sign.
@@ -147,68 +157,97 @@ pub(super) struct NumberParser {
     /// The character that separates the cells of the table. Spreadsheets use semicolons where a
     /// comma is the decimal mark.
     pub delimiter: Option<u8>,
-    /// The byte offset of the first number that certainly has a decimal comma.
-    comma: Option<usize>,
-    /// The byte offset of the first number that certainly has a decimal point.
-    point: Option<usize>,
-    /// The byte offset and text of the first number such as `1,234`, whose comma may be a decimal
-    /// mark or a thousands separator.
-    unclear_comma: Option<(usize, String)>,
-    /// The byte offset and text of the first number such as `1.234`, whose point may be a decimal
-    /// mark or a thousands separator.
-    unclear_point: Option<(usize, String)>,
+    comma: MarkEvidence,
+    point: MarkEvidence,
 }
+
+/// What the numbers so far show about the role of one mark, the comma or the point.
+#[derive(Debug, Default)]
+struct MarkEvidence {
+    /// Whether any number has shown that this is a decimal mark.
+    is_decimal: bool,
+    /// The byte offset and text of the first number such as `1,234`, in which the mark may separate
+    /// either decimals or thousands.
+    first_ambiguous: Option<(usize, String)>,
+}
+
+impl MarkEvidence {
+    /// Records a number with a single mark, either as proof of a decimal mark or as ambiguous.
+    fn note_only_mark(&mut self, text: &str, mark: char, at: usize) {
+        let (whole, decimals) = text.split_once(mark).unwrap_or((text, ""));
+        let may_be_thousands = decimals.len() == 3
+            && !decimals.contains(['e', 'E'])
+            && (1..=3).contains(&whole.len())
+            && !whole.starts_with(['0', '-']);
+        if !may_be_thousands {
+            self.is_decimal = true;
+        } else if self.first_ambiguous.is_none() {
+            self.first_ambiguous = Some((at, text.to_owned()));
+        }
+    }
+}
+
+/// The spaces and apostrophes that may stand between the digits of a large number.
+const DIGIT_SEPARATORS: [char; 5] = [' ', '\u{a0}', '\u{202f}', '\'', '\u{2019}'];
 
 impl NumberParser {
     /// Parses the number at byte offset `at` of the file, and notes its decimal mark. Returns
     /// `None` if it is not a finite number.
     pub(super) fn parse(&mut self, text: &str, at: usize) -> Option<Signed> {
-        let (points, commas) = (text.matches('.').count(), text.matches(',').count());
-        // Spaces and apostrophes between the digits of large numbers.
-        let is_space = |c: char| matches!(c, ' ' | '\u{a0}' | '\u{202f}' | '\'' | '\u{2019}');
-        if commas == 0 && points <= 1 && !text.contains(is_space) {
+        let points = text.matches('.').count();
+        let commas = text.matches(',').count();
+        let is_plain = commas == 0 && points <= 1 && !text.contains(DIGIT_SEPARATORS);
+        if is_plain {
             if points == 1 {
-                note(text, '.', at, &mut self.point, &mut self.unclear_point);
+                self.point.note_only_mark(text, '.', at);
             }
             return Signed::parse(text);
         }
+
         // The last mark is the decimal one, unless it occurs twice.
-        let mark =
-            text.rfind(['.', ',']).map(|at| if text.as_bytes()[at] == b',' { ',' } else { '.' });
-        let mark = mark.filter(|mark| text.matches(*mark).count() == 1);
-        let (whole, decimals) = mark.and_then(|mark| text.split_once(mark)).unwrap_or((text, ""));
-        match mark {
-            Some(',') if points == 0 => {
-                note(text, ',', at, &mut self.comma, &mut self.unclear_comma)
-            }
-            Some(',') => drop(self.comma.get_or_insert(at)),
-            Some(_) => drop(self.point.get_or_insert(at)),
+        let last_mark = text.chars().rfind(|c| matches!(c, '.' | ','));
+        let decimal_mark = last_mark.filter(|mark| text.matches(*mark).count() == 1);
+        match decimal_mark {
+            Some(',') if points == 0 => self.comma.note_only_mark(text, ',', at),
+            Some(',') => self.comma.is_decimal = true,
+            Some(_) => self.point.is_decimal = true,
             // A mark that occurs twice separates thousands, which leaves the other one for
             // decimals.
-            None if commas > 1 => drop(self.point.get_or_insert(at)),
-            None if points > 1 => drop(self.comma.get_or_insert(at)),
+            None if commas > 1 => self.point.is_decimal = true,
+            None if points > 1 => self.comma.is_decimal = true,
             None => {}
         }
-        let groups: Vec<_> = whole.split(|c: char| is_space(c) || matches!(c, '.' | ',')).collect();
-        let in_threes = groups.len() == 1 || groups[1..].iter().all(|group| group.len() == 3);
-        in_threes.then(|| Signed::parse(&format!("{}.{decimals}", groups.concat())))?
+
+        // Whatever else separates digits must do so in groups of three.
+        let (whole, decimals) =
+            decimal_mark.and_then(|mark| text.split_once(mark)).unwrap_or((text, ""));
+        let groups: Vec<_> = whole
+            .split(|c: char| DIGIT_SEPARATORS.contains(&c) || matches!(c, '.' | ','))
+            .collect();
+        if groups[1..].iter().any(|group| group.len() != 3) {
+            return None;
+        }
+        Signed::parse(&format!("{}.{decimals}", groups.concat()))
     }
 
     /// Returns the first number whose separator is ambiguous, if the file's other numbers do not
     /// settle it.
     pub(super) fn unclear(self) -> Option<AmbiguousNumber> {
         let has_semicolons = self.delimiter == Some(b';');
-        let comma = self.unclear_comma;
-        let point = self.unclear_point;
-        let (number, is_probably_decimal) = match (self.comma, self.point) {
-            (Some(_), Some(_)) => return None,
-            (Some(_), None) => (point, false),
-            (None, None) if has_semicolons && comma.is_some() && point.is_some() => (point, false),
-            (None, None) if has_semicolons => (comma.or(point), true),
-            (None, None) if matches!(self.delimiter, Some(b'\t' | b'|')) && point.is_none() => {
-                (comma, true)
-            }
-            (None, _) => (comma, false),
+        let has_tabs_or_bars = matches!(self.delimiter, Some(b'\t' | b'|'));
+        let comma = self.comma.first_ambiguous;
+        let point = self.point.first_ambiguous;
+
+        let (number, is_probably_decimal) = match (self.comma.is_decimal, self.point.is_decimal) {
+            (true, true) => return None,
+            // Beside one decimal mark, the other one is in doubt.
+            (true, false) => (point, false),
+            (false, true) => (comma, false),
+            // No number settles it, so the delimiter is the only hint.
+            _ if has_semicolons && comma.is_some() && point.is_some() => (point, false),
+            _ if has_semicolons => (comma.or(point), true),
+            _ if has_tabs_or_bars && point.is_none() => (comma, true),
+            _ => (comma, false),
         };
         number.map(|(at, text)| AmbiguousNumber { at, text, is_probably_decimal })
     }
@@ -221,25 +260,4 @@ pub(super) struct AmbiguousNumber {
     /// Whether the separator probably marks decimals: the cell delimiter leaves room for that
     /// reading, and no other number contradicts it.
     pub is_probably_decimal: bool,
-}
-
-/// Records a number with a single comma or point, either as proof that this is the decimal mark, or
-/// as ambiguous.
-fn note(
-    text: &str,
-    mark: char,
-    at: usize,
-    certain: &mut Option<usize>,
-    unclear: &mut Option<(usize, String)>,
-) {
-    let (whole, decimals) = text.split_once(mark).unwrap_or((text, ""));
-    let is_unclear = decimals.len() == 3
-        && !decimals.contains(['e', 'E'])
-        && (1..=3).contains(&whole.len())
-        && !whole.starts_with(['0', '-']);
-    if !is_unclear {
-        certain.get_or_insert(at);
-    } else if unclear.is_none() {
-        *unclear = Some((at, text.to_owned()));
-    }
 }
