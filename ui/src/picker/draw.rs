@@ -88,7 +88,8 @@ impl Picker {
             .position(|row| matches!(row, Row::Entry(_, choice) if Some(*choice) == self.selected));
         let Some(selected) = selected else { return ctx.placeholder(list, "nothing matches") };
 
-        // The row above the selection may be its heading, which no key could scroll to otherwise.
+        // The list scrolls to the row above the selection first. That row may be a heading, which
+        // no key could scroll to otherwise.
         let height = usize::from(list.height);
         self.scroll.visible_with(selected - 1, height, rows.len());
         let visible = self.scroll.visible_with(selected, height, rows.len());

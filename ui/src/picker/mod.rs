@@ -117,8 +117,8 @@ impl Picker {
         }
         self.groups.retain(|group| !group.choices.is_empty());
 
-        // Whoever types a whole name means that entry, even if the summary of another one has the
-        // word.
+        // An entry whose whole name has been typed is selected, even if another one's summary has
+        // that word. Otherwise the selection stays if it still matches.
         let named = self.choices().find(|choice| self.is_searching && choice.name() == words);
         let kept = self.choices().find(|choice| Some(*choice) == self.selected);
         self.selected = named.or(kept).or_else(|| self.choices().next());

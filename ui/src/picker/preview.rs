@@ -112,7 +112,8 @@ impl Preview {
             return;
         }
 
-        // A cell is twice as high as wide, and a flat ring is hard to follow.
+        // The picture's width is limited, because a flat ring is hard to follow. A cell is twice as
+        // high as wide.
         let width = room.width.min(room.height.saturating_mul(7) / 2);
         let area = Rect { x: room.x + (room.width - width) / 2, width, ..room };
         let has_symbols = self.nodes.len() <= MAX_RING as usize;

@@ -120,7 +120,7 @@ impl<'a> ShownStage<'a> {
             return true;
         }
 
-        // A browser page says this beside its own note.
+        // The outlook is drawn only along with the note. A browser page shows both itself.
         draws_notes && head::draw_outlook(ctx, layout::inset(line), self.stage, self.pacing)
     }
 }

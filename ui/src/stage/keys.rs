@@ -16,7 +16,8 @@ pub(crate) fn enter_or_leave(action: Action, mode: InputMode, ui: &mut UiState) 
     use Action::*;
     match action {
         Stage => Some(Outcome::LeaveAll),
-        // These change only the view behind the stage, so they open it first.
+        // These actions affect only the Cluster view behind the stage, so they open that view
+        // first.
         Topology | Ranking | Metric | Sort | Reverse | Columns | Filter | NextPanel
         | PreviousPanel | Enlarge
             if mode == InputMode::Stage =>
@@ -129,9 +130,11 @@ fn tamper(action: Action, copy: &mut ChainCopy) -> Option<Outcome> {
             };
             copy.input = Some(AmountInput { line: InputLine::default(), previous });
         }
-        Action::Remine if copy.mine() => {}
         Action::Remine => {
-            return Some(Outcome::rejected("this block's hash is already below the target"));
+            let has_started = copy.mine();
+            if !has_started {
+                return Some(Outcome::rejected("this block's hash is already below the target"));
+            }
         }
         _ => return None,
     }

@@ -117,7 +117,7 @@ fn take_place(next: &Snapshot, ui: &mut UiState) {
 /// Resets the view state when the slide or the run changes, so that a slide looks the same
 /// whichever one came before it.
 fn forget_previous_slide(next: &Snapshot, ui: &mut UiState) {
-    // The title changes with the run of a lesson.
+    // A new title means that a lesson has begun its next run.
     let is_next_run = next.title != ui.snapshot.title;
     if is_next_run {
         ui.planned = next.nodes.len();

@@ -34,6 +34,7 @@ impl Rgb {
                 Some(Self([8 + 10 * (index - FIRST_GRAY_INDEX); 3]))
             }
             Color::Indexed(index @ FIRST_FIXED_INDEX..) => {
+                // These indices form a cube with six levels each of red, green and blue.
                 let level = |step: u8| {
                     [0, 95, 135, 175, 215, 255][usize::from((index - FIRST_FIXED_INDEX) / step % 6)]
                 };
@@ -75,6 +76,7 @@ impl Rgb {
             return Color::Rgb(red, green, blue);
         }
 
+        // Of the indexed colors with enough contrast, the nearest one is taken.
         let indexed = (FIRST_FIXED_INDEX..=u8::MAX)
             .map(Color::Indexed)
             .filter_map(|color| Some((color, Self::of(color)?)));

@@ -120,8 +120,9 @@ impl Theme {
             Style::new().fg(shade.on(background, contrast, depth))
         };
         let style = |shade| adjusted(shade, TEXT_CONTRAST);
-        let (bold, [first, second]) =
-            (Style::new().bold(), palette.branches.map(|shade| style(shade).bold()));
+        let bold = Style::new().bold();
+        let [first, second] = palette.branches.map(|shade| style(shade).bold());
+
         Self {
             has_palette: true,
             text: Style::new(),
@@ -137,7 +138,7 @@ impl Theme {
             bad: style(palette.bad),
             inbound: style(palette.inbound),
             outbound: style(palette.outbound),
-            // A projector washes out thin lines.
+            // Links get the contrast of text, because a projector washes out thin lines.
             link: style(palette.line),
             hot: style(palette.inbound),
             branches: [first, second, bold, first.underlined(), second.underlined()],
@@ -161,7 +162,7 @@ impl Theme {
             has_palette: false,
             text: plain,
             label: dim,
-            // Frames may be illegible.
+            // Frames are the one use of bright black, since they needn't be legible.
             border: plain.fg(Color::DarkGray),
             title: bold,
             accent: plain.fg(Color::Cyan),
@@ -175,7 +176,8 @@ impl Theme {
             outbound: plain.fg(Color::Green),
             link: plain.fg(Color::Blue),
             hot: bold.fg(Color::Cyan),
-            // Not the colors of warnings. The first two, which most forks have, differ most.
+            // Branches avoid the colors of warnings. The first two, which most forks have, differ
+            // most.
             branches: [
                 bold.fg(Color::Blue),
                 bold.fg(Color::Green),
@@ -190,7 +192,7 @@ impl Theme {
                 plain,
                 bold,
             ],
-            // All colors that are legible have a meaning already.
+            // Nodes get no colors, because all legible ones already have a meaning.
             nodes: [plain; NODE_COLORS],
             selection,
             cursor: selection,
@@ -198,7 +200,7 @@ impl Theme {
         match name {
             ThemeName::Default | ThemeName::Dark => base,
             ThemeName::Light => Self {
-                // Green and cyan are pale on white.
+                // Green and cyan are pale on white, so they are made bold or replaced with blue.
                 label: plain,
                 accent: plain.fg(Color::Blue),
                 focus: plain.fg(Color::Blue),

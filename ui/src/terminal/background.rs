@@ -71,38 +71,50 @@ impl AnswerFilter {
 
     /// Returns the user input in an event, or `None` if the event is part of the terminal's answer.
     pub(super) fn filter(&mut self, event: Event, now: Instant) -> Option<Gesture> {
-        let Event::Gesture(gesture) = event else {
-            self.state = State::Answer(String::new());
-            self.last_event = Some(now);
-            return None;
+        let gesture = match event {
+            Event::Gesture(gesture) => gesture,
+            Event::Answer => {
+                self.state = State::Answer(String::new());
+                self.last_event = Some(now);
+                return None;
+            }
         };
         let (Gesture::Input(Input::Key(key)) | Gesture::Alt(key)) = gesture else {
             return Some(gesture);
         };
         let has_alt = matches!(gesture, Gesture::Alt(_));
 
-        let is_late =
-            self.last_event.replace(now).is_some_and(|last| now.duration_since(last) > MAX_PAUSE);
-        if is_late {
+        // An answer that has paused for too long, or hasn't begun in time, is given up.
+        if self.last_event.is_some_and(|last| now.duration_since(last) > MAX_PAUSE) {
             self.state = State::Keys;
         }
-        self.asked.take_if(|asked| now.duration_since(*asked) > MAX_DELAY);
-        (!self.consume(key, has_alt)).then_some(gesture)
+        if self.asked.is_some_and(|asked| now.duration_since(asked) > MAX_DELAY) {
+            self.asked = None;
+        }
+        self.last_event = Some(now);
+
+        let is_part_of_answer = self.consume(key, has_alt);
+        if is_part_of_answer { None } else { Some(gesture) }
     }
 
+    /// Advances the filter by one key, and returns whether the key was part of an answer.
     fn consume(&mut self, Key { code, control }: Key, has_alt: bool) -> bool {
         let is_bell = code == KeyCode::Char('g') && control;
+        // `ESC \` arrives as Alt with a backslash, unless there is a pause between its bytes.
+        let is_terminator = is_bell || (has_alt && code == KeyCode::Char('\\'));
+        let is_expected = self.asked.is_some();
+
         let (state, is_consumed) = match (std::mem::take(&mut self.state), code) {
-            // Unless an answer is expected, Esc and `]` are the user's keys.
-            (_, KeyCode::Char(']')) if has_alt && self.asked.is_some() => {
+            // Esc and `]` begin an answer if one is expected, and are the user's keys otherwise.
+            (_, KeyCode::Char(']')) if has_alt && is_expected => {
                 (State::Answer(String::new()), true)
             }
-            (State::AfterEscape, KeyCode::Char(']')) if self.asked.is_some() => {
+            (State::AfterEscape, KeyCode::Char(']')) if is_expected => {
                 (State::Answer(String::new()), true)
             }
             (State::AfterAnswer, KeyCode::Char('\\')) => (State::Keys, true),
 
-            (State::Answer(text), _) if is_bell || has_alt && code == KeyCode::Char('\\') => {
+            (State::Answer(text), _) if is_terminator => {
                 self.read(&text);
                 (State::Keys, true)
             }
@@ -116,7 +128,8 @@ impl AnswerFilter {
                 text.push(character);
                 (State::Answer(text), true)
             }
-            // Alt-] was no answer. Otherwise the user has typed between two pieces of one.
+            // The user has typed between two pieces of an answer, which goes on after this key. An
+            // answer that has no text yet was only Alt-], and the arms below end it.
             (State::Answer(text), _) if !text.is_empty() => (State::Answer(text), false),
 
             (_, KeyCode::Esc) => (State::AfterEscape, false),

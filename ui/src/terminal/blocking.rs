@@ -20,7 +20,8 @@ impl<R: Read> Read for Blocking<R> {
 
 impl<R: BufRead> BufRead for Blocking<R> {
     fn fill_buf(&mut self) -> io::Result<&[u8]> {
-        // A terminal reports the end of its input only once.
+        // The end of the input is returned without reading again, because a terminal reports it
+        // only once.
         let has_ended = until_ready(|| self.0.fill_buf().map(<[u8]>::is_empty))?;
         if has_ended { Ok(&[]) } else { self.0.fill_buf() }
     }

@@ -23,11 +23,11 @@ pub(super) fn copy(text: String) -> io::Result<()> {
     } else {
         execute!(output(), sequence)?;
     }
-    // A program can take long or never end.
+    // The programs run on a thread of their own, because they can take long or never end.
     thread::Builder::new().name("clipboard".to_owned()).spawn(move || {
-        // tmux ignores the sequence by default.
+        // tmux ignores the sequence by default, so it gets the text through its own command.
         if env::var_os("TMUX").is_some() {
-            // Before version 3.2, it cannot pass the text on to the terminal.
+            // The option `-w`, which passes the text on to the terminal, needs tmux 3.2.
             let _ = pipe_to(&["tmux", "load-buffer", "-w", "-"], &text)
                 .or_else(|_| pipe_to(&["tmux", "load-buffer", "-"], &text));
         }
@@ -65,7 +65,7 @@ fn programs() -> &'static [&'static [&'static str]] {
 }
 
 fn pipe_to(program: &[&str], text: &str) -> io::Result<()> {
-    // Its messages must not appear on the dashboard.
+    // The program's output is discarded, so that it doesn't appear on the dashboard.
     let mut command = Command::new(program[0]);
     let mut child = command
         .args(&program[1..])

@@ -78,8 +78,8 @@ pub fn restore_terminal() {
         return;
     }
     let mut out = output();
-    // If one step fails, the others are still needed. The first one writes nothing, so it works on
-    // a frozen terminal too.
+    // Errors are ignored, because the later steps are needed even if one fails. Raw mode goes
+    // first: that step writes nothing, so it works on a frozen terminal too.
     let _ = terminal::disable_raw_mode();
     let _ = execute!(out, terminal::EndSynchronizedUpdate);
     let _ = execute!(out, DisableBracketedPaste);
@@ -123,7 +123,7 @@ fn explain(error: io::Error) -> io::Error {
 }
 
 fn enter(has_mouse: bool) -> io::Result<()> {
-    // Set first, so that a partial setup is undone too.
+    // The flag is set first, so that a partial setup is undone too.
     ACTIVE.store(true, Ordering::SeqCst);
     terminal::enable_raw_mode()?;
     let mut out = output();
@@ -170,12 +170,13 @@ fn open(
             "the dashboard needs a terminal, but standard input or output is not one",
         ));
     }
-    // With NO_COLOR, the default theme has no colors. A chosen theme keeps them, which crossterm
-    // would drop.
+    // Colors are forced, because crossterm would drop them under NO_COLOR even if the user has
+    // chosen a theme. Without that choice, NO_COLOR selects the mono theme.
     if options.theme != ThemeName::Mono {
         force_color_output(true);
     }
     let result = Dashboard::open(options, switching, program).and_then(Dashboard::run);
+    // If the user has picked another run, the terminal stays set up for that run's dashboard.
     if !matches!(result, Ok(Some(_))) {
         restore_terminal();
     }
@@ -235,7 +236,8 @@ impl<'a> Dashboard<'a> {
         let adapts_theme =
             options.theme == ThemeName::Default && options.colors != ColorDepth::Sixteen;
         let out: Box<dyn Write> = Box::new(output());
-        // Otherwise ratatui would ask for the size itself, and take 0x0 literally.
+        // The viewport is fixed, because ratatui would otherwise ask for the size itself, and take
+        // 0x0 literally.
         let viewport = Viewport::Fixed(Rect::ZERO);
 
         let mut dashboard = Self {
@@ -278,7 +280,7 @@ impl<'a> Dashboard<'a> {
                     }
                 }
                 if let Some(choice) = self.app.choice() {
-                    // This frame stays until the next run has a dashboard.
+                    // A last frame is drawn, which stays until the next run has a dashboard.
                     self.draw()?;
                     return Ok(Some(choice));
                 }
@@ -324,7 +326,8 @@ impl<'a> Dashboard<'a> {
         }
         RESUMED.store(false, Ordering::SeqCst);
 
-        // Crossterm enables raw mode only if it was disabled before.
+        // The terminal is restored first, because crossterm enables raw mode only if it was
+        // disabled before.
         restore_terminal();
         enter(self.has_mouse)?;
         self.size = CLEAR;
@@ -335,7 +338,8 @@ impl<'a> Dashboard<'a> {
         let size = size()?;
         if size != self.size {
             self.size = size;
-            // The size is polled, and whoever drags the window's edge should see it follow.
+            // A resize counts as input, so that the size is polled more often while the user drags
+            // the window's edge.
             self.last_input = Instant::now();
             self.screen.resize(Rect::new(0, 0, size.0, size.1))?;
             self.needs_redraw = true;
@@ -347,8 +351,8 @@ impl<'a> Dashboard<'a> {
     }
 
     fn draw(&mut self) -> io::Result<()> {
-        // The terminal shows the frame only when it is complete. One that can't do that must not
-        // show the cursor on its way.
+        // A synchronized update shows the frame only when it is complete. The cursor is hidden for
+        // terminals without that feature, where it would be seen moving.
         queue!(output(), terminal::BeginSynchronizedUpdate, cursor::Hide)?;
         self.screen.draw(|frame| {
             if let Some(position) = self.app.draw_without_cursor(frame.area(), frame.buffer_mut()) {

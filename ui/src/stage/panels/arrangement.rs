@@ -102,6 +102,7 @@ fn panels(stage: &Stage) -> Vec<StagePanel> {
     panels
 }
 
+/// Returns whether a panel shows a block or a metric that the slide's note mentions.
 fn shows_subject(panel: &StagePanel, stage: &Stage) -> bool {
     match panel {
         StagePanel::Chain => {
@@ -111,8 +112,11 @@ fn shows_subject(panel: &StagePanel, stage: &Stage) -> bool {
     }
 }
 
+/// Returns the panels of a slide that fit into `area`, each with its part of it.
 pub(super) fn arrange(stage: &Stage, area: Rect, size: Size) -> Vec<(StagePanel, Rect)> {
     let panels = panels(stage);
+
+    // The main panel is the one that the preset names, or else its last one.
     let main_kind =
         stage.main_panel.filter(|kind| stage.panels.iter().any(|panel| panel.kind() == *kind));
     let main_kind = main_kind
@@ -136,10 +140,12 @@ pub(super) fn arrange(stage: &Stage, area: Rect, size: Size) -> Vec<(StagePanel,
         });
     }
 
+    // On a phone the main panel goes to the top, where it is in view.
     if area.width < WIDER_THAN_PHONE {
         slots.sort_by_key(|slot| slot.priority != Priority::Main);
     }
 
+    // The least important panel is dropped until the others fit.
     while slots.len() > 1 {
         if let Some(areas) = shapes(&slots, area.width).iter().find_map(|rows| place(rows, area)) {
             return areas;

@@ -20,7 +20,7 @@ pub(super) struct Bar {
 /// A part above zero is always visible.
 pub(super) fn filled(ctx: &RenderContext<'_>, part: u64, whole: u64, columns: usize) -> String {
     let cells = (part.min(whole) as f64 / whole.max(1) as f64 * columns as f64).round() as usize;
-    // A full block would merge with the bar in the next row.
+    // Bars use lower blocks, because full ones would merge with the bar in the next row.
     if cells == 0 && part > 0 {
         ctx.glyphs.set.choose("▖", ":").to_owned()
     } else {

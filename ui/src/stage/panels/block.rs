@@ -49,6 +49,7 @@ impl Spacing {
     /// Computes the vertical layout for a panel of this height. `wanted` has the parts that deserve
     /// large type, the most important first.
     fn new(rows: u16, groups: u16, wanted: &[BlockPart], largest: DigitSize, height: u16) -> Self {
+        // Spare rows go to large type first, then between the groups, and then between the rows.
         let gaps = groups.saturating_sub(1);
         let mut free = height.saturating_sub(rows);
         let count = (wanted.len() as u16).min(free / DigitSize::Wide.rows());
@@ -72,27 +73,29 @@ pub(super) fn draw(
     let block = ctx.snapshot.chain.iter().rfind(|block| block.place != BlockPlace::Stale);
     let (inside, groups) = match block {
         Some(block) => (draw_frame(ctx, area, block), rows(ctx, block)),
-        None => (frame(ctx, area, "The search for a block", ""), search(ctx)),
+        None => (frame(ctx, area, "The search for a block", ""), rows_before_first_block(ctx)),
     };
 
+    // Hashes get the columns that the labels and the remarks leave.
     let remarks = groups.iter().flatten().map(|row| width(&row.remark)).max().unwrap_or(0) + 2;
     let digits =
         usize::from(inside.width).saturating_sub(LABEL + remarks).clamp(MIN_DIGITS, HASH_DIGITS);
-    let wanted: &[BlockPart] = match mark {
+
+    let enlarged: &[BlockPart] = match mark {
         _ if mining::large_size(ctx, inside.height).is_none() => &[],
         _ if block.is_none() => &[Target],
         Some(Parent) => &[Parent],
         Some(MerkleRoot) => &[MerkleRoot],
-        // These two mean little without the hash.
+        // The nonce and the target mean little alone, so the hash is enlarged with them.
         Some(Nonce) => &[Nonce, Hash],
         Some(Target) => &[Target, Hash],
         _ => &[Hash],
     };
-    let count = groups.iter().map(Vec::len).sum::<usize>();
-    // Beside figures, the largest type is theirs.
+    // The largest type is left to a panel of figures, if the slide has one.
     let has_figures = stage.panels.iter().any(|panel| panel.kind() == PanelKind::Figures);
     let largest = if has_figures { DigitSize::Wide } else { DigitSize::Tall };
-    let spacing = Spacing::new(count as u16, groups.len() as u16, wanted, largest, inside.height);
+    let count = groups.iter().map(Vec::len).sum::<usize>() as u16;
+    let spacing = Spacing::new(count, groups.len() as u16, enlarged, largest, inside.height);
 
     let mut rest = layout::top(inside, spacing.margin).1;
     for group in &groups {
@@ -186,7 +189,7 @@ impl Row {
 
 /// Returns the groups of rows that are shown before the first block: the miners with their hash
 /// rates, and the target.
-fn search(ctx: &RenderContext<'_>) -> Vec<Vec<Row>> {
+fn rows_before_first_block(ctx: &RenderContext<'_>) -> Vec<Vec<Row>> {
     let mut tries = Vec::new();
     let mut targets = Vec::new();
     for (name, mining) in
@@ -240,7 +243,7 @@ fn rows(ctx: &RenderContext<'_>, block: &ChainBlock) -> Vec<Vec<Row>> {
 
 fn header_rows(ctx: &RenderContext<'_>, block: &ChainBlock) -> Vec<Row> {
     let parent = match block.height {
-        // Its hash needn't meet the target.
+        // The genesis block gets an explanation, because its hash needn't meet the target.
         0 | 1 => "block 0, which nobody mined".to_owned(),
         height => format!("hash of block {}", height - 1),
     };

@@ -123,7 +123,8 @@ fn draw_card(ctx: &mut RenderContext<'_>, card: Rect, node: &Node, highest: u64,
     }
 
     let headers = Progress::of(node).headers;
-    // Another node may happen to be at the same height.
+    // The height is highlighted only if the note names this node too, since another may be at the
+    // same height.
     let is_named = ctx.spotlight.names(&Subject::Node(node.index));
     let height_style =
         if is_named { ctx.spot(&Subject::Block(node.height), theme.title) } else { theme.title };

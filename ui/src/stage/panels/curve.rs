@@ -62,6 +62,7 @@ impl Bounds {
         is_share: bool,
         now: Duration,
     ) -> Option<Self> {
+        // The axis covers each curve from the value that holds at `from`.
         let from = if is_share { now / SETTLING } else { Duration::ZERO };
         let later = |points: Points<'a>| {
             &points[points.partition_point(|(at, _)| *at <= from).saturating_sub(1)..]
@@ -71,6 +72,8 @@ impl Bounds {
         let highest = *values.iter().max()?;
 
         let end = now.max(Duration::from_secs(1));
+
+        // A share is rounded outward to whole steps, with one more as a margin on each side.
         let first_step = (lowest / SHARE_STEP).saturating_sub(1);
         let last_step = (highest / SHARE_STEP + 2).min(1_000_000 / SHARE_STEP);
         if is_share && first_step < last_step {
@@ -147,7 +150,8 @@ fn series<'a>(
         _ => figure == StageFigure::AdversaryShare,
     };
     let own = if is_hostile { theme.bad } else { theme.warn };
-    // Beside it, blue is the color of the honest nodes.
+    // The second curve is blue, the color of the honest nodes, unless it shows the adversaries'
+    // power.
     let other = if beside == Some(StageFigure::AdversaryPower) { theme.text } else { theme.accent };
 
     let mut all = Vec::new();
@@ -255,7 +259,8 @@ fn draw_chart(ctx: &mut RenderContext<'_>, area: Rect, all: &[Series<'_>], bound
     }
 
     if set == GlyphSet::Ascii {
-        // A chart has no setting for the lines of its axes.
+        // The axes are converted to ASCII afterwards, because a chart has no setting for their
+        // lines.
         for position in area.positions() {
             let cell = &mut ctx.buf[position];
             if let Some((_, ascii)) = [("│", "|"), ("─", "-"), ("└", "+")]

@@ -126,11 +126,12 @@ fn glyph(character: char) -> [u8; 8] {
     let mut rows = match character {
         '.' => BASIC_LEGACY[character as usize].map(|row| row >> 2),
         ',' => return BASIC_LEGACY[character as usize].map(|row| row >> 1),
-        // The font's zero has a slash, which makes it look like an eight.
+        // A zero is drawn as the letter O, because the slash in the font's zero makes it look like
+        // an eight.
         '0' => BASIC_LEGACY[usize::from(b'O')],
         _ => BASIC_LEGACY[character as usize],
     };
-    // The font's empty row is its last. At the top, it keeps a number apart from its label.
+    // The font's empty last row moves to the top, where it keeps a number apart from its label.
     rows.rotate_right(1);
     rows
 }

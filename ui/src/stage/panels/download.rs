@@ -29,7 +29,8 @@ pub(super) struct Progress {
 impl Progress {
     pub(super) fn of(node: &Node) -> Self {
         let sync = &node.sync;
-        // A node reports each new tip, but the other steps only now and then.
+        // The counts are kept at or above the height, because a node reports each new tip, but its
+        // other progress only now and then.
         let received =
             node.peers.iter().fold(0_u64, |sum, peer| sum.saturating_add(peer.received_blocks));
         let headers = sync.headers.max(node.height);
@@ -166,7 +167,7 @@ fn draw_bar(ctx: &mut RenderContext<'_>, area: Rect, step: &Step, whole: u64, ha
 fn draw_count(ctx: &mut RenderContext<'_>, area: Rect, step: &Step, total: &str, size: DigitSize) {
     let theme = ctx.theme;
     let count = format::exact(step.count);
-    // Large digits stand out as they are.
+    // Only small digits are drawn highlighted. Large ones stand out anyway, and count as shown too.
     let style = ctx.spot(&step.subject, theme.title);
 
     if size == DigitSize::Text {

@@ -105,7 +105,7 @@ fn draw_field(ctx: &mut RenderContext<'_>, field: Rect, text: &HashedText, suffi
         writer.put(&end_of(text.line().text(), columns, ellipsis), theme.title);
         Rect::ZERO
     };
-    // At the end, the cursor takes the place of the space before the nonce.
+    // A cursor at the end of the text takes the place of the space before the nonce.
     let ends_with_cursor = text.is_typing && text.line().at_cursor().is_none();
     writer
         .put(if ends_with_cursor { suffix.trim_start() } else { suffix }, theme.warn.bold())

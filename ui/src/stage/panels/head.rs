@@ -38,7 +38,7 @@ pub(crate) fn title(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage, paci
 
     let mut clock = header::clock(ctx, pacing.is_frozen, pacing.age);
     if stage.comparison.is_some() {
-        // A comparison is about two runs, neither of which goes on.
+        // A comparison has no clock, because it is about two runs that have ended.
         clock.clear();
     } else if pacing.is_autoplaying {
         clock.insert(0, ("autoplay".to_owned(), theme.accent));
@@ -122,8 +122,12 @@ impl<'a> NoteLayout<'a> {
 
         let rows = lines.len().max(reserved).min(most) as u16;
         let (whole, rest) = layout::top(area, rows + 4 * margin);
-        let card = layout::inset(layout::top(layout::top(whole, margin).1, rows + 2 * margin).0);
-        let inside = layout::left(layout::top(layout::top(card, margin).1, rows).0, BAR).1;
+        let (_, below_margin) = layout::top(whole, margin);
+        let card = layout::inset(layout::top(below_margin, rows + 2 * margin).0);
+
+        let (_, below_padding) = layout::top(card, margin);
+        let (content, _) = layout::top(below_padding, rows);
+        let (_, inside) = layout::left(content, BAR);
         let (text, side) = layout::left(inside, inside.width.saturating_sub(CORNER));
         Self {
             card,
@@ -144,7 +148,8 @@ pub(crate) fn note(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage, pacin
     let text = snapshot.note().map_or_else(|| stage.first_words(&snapshot.about), |(_, note)| note);
     let place = NoteLayout::new(text, area, u16::from(ctx.buf.area.height >= ROOM_FOR_MARGIN));
 
-    // The reason for leaving the script stays true.
+    // A note fades once the story moves on to the next step, unless it gives the reason for leaving
+    // the script, which stays true.
     let is_past = pacing.approach.is_some() && !stage.is_off_script;
     let bar_style = match stage.is_off_script {
         true => theme.warn,
@@ -162,7 +167,7 @@ pub(crate) fn note(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage, pacin
     if !pacing.is_waiting
         && let Some((at, _)) = snapshot.note()
     {
-        // The picture has moved on since.
+        // The note gets its time, because the picture has moved on since.
         let time = format!("as of {}", format::minutes(at));
         ctx.line(place.time).right(CORNER.into(), &time, theme.label);
     }

@@ -25,7 +25,8 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, node: u32, peer: u32
         layout::bottom(area, PURPOSE_ROWS)
     };
 
-    // A story may be about the exchange of addresses, and a stage has no key to show it.
+    // Discovery messages are always shown, because a story may be about them, and the stage has no
+    // key to reveal them.
     let mut diagram = ConversationDiagram::with_discovery();
     let since = start_of_step(ctx.snapshot);
     let sequence = diagram.update(ctx.snapshot, &link);

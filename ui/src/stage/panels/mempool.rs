@@ -65,8 +65,12 @@ struct Queue {
 
 impl Queue {
     fn new(snapshot: &Snapshot, block_capacity: u64) -> Self {
+        let has_selection = snapshot.next_block.is_some();
         let next_block = snapshot.next_block.as_deref().unwrap_or_default();
         let selection: SmallSet<_> = next_block.iter().copied().collect();
+
+        // The payments that the miner has selected go first, and then the others, each by their
+        // fees.
         let mut waiting: Vec<_> =
             snapshot.payments.iter().rev().filter(|payment| payment.status.is_waiting()).collect();
         let mined = just_mined(snapshot);
@@ -77,42 +81,43 @@ impl Queue {
             (!selection.contains(&payment.id), Reverse(payment.transfer.fee))
         });
         let count = waiting.partition_point(|payment| selection.contains(&payment.id));
+        let (selected, others) = waiting.split_at(count);
 
-        // The payment that takes the last place leaves no room for its sender's next one.
-        let last_id =
-            if next_block.len() as u64 >= block_capacity { next_block.last() } else { None };
-        let last = waiting[..count].iter().find(|payment| Some(&payment.id) == last_id);
-        let mut first_nonces = SmallMap::new();
-        for Transfer { from, nonce, .. } in
-            waiting[count..].iter().chain(last).map(|payment| payment.transfer)
-        {
-            let first = first_nonces.get_or_insert_with(from, || nonce);
-            *first = nonce.min(*first);
+        // A payment holds back its sender's later ones if it isn't selected, or if it takes the
+        // last place in a full block. `blocking_nonces` has the lowest such nonce of each sender.
+        let is_full = next_block.len() as u64 >= block_capacity;
+        let in_last_place =
+            selected.iter().find(|payment| is_full && next_block.last() == Some(&payment.id));
+        let mut blocking_nonces = SmallMap::new();
+        for payment in others.iter().chain(in_last_place) {
+            let Transfer { from, nonce, .. } = payment.transfer;
+            let lowest = blocking_nonces.get_or_insert_with(from, || nonce);
+            *lowest = nonce.min(*lowest);
         }
 
-        // A selection that has payments of the last block is out of date, and tells nothing about
-        // the others.
-        let lowest_fee = waiting[..count].last().map(|payment| payment.transfer.fee);
+        // A selection with payments that no longer wait is out of date, and doesn't show that the
+        // miner has passed over any others.
         let is_current = count == next_block.len();
+        let lowest_selected_fee = selected.last().map(|payment| payment.transfer.fee);
+
         let mut kinds = Vec::new();
         for (position, payment) in waiting.iter().enumerate() {
             let Transfer { from, nonce, fee, .. } = payment.transfer;
-            let is_passed_over =
-                position >= count && is_current && lowest_fee.is_some_and(|lowest| fee > lowest);
+            let is_held_back = has_selection
+                && blocking_nonces.get(&from).is_some_and(|blocking| *blocking < nonce);
+            let is_passed_over = position >= count
+                && is_current
+                && lowest_selected_fee.is_some_and(|lowest| fee > lowest);
             kinds.push(match payment.status {
                 PaymentStatus::Returned => Kind::Returned,
-                _ if snapshot.next_block.is_some()
-                    && first_nonces.get(&from).is_some_and(|first| *first < nonce) =>
-                {
-                    Kind::HeldBack
-                }
+                _ if is_held_back => Kind::HeldBack,
                 PaymentStatus::Pending if is_passed_over => Kind::LeftOut,
                 _ => Kind::Plain,
             });
         }
 
         let transfers = waiting.iter().map(|payment| payment.transfer).collect();
-        Self { transfers, kinds, selected: snapshot.next_block.is_some().then_some(count) }
+        Self { transfers, kinds, selected: has_selection.then_some(count) }
     }
 }
 
@@ -251,21 +256,17 @@ fn draw_legend(
     block_capacity: u64,
 ) {
     let theme = ctx.theme;
-    let mut entries = Vec::new();
+    let explain =
+        |kind: Kind, text: &str, style| Phrase::new(&format!("{} {text}", kind.symbol(ctx)), style);
 
+    // Each entry comes with the first column at which it may begin.
+    let mut entries = Vec::new();
     let returned = queue.kinds.iter().filter(|kind| **kind == Kind::Returned).count() as u64;
     if returned > 0 {
-        let text = format!(
-            "{} {} from dropped blocks",
-            Kind::Returned.symbol(ctx),
-            format::exact(returned)
-        );
-        entries.push((0, Phrase::new(&text, theme.warn.bold())));
+        let text = format!("{} from dropped blocks", format::exact(returned));
+        entries.push((0, explain(Kind::Returned, &text, theme.warn.bold())));
         if queue.kinds[..columns.in_block].contains(&Kind::Plain) {
-            entries.push((
-                0,
-                Phrase::new(&format!("{} others", Kind::Plain.symbol(ctx)), theme.accent),
-            ));
+            entries.push((0, explain(Kind::Plain, "others", theme.accent)));
         }
     } else if queue.selected.is_some_and(|count| count > 0) {
         entries.push((0, next_block_entry(ctx, block_capacity, theme.accent)));
@@ -278,20 +279,15 @@ fn draw_legend(
     if queue.kinds.contains(&Kind::HeldBack) {
         let is_roomy = !has_left_out
             && columns.divider().is_some_and(|x| row.width.saturating_sub(x) >= ROOM_FOR_LEGEND);
-        let text = format!(
-            "{} behind an earlier one{}",
-            Kind::HeldBack.symbol(ctx),
-            if is_roomy { " from its payer" } else { "" }
-        );
-        entries.push((0, Phrase::new(&text, theme.label)));
+        let text =
+            if is_roomy { "behind an earlier one from its payer" } else { "behind an earlier one" };
+        entries.push((0, explain(Kind::HeldBack, text, theme.label)));
     }
     if has_left_out {
-        entries.push((
-            0,
-            Phrase::new(&format!("{} left out", Kind::LeftOut.symbol(ctx)), theme.label),
-        ));
+        entries.push((0, explain(Kind::LeftOut, "left out", theme.label)));
     }
 
+    // An entry that doesn't fit is skipped.
     let mut used = 0;
     for (least_x, entry) in entries {
         let x = used.max(least_x);

@@ -111,8 +111,8 @@ impl Scale {
 /// Returns the node whose peers are shown: an honest node that the slide's note mentions along with
 /// one of its current or banned peers, or else `selected`.
 fn viewpoint<'a>(ctx: &RenderContext<'a>, stage: &Stage, selected: &'a Node) -> &'a Node {
-    // The mentions of the stage outlast the pause, so the panel stays with its node until the next
-    // note.
+    // These mentions outlast the pause, unlike the highlighting, so the panel keeps its node until
+    // the next note.
     let mut named = Vec::new();
     for mention in &stage.mentions {
         if let Subject::Node(index) = mention.subject {
@@ -169,37 +169,29 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage, selec
         node.bans.iter().map(Row::Ban).chain(peers.iter().copied().map(Row::Peer)).collect();
     let are_most_hostile = 2 * ctx.snapshot.adversary_peers(node) > node.peers.len();
     rows.shared_sort_by_key(|row| row.rank(ctx, are_most_hostile));
-    let table = TableLayout::new(
-        inside,
-        rows.len(),
-        rows.iter().map(|row| width(row.name())).max().unwrap_or(0),
-    );
-    let scale = Scale {
-        reputation: peers
-            .iter()
-            .map(|peer| peer.reputation.abs())
-            .fold(MIN_REPUTATION_SCALE, f64::max),
-        rate: peers.iter().map(|peer| peer.rate.0).fold(MIN_RATE_SCALE, u64::max),
-    };
 
+    let longest_name = rows.iter().map(|row| width(row.name())).max().unwrap_or(0);
+    let table = TableLayout::new(inside, rows.len(), longest_name);
     ctx.mark_cut(&(0..table.capacity().min(rows.len())), rows.len());
     rows.truncate(table.capacity());
+
+    let reputations = peers.iter().map(|peer| peer.reputation.abs());
+    let rates = peers.iter().map(|peer| peer.rate.0);
+    let scale = Scale {
+        reputation: reputations.fold(MIN_REPUTATION_SCALE, f64::max),
+        rate: rates.fold(MIN_RATE_SCALE, u64::max),
+    };
     draw_axes(ctx, &table, &scale, rows.len());
+
     for (position, row) in rows.iter().enumerate() {
         let style = draw_name(ctx, table.text(table.names, position), row);
         match row {
             Row::Ban(ban) => draw_ban(ctx, &table, position, ban),
             Row::Peer(peer) => {
+                let rate = (!node.lacks_rates).then_some(peer.rate.0);
                 draw_role(ctx, table.text(table.roles, position), row.node(ctx));
                 draw_reputation(ctx, &table, position, peer.reputation.round(), &scale);
-                draw_rate(
-                    ctx,
-                    &table,
-                    position,
-                    (!node.lacks_rates).then_some(peer.rate.0),
-                    &scale,
-                    style,
-                );
+                draw_rate(ctx, &table, position, rate, &scale, style);
             }
         }
     }

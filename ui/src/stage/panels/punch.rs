@@ -224,7 +224,8 @@ fn draw_head(ctx: &mut RenderContext<'_>, lanes: &DiagramLayout, punch: &HolePun
         |spare| spare,
     );
 
-    // Each node is told the address of the other one's router.
+    // A router's address is the target of the opposite side, since each node is told the other
+    // one's.
     let routers = layout::row(lanes.head, 1);
     let [near, far] = [1, 0].map(|side| format!("NAT router {}", punch.sides[side].target));
     ctx.line(span(routers, lanes.routers[0], middle)).put(&near, theme.warn);

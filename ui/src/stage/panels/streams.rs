@@ -71,20 +71,20 @@ impl Lanes {
         let columns = most_columns.min(1 + GROWTH * faster_streams);
         let rows = (lane.height * (faster_streams + 1)).div_ceil(self.count);
 
-        let last = lane.width.saturating_sub(columns);
+        let last_x = lane.width.saturating_sub(columns);
         let length =
             self.time.end().saturating_sub(*self.time.start()).max(Duration::from_millis(1));
         let mut cells = Vec::new();
-        let mut free = 0;
+        let mut next_free_x = 0;
         for (position, at) in times.iter().enumerate() {
             let share = at.saturating_sub(*self.time.start()).div_duration_f64(length).min(1.0);
-            let mut x = (share * f64::from(last)).round() as u16;
+            let mut x = (share * f64::from(last_x)).round() as u16;
 
             // Wide blocks move apart, because together they would look like one with more work.
             if columns > 1 {
                 let later = (times.len() - 1 - position) as u16;
-                x = x.max(free).min(last - later * (columns + 1));
-                free = x + columns + 1;
+                x = x.max(next_free_x).min(last_x - later * (columns + 1));
+                next_free_x = x + columns + 1;
             }
             cells.push(Rect::new(lane.x + x, lane.y, columns, rows).intersection(lane));
         }
@@ -128,7 +128,7 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage) {
         let mut times: Vec<_> = own.iter().map(|block| block.at).collect();
         times.shared_sort_by_key(|at| *at);
         for cells in lanes.blocks(rank, &times) {
-            // A gap keeps neighbors apart.
+            // A block of one column fills only half of it, which keeps it apart from its neighbors.
             let fill = if cells.width == 1 {
                 ctx.glyphs.set.choose("▌", "|").to_owned()
             } else {

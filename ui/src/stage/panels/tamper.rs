@@ -186,33 +186,28 @@ fn draw_body(
 ) {
     let theme = ctx.theme;
     let block = &copy.blocks[position];
-    let style = if block.header.tx_root == copy.original(position).header.tx_root {
-        theme.text
-    } else {
-        theme.warn.bold()
-    };
+    let is_changed = block.header.tx_root != copy.original(position).header.tx_root;
+    let style = if is_changed { theme.warn.bold() } else { theme.text };
 
     if let Some(payment) = block.transactions.first() {
         let [from, to] = [payment.transfer.from, payment.transfer.to]
             .map(|account| ctx.snapshot.account_name(&account));
         let parties = format!("{from} {} {to}", ctx.glyphs.arrow);
-        let label =
-            if usize::from(area.width) >= table.label + width(&parties) { "payment" } else { "" };
-        let (before, after) =
-            layout::left(area, if label.is_empty() { 0 } else { table.label as u16 });
+        // The label gives way if the names need its room.
+        let has_label = usize::from(area.width) >= table.label + width(&parties);
+        let (label, columns) = if has_label { ("payment", table.label as u16) } else { ("", 0) };
+        let (before, after) = layout::left(area, columns);
         ctx.line(before).put(label, theme.label);
         ctx.put_spotted(after, &parties, theme.text);
 
         let amount = format::coins(payment.transfer.amount);
-        let more = block.transactions.len() as u64 - 1;
-        let amount_style = if copy.input.is_some() && position == copy.selected {
-            style.patch(theme.cursor)
-        } else {
-            style
-        };
+        let is_being_edited = copy.input.is_some() && position == copy.selected;
+        let amount_style = if is_being_edited { style.patch(theme.cursor) } else { style };
         let amount_style = ctx.spot_value(&amount, amount_style);
         let mut writer = ctx.line(layout::row(area, 1));
         writer.left(table.label, "amount", theme.label).put(&amount, amount_style);
+
+        let more = block.transactions.len() as u64 - 1;
         if more > 0 {
             writer.put(&format!(" +{} more", format::exact(more)), theme.label);
         }
@@ -238,7 +233,7 @@ fn draw_log(ctx: &mut RenderContext<'_>, table: &TamperLayout, copy: &ChainCopy)
 
     let advice = advice(ctx, copy);
     let warning = signature_warning(ctx, copy);
-    // While the tries take most of the room, the warning matters most.
+    // The warning goes first, because it matters most when the tries leave little room.
     let texts = [(warning, theme.warn), (advice, theme.text)];
     for (text, style) in texts.iter().filter_map(|(text, style)| Some((text.as_ref()?, style))) {
         for line in wrap(text, rest.width.into()) {

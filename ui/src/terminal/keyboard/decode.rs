@@ -30,6 +30,7 @@ const MOUSE_OFFSET: u32 = 32;
 /// anything that the dashboard has no use for.
 pub(super) fn decode(bytes: &[u8]) -> Option<Gesture> {
     match bytes {
+        // Mouse reports have three encodings: X10's raw bytes, SGR's numbers and rxvt's numbers.
         [ESC, b'[', b'M', button, column, row] => {
             let [button, column, row] =
                 [button, column, row].map(|byte| u32::from(*byte).checked_sub(MOUSE_OFFSET));
@@ -44,7 +45,7 @@ pub(super) fn decode(bytes: &[u8]) -> Option<Gesture> {
         [ESC, b'[', b'[', letter @ b'A'..=b'E'] => Some(press(KeyCode::F(letter - b'A' + 1), 0)),
         [ESC, b'O', b'c'] => Some(press(KeyCode::Right, CONTROL)),
         [ESC, b'O', b'd'] => Some(press(KeyCode::Left, CONTROL)),
-        // The position of the cursor looks like F3.
+        // A report of the cursor's position is ignored, although it looks like F3.
         [ESC, b'[', .., b'R'] => None,
         [ESC, b'[' | b'O', parameters @ .., last] => special_key(&numbers(parameters)?, *last),
 
@@ -69,7 +70,7 @@ fn numbers(parameters: &[u8]) -> Option<Vec<u32>> {
 
 fn mouse(report: &[u32]) -> Option<Gesture> {
     let &[button, column, row] = report else { return None };
-    // Positions begin at 1. Beyond column 223, screen sends 0.
+    // Positions begin at 1. A 0, which screen sends beyond column 223, is ignored.
     let column = u16::try_from(column).ok()?.checked_sub(1)?;
     let row = u16::try_from(row).ok()?.checked_sub(1)?;
 

@@ -47,8 +47,10 @@ pub(crate) struct Splitter {
 
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
 enum Flow {
+    /// The input has not paused since the last bytes.
     #[default]
     Steady,
+    /// The input has paused within a sequence, which still waits for its rest.
     Stalled,
     /// The pending bytes timed out and have had their effect. They are only kept to recognize their
     /// rest.
@@ -58,6 +60,8 @@ enum Flow {
 impl Splitter {
     /// Parses the bytes of one read from the terminal, and queues the events that they complete.
     pub(crate) fn feed(&mut self, bytes: &[u8]) {
+        // A paused sequence ends here unless these bytes continue it. One that is overdue has had
+        // its effect already.
         if self.flow != Flow::Steady && !self.is_continued_by(bytes) {
             if self.flow == Flow::Stalled {
                 self.give_up_all();
@@ -77,11 +81,17 @@ impl Splitter {
         }
         self.flow = Flow::Stalled;
 
+        // A paste has no timeout. Two Ctrl-Cs before the silence are the user's, and abort it.
         if self.is_pasting() {
             if self.pending.ends_with(&[CONTROL_C; 2]) {
                 self.give_up();
             }
-        } else if silence >= sequence_timeout(&self.pending) {
+            return;
+        }
+
+        // The bytes take effect, but are kept in case their rest arrives late. A final escape byte
+        // begins a sequence of its own, so then only that byte is kept.
+        if silence >= sequence_timeout(&self.pending) {
             let overdue = self.pending.clone();
             self.give_up_all();
             self.pending = if overdue.ends_with(&[ESC]) { vec![ESC] } else { overdue };
@@ -99,19 +109,24 @@ impl Splitter {
 
     /// Returns whether the first bytes after a pause continue the pending escape sequence.
     fn is_continued_by(&self, bytes: &[u8]) -> bool {
+        // Ctrl-C ends the wait for anything, although a paste may contain it among other bytes.
         if self.is_pasting() {
             return bytes != [CONTROL_C];
         }
         if bytes.starts_with(&[CONTROL_C]) {
             return false;
         }
+
+        // Bytes that nobody could have typed are a real sequence, as long as they aren't overdue.
         if self.flow == Flow::Stalled && !could_be_typed(&self.pending) {
             return true;
         }
+        // After a pause, Esc and an ordinary key are two keys, not Alt with that key.
         if self.pending == [ESC] && !matches!(bytes, [b'[' | b'O', ..]) {
             return false;
         }
 
+        // Otherwise the bytes belong to the sequence if they complete a known one.
         let mut sequence = self.pending.clone();
         for byte in bytes {
             let fit = fit(&sequence, *byte);
@@ -123,8 +138,8 @@ impl Splitter {
             }
         }
 
-        // Overdue bytes that complete nothing are keys, unless a whole paste would then act as keys
-        // too.
+        // The sequence is still incomplete. If it's overdue, the new bytes count as keys, unless
+        // they lead to a paste, all of which would then act as keys too.
         let leads_to_paste = bytes.len() > 1 && PASTE_START.starts_with(&sequence);
         self.flow == Flow::Stalled || leads_to_paste
     }
@@ -163,13 +178,15 @@ impl Splitter {
         let sequence = mem::take(&mut self.pending);
         match decode(&sequence) {
             Some(gesture) => self.events.push(Event::Gesture(gesture)),
-            // A click or a paste has followed Esc.
+            // Two escape bytes that don't decode as Alt are the Esc key, followed by a click or a
+            // paste.
             None if sequence.starts_with(&[ESC, ESC]) => self.split(&sequence, 1),
             None => {}
         }
     }
 
     fn push_pasted(&mut self, byte: u8) {
+        // An overlong paste keeps its last few bytes, which may be the start of its end marker.
         if self.pending.len() == MAX_PASTE {
             self.pending.remove(MAX_PASTE - PASTE_END.len());
         }
@@ -188,18 +205,22 @@ impl Splitter {
         }
     }
 
-    /// Stops waiting for the rest of the pending bytes. Those that remain pending begin something
-    /// else.
+    /// Stops waiting for the rest of the pending bytes, and emits those that were probably typed.
+    /// Any bytes that are pending afterwards are the start of another sequence.
     fn give_up(&mut self) {
         let pending = mem::take(&mut self.pending);
         if pending.starts_with(PASTE_START) {
+            // The paste is dropped, except for the Ctrl-Cs at its end.
             let presses = pending.iter().rev().take_while(|byte| **byte == CONTROL_C).count();
             self.push_all(&pending[pending.len() - presses..]);
         } else if matches!(pending[..], [ESC] | [ESC, ESC, ..]) {
+            // The first byte was the Esc key.
             self.split(&pending, 1);
         } else if could_be_typed(&pending) && pending.len() < MAX_SEQUENCE {
+            // The first two bytes were Alt with a key.
             self.split(&pending, 2);
         } else if pending.ends_with(&[ESC]) {
+            // A broken sequence is dropped, but its final escape byte may begin the next one.
             self.push(ESC);
         }
     }
@@ -215,7 +236,7 @@ impl Splitter {
 /// Returns how long an incomplete escape sequence waits for its rest.
 fn sequence_timeout(pending: &[u8]) -> Duration {
     match without_alt(pending) {
-        // Half of a key such as PgUp, or of the start of a paste.
+        // This is half of a key such as PgUp, or of the start of a paste, and unlikely to be typed.
         [ESC, b'[', b'0'..=b'9'] | b"\x1b[20" | b"\x1b[200" => LONG_STALL,
         [ESC, b'[' | b'O'] => SHORT_STALL,
         _ if could_be_typed(pending) => PAUSE,

@@ -33,7 +33,8 @@ pub(super) fn fit(pending: &[u8], byte: u8) -> Fit {
         ([ESC, b'[', b'['], b'A'..=b'E') => Fit::Ends,
         ([ESC, b'[', b'['], _) => Fit::Breaks,
         ([ESC, b'[', number @ ..], b'$') if number.iter().all(u8::is_ascii_digit) => Fit::Ends,
-        // No terminal sends these, but screen holds Esc and `[` back until the next key.
+        // No terminal sends these sequences. They are typed keys, which arrive together because
+        // screen holds Esc and `[` back until the next key.
         ([ESC, b'[' | b'O'], b' '..=b'/' | b':') | ([ESC, b'['], b'e'..=b'z') => Fit::Breaks,
 
         // A control sequence: parameters, and a final byte.
@@ -63,7 +64,7 @@ pub(super) fn could_be_typed(pending: &[u8]) -> bool {
         [ESC, 0x80..=0xff, ..] => false,
         [ESC] | [ESC, _] | [ESC, b'[', b'[' | b'0'..=b'9'] => true,
         [ESC, b'[' | b'O', ..] => false,
-        // Unlike a control string, they contain no parameters.
+        // Typed keys have no semicolon, which separates the parameters of a control string.
         [ESC, text @ ..] => !text.contains(&b';'),
         _ => false,
     }

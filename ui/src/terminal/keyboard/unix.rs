@@ -42,7 +42,8 @@ impl Events {
         let until_pause = PAUSE.checked_sub(silence).unwrap_or(wait);
         let wait = wait.min(until_pause).max(SHORTEST_WAIT);
         if !has_input(wait)? {
-            // A busy machine can wake this thread much later, after further bytes have arrived.
+            // The silence is computed rather than measured, because a busy machine can wake this
+            // thread much later, after further bytes have arrived.
             self.splitter.note_silence(silence + wait);
             return Ok(());
         }

@@ -55,34 +55,30 @@ impl<'a> Branch<'a> {
         }
     }
 
+    /// Returns the first line of the caption, which says what kind of branch this is, and its
+    /// style.
     fn name(&self, ctx: &RenderContext<'_>) -> (String, Style) {
         let theme = ctx.theme;
-        let has_secret = ctx
+        let has_secret_rival = ctx
             .snapshot
             .chain
             .iter()
             .any(|block| block.is_secret && block.place != BlockPlace::Stale);
-        match self.tip.place {
-            BlockPlace::Stale if self.tip.is_secret => ("given up".to_owned(), theme.label),
-            BlockPlace::Stale => (
-                if self.blocks.len() > 1 { "dropped" } else { ctx.ui.stale_or_invalid(self.tip) }
-                    .to_owned(),
-                theme.warn,
-            ),
-            _ if self.tip.is_secret => ("secret".to_owned(), theme.bad),
-            _ if has_secret => ("public".to_owned(), theme.accent),
+
+        let (name, style) = match self.tip.place {
+            BlockPlace::Stale if self.tip.is_secret => ("given up", theme.label),
+            BlockPlace::Stale if self.blocks.len() > 1 => ("dropped", theme.warn),
+            BlockPlace::Stale => (ctx.ui.stale_or_invalid(self.tip), theme.warn),
+            _ if self.tip.is_secret => ("secret", theme.bad),
+            _ if has_secret_rival => ("public", theme.accent),
+            BlockPlace::Shared => ("main chain", theme.text),
             BlockPlace::Branch(number) => {
                 let (letter, style) = theme.branch(number);
-                (
-                    format!(
-                        "{letter}: {}",
-                        format::plural(self.followers(ctx, number), "node", "nodes")
-                    ),
-                    style,
-                )
+                let nodes = format::plural(self.followers(ctx, number), "node", "nodes");
+                return (format!("{letter}: {nodes}"), style);
             }
-            BlockPlace::Shared => ("main chain".to_owned(), theme.text),
-        }
+        };
+        (name.to_owned(), style)
     }
 
     /// Returns the lines of a branch's caption, the most important first, because a low card has no
@@ -143,8 +139,8 @@ impl<'a> Branch<'a> {
         style: Style,
         columns: u16,
     ) -> Vec<Phrase> {
-        // The payments of a single block are on its card, and those of a main chain go on without
-        // end.
+        // Some branches get no count: a single block has its payments on its card, and those of a
+        // main chain go on without end.
         let payments: u64 = self.blocks.iter().map(|block| u64::from(block.transactions)).sum();
         let is_complete = self.blocks.iter().all(|block| block.earlier.is_none());
         let is_at_stake = self.tip.place != BlockPlace::Shared && stage.streams.is_empty();
@@ -226,7 +222,7 @@ pub(super) fn draw(
     let mut area =
         Rect { x: card.right() + 1, width: grid.area.width, ..card }.intersection(grid.area);
 
-    // On a narrow screen, the end of a branch may have no card.
+    // The branch's tip may lie beyond its last card, on a narrow screen.
     let mut later = (last_card..blocks.len()).filter(|other| viewport.lanes[*other] == lane);
     let tip = later
         .rfind(|other| ancestors(blocks, *other).any(|block| block == last_card))

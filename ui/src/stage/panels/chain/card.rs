@@ -121,18 +121,21 @@ impl Card<'_> {
             return self.draw_hashes(ctx, inside);
         }
 
+        // The height in large digits has rows reserved, unless a payment of the story needs them.
         let has_story = !story_payments(ctx, self.block).is_empty();
         let shows_height =
             detail == Detail::Payments && !self.has_traffic && inside.height > HEIGHT_SIZE.rows();
-        let rows = inside.height - if shows_height && !has_story { HEIGHT_SIZE.rows() } else { 0 };
+        let reserved = if shows_height && !has_story { HEIGHT_SIZE.rows() } else { 0 };
+        let text_rows = inside.height - reserved;
 
-        // On a crowded card, the first line joins the title. It may never push out a payment of the
-        // story.
+        // On a crowded card, the first line moves up behind the title. If it doesn't fit there, it
+        // is dropped rather than push out a payment of the story.
         let mut lines = self.lines(ctx, stage, inside);
-        let behind_title = layout::left(top, title.width()).1;
-        if lines.len() > rows.into() {
-            if lines[0].width() <= behind_title.width {
-                let margin = if lines[0].width() < behind_title.width { " " } else { "" };
+        if lines.len() > text_rows.into() {
+            let behind_title = layout::left(top, title.width()).1;
+            let columns = lines[0].width();
+            if columns <= behind_title.width {
+                let margin = if columns < behind_title.width { " " } else { "" };
                 lines.remove(0).text(margin, style).draw(ctx, behind_title);
             } else if has_story {
                 lines.remove(0);
@@ -140,6 +143,7 @@ impl Card<'_> {
         }
         draw_lines(ctx, inside, &lines);
 
+        // A picture fills the rows below the text.
         let rest = layout::top(inside, lines.len() as u16).1;
         match detail {
             Detail::Work => self.draw_work(ctx, rest, style),
@@ -193,11 +197,9 @@ impl Card<'_> {
 
         let mut lines = Vec::new();
         if detail == Detail::Work {
-            lines.push(Phrase::new(bars::stream(ctx, stage, block.stream).0, style.bold()));
-            lines.push(Phrase::new(
-                &format!("work {}", format::count(block.difficulty)),
-                theme.label,
-            ));
+            let (stream, _) = bars::stream(ctx, stage, block.stream);
+            let work = format!("work {}", format::count(block.difficulty));
+            lines.extend([Phrase::new(stream, style.bold()), Phrase::new(&work, theme.label)]);
         } else {
             lines.push(self.miner_line(ctx, style, columns));
         }
@@ -205,21 +207,22 @@ impl Card<'_> {
         if detail == Detail::Fees {
             lines.extend(self.fullness(ctx, stage, style, columns));
         } else if detail == Detail::Payments && block.transactions > 0 && payments.is_empty() {
-            lines.push(Phrase::new(
-                &payment_count(ctx, block.transactions.into(), columns),
-                theme.label,
-            ));
+            let count = payment_count(ctx, block.transactions.into(), columns);
+            lines.push(Phrase::new(&count, theme.label));
         }
         if self.mined_again > 0 {
-            lines.push(Phrase::new(
-                &format!("{} re-mined", format::count(self.mined_again)),
-                theme.warn,
-            ));
+            let count = format!("{} re-mined", format::count(self.mined_again));
+            lines.push(Phrase::new(&count, theme.warn));
         }
 
         for transfer in payments {
-            let style = if transfer.from == transfer.to { theme.bad } else { theme.ok }.bold();
-            let style = if self.is_stale() { theme.warn.crossed_out() } else { style };
+            let style = if self.is_stale() {
+                theme.warn.crossed_out()
+            } else if transfer.from == transfer.to {
+                theme.bad.bold()
+            } else {
+                theme.ok.bold()
+            };
             lines.extend(match detail {
                 Detail::Fees => fee_lines(ctx, transfer, style, columns),
                 _ => payment_lines(ctx, transfer, style, area),
@@ -227,19 +230,25 @@ impl Card<'_> {
         }
 
         if self.shows_followers {
-            for node in
-                focus::nodes(ctx).into_iter().filter(|node| block.tip_of.contains(&node.index))
-            {
-                let name = Phrase::default().subject(
-                    &node.name,
-                    Some(Subject::Node(node.index)),
-                    theme.text,
-                );
-                if usize::from(name.width()) + IS_HERE.len() <= columns.into() {
-                    lines.push(name.text(IS_HERE, theme.text));
-                } else {
-                    lines.extend([name, Phrase::new(IS_HERE.trim_start(), theme.text)]);
-                }
+            lines.extend(self.follower_lines(ctx, columns));
+        }
+        lines
+    }
+
+    /// Returns the lines that name the nodes from the slide's note whose tip is this block.
+    fn follower_lines(&self, ctx: &RenderContext<'_>, columns: u16) -> Vec<Phrase> {
+        let style = ctx.theme.text;
+        let mut lines = Vec::new();
+        for node in focus::nodes(ctx) {
+            if !self.block.tip_of.contains(&node.index) {
+                continue;
+            }
+            let name =
+                Phrase::default().subject(&node.name, Some(Subject::Node(node.index)), style);
+            if usize::from(name.width()) + IS_HERE.len() <= columns.into() {
+                lines.push(name.text(IS_HERE, style));
+            } else {
+                lines.extend([name, Phrase::new(IS_HERE.trim_start(), style)]);
             }
         }
         lines
@@ -249,19 +258,22 @@ impl Card<'_> {
         const WORDS: &str = "mined by ";
         let name = &self.block.miner;
 
-        // The region of a miner says more than its name.
+        // A miner is named by its region where several regions compete, since that says more than
+        // its name.
         let region = miner(ctx.snapshot, self.block).and_then(|node| node.group.as_deref());
-        if let Some(region) = region.filter(|region| is_one_of_several(ctx.snapshot, region)) {
-            return Phrase::new(
-                region,
-                if self.is_stale() { style } else { ctx.name_style(name) }.bold(),
-            );
+        if let Some(region) = region
+            && is_one_of_several(ctx.snapshot, region)
+        {
+            let style = if self.is_stale() { style } else { ctx.name_style(name) };
+            return Phrase::new(region, style.bold());
         }
 
+        // Short names count as "mallory", so that neighboring cards use the same words.
         let is_roomy = usize::from(columns) >= WORDS.len() + width(name).max("mallory".len());
         Phrase::new(if is_roomy { WORDS } else { "by " }, ctx.theme.label).text(name, style.bold())
     }
 
+    /// Returns the lines that show how full the block is, and its lowest fee.
     fn fullness(
         &self,
         ctx: &RenderContext<'_>,
@@ -283,7 +295,8 @@ impl Card<'_> {
         );
         let mut lines = vec![Phrase::new(format!("{cells} {amount}").trim_start(), style)];
 
-        // A large block lists only its first transfers, which have the highest fees.
+        // The lowest fee is known only if all transfers are listed. A large block lists only its
+        // first ones, which have the highest fees.
         let all = self.block.transfers.iter().filter(|listed| listed.len() as u64 == count);
         if let Some(lowest) = all.flat_map(|all| all.iter()).map(|transfer| transfer.fee).min() {
             lines.push(Phrase::new(

@@ -66,16 +66,19 @@ fn has_named_payer(ctx: &RenderContext<'_>, block: &ChainBlock) -> bool {
 /// its receiver.
 pub(super) fn pending<'a>(ctx: &RenderContext<'a>) -> Option<&'a Transfer> {
     let waiting = ctx.snapshot.payments.iter().filter(|payment| payment.status.is_waiting());
-    let named = waiting.filter(|it| {
-        owner(ctx, &it.transfer.from).is_some() && owner(ctx, &it.transfer.to).is_some()
-    });
-    let unmined = named.filter(|it| {
-        !ctx.snapshot
-            .chain
-            .iter()
-            .any(|block| card::story_payments(ctx, block).contains(&&it.transfer))
-    });
-    unmined.max_by_key(|payment| payment.at).map(|payment| &payment.transfer)
+    waiting
+        .filter(|payment| is_mentioned(ctx, &payment.transfer))
+        .filter(|payment| !is_on_a_card(ctx, &payment.transfer))
+        .max_by_key(|payment| payment.at)
+        .map(|payment| &payment.transfer)
+}
+
+fn is_mentioned(ctx: &RenderContext<'_>, transfer: &Transfer) -> bool {
+    owner(ctx, &transfer.from).is_some() && owner(ctx, &transfer.to).is_some()
+}
+
+fn is_on_a_card(ctx: &RenderContext<'_>, transfer: &Transfer) -> bool {
+    ctx.snapshot.chain.iter().any(|block| card::story_payments(ctx, block).contains(&transfer))
 }
 
 /// Returns the node that owns an account, as a subject to highlight, if the slide's note mentions

@@ -34,7 +34,7 @@ impl Spacing {
     /// Computes the column widths for a chain panel of this width. `has_payments` tells whether
     /// named nodes may pay each other. The cards are wide before they do, so that they don't jump.
     pub(super) const fn new(detail: Detail, has_payments: bool, width: u16) -> Self {
-        // Each has room for its longest usual text.
+        // A card has room for its longest usual text.
         let card = match detail {
             Detail::Hashes => "parent 000a84d17e".len(),
             Detail::Fees => "alice: fee 0.61".len(),
@@ -49,7 +49,7 @@ impl Spacing {
             Detail::Payments | Detail::Work => " B: 100 nodes".len(),
         };
         Self {
-            // With its outline and a margin.
+            // The outline and the margins add four columns.
             card: card as u16 + 4,
             joint: if width < WIDE { 1 } else { 3 },
             gap: if width < NARROW { "+123 ".len() } else { "123 more ".len() } as u16,
@@ -89,7 +89,7 @@ pub(super) struct Grid<'a> {
     pub area: Rect,
     pub spacing: Spacing,
     /// The height of each card, in rows.
-    rows: u16,
+    card_rows: u16,
     heights: &'a [u64],
     lanes: &'a [usize],
 }
@@ -106,14 +106,14 @@ impl<'a> Grid<'a> {
         let rows = (area.height / count).min(MAX_ROWS);
         let margin = (area.height - rows * count) / 2;
         let area = Rect { y: area.y + margin, height: area.height - margin, ..area };
-        Self { area, spacing: spacing.stretched(gaps(heights)), rows, heights, lanes }
+        Self { area, spacing: spacing.stretched(gaps(heights)), card_rows: rows, heights, lanes }
     }
 
     /// Returns the screen row at which the cards of a lane begin, or `None` if the lane isn't
     /// shown.
     pub(super) fn top(&self, lane: usize) -> Option<u16> {
         let row = self.lanes.iter().position(|own| *own == lane)?;
-        Some(self.area.y + row as u16 * self.rows)
+        Some(self.area.y + row as u16 * self.card_rows)
     }
 
     /// Returns the area of the card at a block height and lane, or `None` if either isn't shown.
@@ -125,7 +125,7 @@ impl<'a> Grid<'a> {
             + joint
             + column as u16 * (card + joint)
             + gaps(&self.heights[..=column]) as u16 * gap;
-        Some(Rect::new(x, self.top(lane)?, card, self.rows))
+        Some(Rect::new(x, self.top(lane)?, card, self.card_rows))
     }
 }
 

@@ -56,47 +56,50 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage) {
     let width = area.width.saturating_sub(if size == Size::Full { FRAME_COLUMNS } else { 0 });
     let spacing = Spacing::new(detail, has_payments, width);
 
+    // The blocks are chosen before the frame is drawn, because its note says what they leave out.
     let mined_again =
         if detail == Detail::Payments { mined_again(blocks) } else { vec![0; blocks.len()] };
     let lanes = (area.height.saturating_sub(size.border_rows()) / MIN_ROWS).max(1);
     let room = Room { lanes: lanes.into(), fits: &|cards, gaps| spacing.fits(cards, gaps) };
-    let viewport =
-        Viewport::new(blocks, &roles(ctx, stage, &mined_again), &Focus::of_note(ctx), &room);
+    let roles = roles(ctx, stage, &mined_again);
+    let viewport = Viewport::new(blocks, &roles, &Focus::of_note(ctx), &room);
 
-    let others = [
-        (viewport.other_branches, "more branch", "more branches"),
-        (viewport.left_out, "more dropped block", "more dropped blocks"),
-    ];
-    let note = ctx
-        .join(others.map(|(count, one, many)| {
-            (count > 0).then(|| format::plural(count as u64, one, many))
-        }));
+    let note = ctx.join([
+        count_if_any(viewport.other_branches, "more branch", "more branches"),
+        count_if_any(viewport.left_out, "more dropped block", "more dropped blocks"),
+    ]);
     let inside = ctx.frame(area, "Chain", &note);
     if blocks.is_empty() {
         return draw_first_place(ctx, &Grid::new(inside, spacing, &[1], &[0]));
     }
 
-    let grid = Grid::new(inside, spacing, &viewport.heights, &viewport.rows);
-    let has_captions = spacing.caption > 0 && viewport.rows.len() + viewport.other_branches > 1;
+    let grid = Grid::new(inside, spacing, &viewport.heights, &viewport.shown_lanes);
+    let branches = viewport.shown_lanes.len() + viewport.other_branches;
+    let has_captions = spacing.caption > 0 && branches > 1;
     let shows_followers = !has_captions && detail != Detail::Fees;
     let has_traffic = blocks
         .iter()
         .any(|block| block.transactions as usize > card::story_payments(ctx, block).len());
+
     for &position in &viewport.shown {
         let block = &blocks[position];
         let Some(area) = grid.card(block.height, viewport.lanes[position]) else { continue };
         let card = Card { block, mined_again: mined_again[position], shows_followers, has_traffic };
         card.draw(ctx, area.intersection(grid.area), stage);
     }
-
     draw_joints(ctx, &viewport, &grid);
+
     let pending =
         if detail == Detail::Payments { draw_pending(ctx, &viewport, &grid) } else { None };
     if has_captions {
-        for lane in &viewport.rows {
+        for lane in &viewport.shown_lanes {
             caption::draw(ctx, stage, &viewport, &grid, *lane, pending);
         }
     }
+}
+
+fn count_if_any(count: usize, one: &str, many: &str) -> Option<String> {
+    (count > 0).then(|| format::plural(count as u64, one, many))
 }
 
 /// Draws a card for the pending payment that the slide's note mentions, where the next public block
@@ -176,9 +179,9 @@ fn in_common(blocks: &[ChainBlock], tip: usize) -> Vec<u64> {
     for (block, count) in blocks.iter().zip(&mut counts) {
         if block.place != BlockPlace::Stale {
             let transfers = block.transfers.as_deref().unwrap_or_default();
-            *count =
-                transfers.iter().filter(|it| dropped.contains(&(it.from, it.nonce, it.to))).count()
-                    as u64;
+            let keys =
+                transfers.iter().map(|transfer| (transfer.from, transfer.nonce, transfer.to));
+            *count = keys.filter(|key| dropped.contains(key)).count() as u64;
         }
     }
     counts
@@ -210,6 +213,7 @@ fn draw_joints(ctx: &mut RenderContext<'_>, viewport: &Viewport, grid: &Grid<'_>
             joints.connect(x, row, row);
         }
 
+        // The ancestors without a card are counted in the gap before this column, if there is one.
         let skipped = ancestors(blocks, position)
             .skip(1)
             .take_while(|parent| !viewport.shown.contains(parent))

@@ -1,5 +1,12 @@
 //! Chooses the blocks that get a card, and their lanes. A fork stays in sight: where not all of its
 //! blocks fit, those in the middle are left out.
+//!
+//! - A *lane* is the horizontal track of a branch. Lane 0 has the main chain.
+//! - *The fork* is the one that the picture is about. It's given as the height of the last common
+//!   block.
+//! - The *rivals* are the branches that begin right after the fork, and their first blocks are the
+//!   *roots*.
+//! - A *lone* stale block is the only block of its branch.
 
 use super::ancestors;
 use super::focus::Focus;
@@ -33,7 +40,7 @@ pub(super) struct Viewport {
     /// The lane (horizontal track) of each block, by its index.
     pub lanes: Vec<usize>,
     /// The lanes that are shown as rows of cards, from top to bottom.
-    pub rows: Vec<usize>,
+    pub shown_lanes: Vec<usize>,
     /// The height of the last block before the fork that the picture is about, if any.
     pub fork: Option<u64>,
     /// The block heights that get a column of cards, from left to right.
@@ -57,7 +64,7 @@ impl Viewport {
     ) -> Self {
         let mut viewport = Self {
             lanes: lanes::of_branches(blocks),
-            rows: Vec::new(),
+            shown_lanes: Vec::new(),
             fork: focus.fork.or_else(|| fork(blocks, room)),
             heights: Vec::new(),
             shown: Vec::new(),
@@ -69,54 +76,53 @@ impl Viewport {
         let forked = viewport.forked(blocks);
         viewport.choose_heights(blocks, &viewport.wanted(blocks, roles, focus, &forked), room);
         viewport.choose_blocks(blocks, &forked);
-        viewport.choose_rows(blocks, room.lanes);
+        viewport.choose_lanes(blocks, room.lanes);
         viewport.order_rivals(blocks, roles);
         viewport
     }
 
-    fn begins_branch(&self, block: &ChainBlock) -> bool {
+    fn is_root(&self, block: &ChainBlock) -> bool {
         self.fork.is_some_and(|fork| block.height == fork + 1)
     }
 
     /// Moves later branches out of the lanes of the fork's branches, where they would read as a
     /// continuation.
     fn separate_later_forks(&mut self, blocks: &[ChainBlock]) {
+        // `is_rival` marks the blocks of the rivals outside of lane 0. Any other block in one of
+        // their lanes moves to an unused lane.
         let mut is_rival = vec![false; blocks.len()];
         let mut rival_lanes = Vec::new();
-        let spare = self.lanes.iter().max().map_or(0, |lane| lane + 1);
+        let first_unused = self.lanes.iter().max().map_or(0, |lane| lane + 1);
         for (position, block) in blocks.iter().enumerate() {
             let lane = self.lanes[position];
-            if self.begins_branch(block) && lane > 0 {
+            if self.is_root(block) && lane > 0 {
                 is_rival[position] = true;
                 rival_lanes.push(lane);
             } else if block.parent.is_some_and(|parent| is_rival[parent]) {
                 is_rival[position] = true;
             } else if rival_lanes.contains(&lane) {
-                self.lanes[position] += spare;
+                self.lanes[position] += first_unused;
             }
         }
     }
 
-    /// Returns the indices of the blocks on the branches of the fork. A lone stale block counts
-    /// only if it is the competing branch.
+    /// Returns the indices of the blocks after the fork. Lone stale blocks are left out, except for
+    /// those that are roots of a fork with no two other rivals.
     fn forked(&self, blocks: &[ChainBlock]) -> Vec<usize> {
         let Some(fork) = self.fork else { return Vec::new() };
         let mut forked = Vec::new();
-        let mut rivals = Vec::new();
+        let mut lone_roots = Vec::new();
         for (position, block) in blocks.iter().enumerate().filter(|(_, block)| block.height > fork)
         {
-            if !is_single(blocks, &self.lanes, position) {
+            if !is_lone_stale(blocks, &self.lanes, position) {
                 forked.push(position);
-            } else if self.begins_branch(block) {
-                rivals.push(position);
+            } else if self.is_root(block) {
+                lone_roots.push(position);
             }
         }
 
-        if forked.iter().filter(|position| self.begins_branch(&blocks[**position])).count() < 2 {
-            rivals.append(&mut forked);
-            return rivals;
-        }
-        forked
+        let rivals = forked.iter().filter(|position| self.is_root(&blocks[**position])).count();
+        if rivals < 2 { [lone_roots, forked].concat() } else { forked }
     }
 
     /// Returns the block heights that should get a card, the most important first.
@@ -127,31 +133,39 @@ impl Viewport {
         focus: &Focus,
         forked: &[usize],
     ) -> Vec<u64> {
-        let mut important: Vec<_> =
-            forked.iter().filter(|it| roles[**it].is_important).map(|it| &blocks[*it]).collect();
+        let mut important: Vec<_> = forked
+            .iter()
+            .filter(|position| roles[**position].is_important)
+            .map(|position| &blocks[*position])
+            .collect();
         important.shared_sort_by_key(|block| {
             (block.place == BlockPlace::Stale, Reverse(block.difficulty))
         });
 
+        // First come the blocks of the note, and the newest one in the first two lanes, which are
+        // nearly always shown.
         let mut wanted = focus.heights.clone();
-        // The first two lanes nearly always get a row.
-        wanted.extend(self.lanes.iter().rposition(|lane| *lane < 2).map(|top| blocks[top].height));
+        let newest = self.lanes.iter().rposition(|lane| *lane < 2);
+        wanted.extend(newest.map(|position| blocks[position].height));
+
+        // Then the outline of the fork: its roots, its most important block, the last common block,
+        // and the tips in the first three lanes.
         wanted.extend(self.fork.map(|fork| fork + 1));
         wanted.extend(important.first().map(|block| block.height));
         wanted.extend(self.fork);
         for lane in 0..3 {
-            wanted.extend(
-                forked
-                    .iter()
-                    .rfind(|position| self.lanes[**position] == lane)
-                    .map(|tip| blocks[*tip].height),
-            );
+            let tip = forked.iter().rfind(|position| self.lanes[**position] == lane);
+            wanted.extend(tip.map(|tip| blocks[*tip].height));
         }
+
+        // Any room that is left goes to the other important blocks, and then to the newest ones.
         wanted.extend(important.iter().map(|block| block.height));
         wanted.extend(blocks.iter().rev().map(|block| block.height));
         wanted
     }
 
+    /// Gives a column to each wanted height that has a block and still fits. The first always gets
+    /// one.
     fn choose_heights(&mut self, blocks: &[ChainBlock], wanted: &[u64], room: &Room<'_>) {
         for height in wanted {
             let Err(column) = self.heights.binary_search(height) else { continue };
@@ -166,19 +180,22 @@ impl Viewport {
         }
     }
 
+    /// Gives a card to the blocks at the chosen heights, except for lone stale blocks beside a
+    /// fork.
     fn choose_blocks(&mut self, blocks: &[ChainBlock], forked: &[usize]) {
         let has_rival = forked.iter().any(|position| self.lanes[*position] > 0);
-        for (position, block) in
-            blocks.iter().enumerate().filter(|(_, block)| self.heights.contains(&block.height))
-        {
-            // Beside a fork, a single stale block would take the place of a caption, or make all
-            // cards smaller.
-            let is_beside =
-                self.fork.is_some_and(|fork| block.height > fork) || self.lanes[position] > 1;
-            if has_rival
-                && is_beside
+        for (position, block) in blocks.iter().enumerate() {
+            if !self.heights.contains(&block.height) {
+                continue;
+            }
+
+            // After the fork, a lone stale block would take the place of a caption. In a third
+            // lane, it would make all cards smaller.
+            let is_after_fork = self.fork.is_some_and(|fork| block.height > fork);
+            let is_in_the_way = has_rival && (is_after_fork || self.lanes[position] > 1);
+            if is_in_the_way
                 && !forked.contains(&position)
-                && is_single(blocks, &self.lanes, position)
+                && is_lone_stale(blocks, &self.lanes, position)
             {
                 self.left_out += 1;
             } else {
@@ -189,27 +206,28 @@ impl Viewport {
 
     /// Chooses up to `count` lanes to show: the main chain first, and then the branches of the
     /// fork.
-    fn choose_rows(&mut self, blocks: &[ChainBlock], count: usize) {
+    fn choose_lanes(&mut self, blocks: &[ChainBlock], count: usize) {
         let used: SmallSet<_> = self.shown.iter().map(|position| self.lanes[*position]).collect();
         let rivals: Vec<_> =
             self.roots(blocks).into_iter().map(|position| self.lanes[position]).collect();
+        let is_preferred = |lane: &usize| *lane == 0 || rivals.contains(lane);
 
-        let mut rows = Vec::from_iter(used);
-        let branches = rows.len();
+        let mut lanes = Vec::from_iter(used);
+        let branches = lanes.len();
+        // Beside two rivals, another branch is shown only if the block that it leaves is shown too.
         if rivals.len() > 1 {
-            rows.retain(|lane| {
-                *lane == 0 || rivals.contains(lane) || self.is_attached(blocks, *lane)
-            });
+            lanes.retain(|lane| is_preferred(lane) || self.is_attached(blocks, *lane));
         }
-        rows.shared_sort_by_key(|lane| *lane > 0 && !rivals.contains(lane));
-        rows.truncate(count);
-        self.other_branches = branches - rows.len();
-        rows.shared_sort_by_key(|lane| *lane);
+        lanes.shared_sort_by_key(|lane| !is_preferred(lane));
+        lanes.truncate(count);
+        lanes.shared_sort_by_key(|lane| *lane);
+        self.other_branches = branches - lanes.len();
 
-        self.shown.retain(|position| rows.contains(&self.lanes[*position]));
+        // The cards in the other lanes go, and so do the columns that are then empty.
+        self.shown.retain(|position| lanes.contains(&self.lanes[*position]));
         self.heights
             .retain(|height| self.shown.iter().any(|position| blocks[*position].height == *height));
-        self.rows = rows;
+        self.shown_lanes = lanes;
     }
 
     /// Returns whether the picture shows the block from which the branch in a lane forks off.
@@ -222,11 +240,7 @@ impl Viewport {
 
     /// Returns the index of the first block of each visible branch of the fork.
     fn roots(&self, blocks: &[ChainBlock]) -> Vec<usize> {
-        self.shown
-            .iter()
-            .copied()
-            .filter(|position| self.begins_branch(&blocks[*position]))
-            .collect()
+        self.shown.iter().copied().filter(|position| self.is_root(&blocks[*position])).collect()
     }
 
     /// Puts the branches in the order in which they began, and those of adversaries last. Unlike
@@ -236,6 +250,7 @@ impl Viewport {
         let mut roots = self.roots(blocks);
         roots.shared_sort_by_key(|position| roles[*position].is_hostile);
 
+        // The rivals keep the same set of lanes, which is dealt out again in the order of `roots`.
         let old: Vec<_> = roots.iter().map(|position| self.lanes[*position]).collect();
         let mut new = old.clone();
         new.shared_sort_by_key(|lane| *lane);
@@ -255,7 +270,7 @@ pub(super) fn gaps(heights: &[u64]) -> usize {
 }
 
 /// Returns whether a block is stale, and the only one of its branch.
-fn is_single(blocks: &[ChainBlock], lanes: &[usize], position: usize) -> bool {
+fn is_lone_stale(blocks: &[ChainBlock], lanes: &[usize], position: usize) -> bool {
     if blocks[position].place != BlockPlace::Stale {
         return false;
     }
@@ -276,36 +291,42 @@ pub(super) fn dropped_length(blocks: &[ChainBlock], tip: usize) -> u64 {
 /// where the last dropped branch began.
 fn fork(blocks: &[ChainBlock], room: &Room<'_>) -> Option<u64> {
     let top = blocks.last()?;
-    let open =
-        blocks.iter().find(|block| is_open(block)).map(|block| block.height.saturating_sub(1));
-    // Two blocks of one height are soon decided, and would only make the picture jump.
-    if open.is_some_and(|fork| top.height - fork > 1 || top.is_secret) {
-        return open;
+
+    // An undecided fork goes first, unless it's only a race between public blocks of one height.
+    // That is soon decided, and would only make the picture jump.
+    let undecided =
+        blocks.iter().find(|block| is_undecided(block)).map(|block| block.height.saturating_sub(1));
+    if undecided.is_some_and(|fork| top.height - fork > 1 || top.is_secret) {
+        return undecided;
     }
 
+    // Next is a recently dropped branch. One of only two blocks must end at the newest stale block,
+    // which matters more than a short branch where blocks often become stale.
     let last_stale =
         blocks.iter().rfind(|block| block.place == BlockPlace::Stale).map(|block| block.height);
-    for (position, tip) in blocks
-        .iter()
-        .enumerate()
-        .rev()
-        .take_while(|(_, block)| top.height - block.height <= REMEMBERED)
-    {
-        // Where blocks often become stale, the newest one matters more than a short branch.
+    for (position, tip) in blocks.iter().enumerate().rev() {
+        if top.height - tip.height > REMEMBERED {
+            break;
+        }
         let length = dropped_length(blocks, position);
-        if length > 2 || length == 2 && Some(tip.height) == last_stale {
+        if length > 2 || (length == 2 && Some(tip.height) == last_stale) {
             return Some(tip.height.saturating_sub(length));
         }
     }
 
-    // A race that is decided keeps its rows until it leaves the picture.
-    let race = last_stale.filter(|height| (room.fits)((top.height - height + 1) as usize, 0));
-    open.or_else(|| race.map(|height| height.saturating_sub(1)))
+    // Last is a race. Once decided, it keeps its lanes until it leaves the picture.
+    let decided = last_stale.filter(|height| (room.fits)((top.height - height + 1) as usize, 0));
+    undecided.or_else(|| decided.map(|height| height.saturating_sub(1)))
 }
 
-fn is_open(block: &ChainBlock) -> bool {
-    matches!(block.place, BlockPlace::Branch(_))
-        || block.is_secret && block.place != BlockPlace::Stale
+/// Returns whether a block is on a branch that may still win or lose: one that only some nodes
+/// follow, or a withheld one.
+fn is_undecided(block: &ChainBlock) -> bool {
+    match block.place {
+        BlockPlace::Branch(_) => true,
+        BlockPlace::Shared => block.is_secret,
+        BlockPlace::Stale => false,
+    }
 }
 
 #[cfg(test)]
@@ -381,7 +402,8 @@ mod tests {
         assert_eq!(viewport(&blocks, &Focus::default()).heights, [55, 56, 57, 58, 59, 60]);
 
         let viewport = viewport(&blocks, &Focus { fork: Some(1), heights: vec![30] });
-        assert_eq!((viewport.heights, viewport.rows), (vec![1, 2, 5, 30, 59, 60], vec![0, 1]));
+        assert_eq!(viewport.heights, [1, 2, 5, 30, 59, 60]);
+        assert_eq!(viewport.shown_lanes, [0, 1]);
     }
 
     #[test]

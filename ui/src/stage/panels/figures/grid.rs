@@ -73,7 +73,7 @@ pub(super) fn cells(figures: &[(Rank, &Content)], area: Rect, largest: DigitSize
             if let Some(cells) = column(&scaled, area, 1).or_else(|| row(&scaled, area)) {
                 return cells;
             }
-            // Only the smaller sizes are worth the loss of the gaps.
+            // The gaps between the metrics are given up only to fit one of the smaller sizes.
             if scaled.iter().all(|figure| figure.size <= DigitSize::Wide)
                 && let Some(cells) = column(&scaled, area, 0)
             {
@@ -98,6 +98,7 @@ fn scale<'a>(
         .collect()
 }
 
+/// Stacks the metrics with at least `gap` rows between them, or returns `None` if they don't fit.
 fn column(figures: &[Scaled<'_>], area: Rect, gap: u16) -> Option<Vec<Cell>> {
     let rows: u16 = figures.iter().map(|figure| figure.rows() + gap).sum();
     let spare = (area.height + gap).checked_sub(rows)?;
@@ -130,6 +131,7 @@ fn stack(figures: &[Scaled<'_>], area: Rect, mut spare: u16) -> Vec<Cell> {
     cells
 }
 
+/// Places the metrics side by side, or returns `None` if they don't fit.
 fn row(figures: &[Scaled<'_>], area: Rect) -> Option<Vec<Cell>> {
     let columns = (area.width + GUTTER).checked_div(figures.len() as u16)?.saturating_sub(GUTTER);
     if columns < COLUMN

@@ -120,7 +120,8 @@ fn draw_figure(
     let label = figure.label(subject(ctx, stage).map_or("", |node| &node.name));
     let emphasis =
         subject_of(stage, figure).map_or(Style::new(), |subject| ctx.spot(&subject, Style::new()));
-    // Large digits would be illegible in reverse, so their label points at them.
+    // With large digits the label is highlighted instead, because they would be illegible in
+    // reverse.
     let (label_style, emphasis) = if cell.size == DigitSize::Text {
         (theme.text, emphasis)
     } else {
@@ -165,13 +166,10 @@ fn draw_share(ctx: &mut RenderContext<'_>, area: Rect, figure: StageFigure, part
 /// Returns the label for the adversaries: the name of their group if they all share one, and
 /// otherwise "attackers".
 fn adversaries<'a>(ctx: &RenderContext<'a>) -> &'a str {
-    let mut all = ctx.snapshot.nodes.iter().filter(|node| node.adversary.is_some());
-    let Some(first) = all.next() else { return "attackers" };
-    first
-        .group
-        .as_deref()
-        .filter(|group| all.all(|node| node.group.as_deref() == Some(group)))
-        .unwrap_or("attackers")
+    let adversaries = ctx.snapshot.nodes.iter().filter(|node| node.adversary.is_some());
+    let mut groups = adversaries.map(|node| node.group.as_deref());
+    let Some(Some(first)) = groups.next() else { return "attackers" };
+    if groups.all(|group| group == Some(first)) { first } else { "attackers" }
 }
 
 fn content(
@@ -219,73 +217,75 @@ fn rows(
     node: Option<&Node>,
     figure: StageFigure,
 ) -> Vec<(String, u64, Style)> {
+    let theme = ctx.theme;
+    let recorded = stage.bars.get(&figure).into_iter().flatten();
+
     let mut rows = Vec::new();
     match figure {
-        StageFigure::Hops => {
-            let mut counts = SmallMap::<u8, u64>::new();
-            for hops in ctx.snapshot.nodes.iter().filter_map(|node| ctx.ui.spread.hops(node.index))
-            {
-                *counts.get_or_default(hops) += 1;
-            }
-            let depth = ctx.ui.spread.depth();
-            for (hops, count) in counts.into_iter().skip(1) {
-                let style = ctx.theme.step(usize::from(hops - 1), depth.into());
-                rows.push((format::plural(hops.into(), "hop", "hops"), count, style));
-            }
-            if let untraced @ 1.. = ctx.ui.spread.untraced() {
-                rows.push(("not traced".to_owned(), untraced as u64, ctx.theme.label));
-            }
-        }
+        StageFigure::Hops => return hop_rows(ctx),
+        StageFigure::Power => return power_rows(ctx),
         StageFigure::Streams => {
             for stream in 0..stage.streams.len() as u8 {
                 let (name, style) = bars::stream(ctx, stage, stream);
-                let blocks = ctx
-                    .snapshot
-                    .chain
-                    .iter()
-                    .filter(|block| block.stream == stream && block.place != BlockPlace::Stale);
-                rows.push((name.to_owned(), blocks.count() as u64, style));
+                let blocks = ctx.snapshot.chain.iter().filter(|block| block.stream == stream);
+                let count = blocks.filter(|block| block.place != BlockPlace::Stale).count();
+                rows.push((name.to_owned(), count as u64, style));
             }
         }
         StageFigure::Sources => {
             for peer in node.iter().flat_map(|node| &node.peers) {
-                rows.push((
-                    peer.name.to_string(),
-                    peer.received_blocks,
-                    ctx.name_style(&peer.name),
-                ));
-            }
-        }
-        StageFigure::Power => {
-            let miners = ctx
-                .snapshot
-                .nodes
-                .iter()
-                .filter_map(|node| Some((node, node.mining?.tries_per_second)));
-            let total: f64 = miners.clone().map(|(_, rate)| rate as f64).sum();
-            for (node, rate) in miners.filter(|(_, rate)| *rate > 0) {
-                rows.push((
-                    node.name.clone(),
-                    (rate as f64 / total * WHOLE as f64) as u64,
-                    ctx.name_style(&node.name),
-                ));
+                let style = ctx.name_style(&peer.name);
+                rows.push((peer.name.to_string(), peer.received_blocks, style));
             }
         }
         StageFigure::Miners => {
-            for (name, share) in stage.bars.get(&figure).into_iter().flatten() {
+            for (name, share) in recorded {
                 rows.push((name.clone(), *share, ctx.name_style(name)));
             }
         }
         _ => {
-            for (label, value) in stage.bars.get(&figure).into_iter().flatten() {
+            for (label, value) in recorded {
+                // The first bar of an attack's attempts counts those that succeeded.
                 let are_successes = figure == StageFigure::Attempts && rows.is_empty();
-                rows.push((
-                    label.clone(),
-                    *value,
-                    if are_successes { ctx.theme.bad } else { ctx.theme.accent },
-                ));
+                let style = if are_successes { theme.bad } else { theme.accent };
+                rows.push((label.clone(), *value, style));
             }
         }
+    }
+    rows
+}
+
+/// Returns a bar for each distance from the origin, with the number of nodes that many hops away.
+fn hop_rows(ctx: &RenderContext<'_>) -> Vec<(String, u64, Style)> {
+    let spread = &ctx.ui.spread;
+    let mut counts = SmallMap::<u8, u64>::new();
+    for hops in ctx.snapshot.nodes.iter().filter_map(|node| spread.hops(node.index)) {
+        *counts.get_or_default(hops) += 1;
+    }
+
+    // The first count is that of the origin itself, which gets no bar.
+    let mut rows = Vec::new();
+    let depth = spread.depth();
+    for (hops, count) in counts.into_iter().skip(1) {
+        let style = ctx.theme.step(usize::from(hops - 1), depth.into());
+        rows.push((format::plural(hops.into(), "hop", "hops"), count, style));
+    }
+    if let untraced @ 1.. = spread.untraced() {
+        rows.push(("not traced".to_owned(), untraced as u64, ctx.theme.label));
+    }
+    rows
+}
+
+/// Returns a bar for each miner, with its share of the hash rate in parts per million.
+fn power_rows(ctx: &RenderContext<'_>) -> Vec<(String, u64, Style)> {
+    let miners =
+        ctx.snapshot.nodes.iter().filter_map(|node| Some((node, node.mining?.tries_per_second)));
+    let total: f64 = miners.clone().map(|(_, rate)| rate as f64).sum();
+
+    let mut rows = Vec::new();
+    for (node, rate) in miners.filter(|(_, rate)| *rate > 0) {
+        let share = (rate as f64 / total * WHOLE as f64) as u64;
+        rows.push((node.name.clone(), share, ctx.name_style(&node.name)));
     }
     rows
 }
