@@ -19,7 +19,7 @@ pub(super) fn is_unreachable(snapshot: &Snapshot, node: &Node) -> bool {
     let mut answering =
         connections_to(snapshot, node).filter(|peer| peer.is_ready && peer.silent_since.is_none());
     if node.is_silent {
-        // A frozen node keeps its connections.
+        // A frozen node keeps its connections, so only a message since then proves that it runs.
         answering.any(|peer| peer.heard_at > Some(noticed))
     } else {
         snapshot.clock.elapsed >= noticed && answering.next().is_some()

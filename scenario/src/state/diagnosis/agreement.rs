@@ -24,7 +24,7 @@ pub(crate) fn partitions(snapshot: &Snapshot) -> Vec<Vec<&Node>> {
 
     let mut sets = DisjointSets::new(snapshot.nodes.len());
     for link in &snapshot.links {
-        let is_cut = link.cut || is_class_with_cuts && link.from == 0;
+        let is_cut = link.cut || (is_class_with_cuts && link.from == 0);
         if !is_cut && let Some((from, to)) = usable_ends(snapshot, link) {
             sets.union(from, to);
         }
@@ -128,9 +128,11 @@ fn is_comparable(node: &Node) -> bool {
         && !node.hides_blocks()
 }
 
+/// Finds the nodes whose chain has differed from the majority's for longer than a block takes to
+/// spread.
 fn minority_fork(snapshot: &Snapshot) -> Option<MinorityFork<'_>> {
     let nodes = snapshot.nodes.iter().filter(|node| is_comparable(node));
-    // The highest block that all of them have.
+    // Compare the chains at the greatest height that all these nodes have reached.
     let height = nodes.clone().map(|node| node.height).min()?;
 
     let mut branches: SmallMap<BlockId, Vec<&Node>> = SmallMap::new();
@@ -142,18 +144,23 @@ fn minority_fork(snapshot: &Snapshot) -> Option<MinorityFork<'_>> {
         }
     }
 
-    let of_majority =
-        branches.values().min_by_key(|nodes| (Reverse(nodes.len()), nodes[0].index))?[0];
-    let nodes: Vec<&Node> = branches
+    // Of equally large branches, the one with the first node counts as the majority.
+    let majority = branches.values().min_by_key(|nodes| (Reverse(nodes.len()), nodes[0].index))?;
+    let majority_node = majority[0];
+    let minority: Vec<&Node> = branches
         .into_values()
-        .filter(|nodes| nodes[0].index != of_majority.index)
+        .filter(|nodes| nodes[0].index != majority_node.index)
         .flatten()
         .collect();
-    let before = height.saturating_sub(1);
-    let is_deep = match block_at(nodes.first()?, before).zip(block_at(of_majority, before)) {
-        Some(((one, _), (other, _))) => one != other,
-        // A node lists no blocks from before its start.
-        None => snapshot.fork().is_some_and(|fork| fork.since < before),
-    };
-    Some(MinorityFork { nodes, height, is_deep })
+    let minority_node = minority.first()?;
+
+    let parent_height = height.saturating_sub(1);
+    let is_deep =
+        match (block_at(minority_node, parent_height), block_at(majority_node, parent_height)) {
+            (Some((one, _)), Some((other, _))) => one != other,
+            // A node lists no blocks from before its start, so ask the block tree where the fork
+            // began.
+            _ => snapshot.fork().is_some_and(|fork| fork.since < parent_height),
+        };
+    Some(MinorityFork { nodes: minority, height, is_deep })
 }

@@ -34,7 +34,7 @@ pub(crate) fn examine(snapshot: &Snapshot, since_action: Option<Duration>) -> Di
     let is_settling = since_action.is_some_and(|time| time < WARM_UP);
     for group in &groups {
         let is_expected =
-            group.cause.is_intended(snapshot) || is_settling && group.cause.is_aftermath();
+            group.cause.is_intended(snapshot) || (is_settling && group.cause.is_aftermath());
         if !is_expected {
             assessment.problems.push(group.problem(snapshot));
         }

@@ -39,7 +39,8 @@ pub(super) struct Complaints(SmallMap<String, Complaint>);
 impl Complaints {
     pub(super) fn new(snapshot: &Snapshot) -> Self {
         let mut complaints = Self::default();
-        // An experiment names its adversaries, and its faults make honest nodes lose reputation.
+        // Only a watcher needs the complaints. An experiment knows its adversaries, and its faults
+        // make honest nodes lose reputation too.
         if snapshot.kind != RunKind::Watch {
             return complaints;
         }

@@ -25,7 +25,7 @@ pub(super) fn own_condition(snapshot: &Snapshot, node: &Node) -> Condition {
         SyncStatus::Alone if has_no_peers(snapshot, node) => Condition::Alone,
         SyncStatus::Alone => Condition::Starting,
         _ if node.outdated_since.is_some() => Condition::NoNews,
-        // Fetching a block or two is part of following the chain.
+        // Fetching a block or two is part of following the chain, and doesn't count as syncing.
         SyncStatus::Downloading if node.state == NodeState::Syncing || snapshot.is_single() => {
             Condition::Syncing
         }

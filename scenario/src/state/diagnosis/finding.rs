@@ -187,7 +187,7 @@ impl<'a> Finding<'a> {
         match self {
             Down(_) | Fork(MinorityFork { is_deep: true, .. }) => Severity::Critical,
             Syncing(_) | Warned(..) | OddClock(..) => Severity::Notice,
-            // The node itself is healthy.
+            // These are faults of a peer. The node itself is healthy.
             PeerSilent(..) | Flooding(..) | RefusedChain(..) | ClockDiffers(..)
             | UnprovenHeight(..) => Severity::Notice,
             NoPeers(node, _) if !needs_peers(snapshot, node) => Severity::Notice,
@@ -255,7 +255,7 @@ impl<'a> Finding<'a> {
 
     /// Returns whether the user caused the finding on purpose, with a command or a preset.
     pub(super) fn is_intended(&self, snapshot: &'a Snapshot) -> bool {
-        // The members of a class act on their own.
+        // Only a cluster is under the user's control. The members of a class act on their own.
         let is_cluster = Host::deduced_from(snapshot).kind == HostKind::Cluster;
         match self {
             Self::Down(node)

@@ -15,22 +15,32 @@ impl Snapshot {
     /// because the next block decides between them, unless it can't reach both sides of a split
     /// network.
     pub fn fork(&self) -> Option<Fork> {
-        let mut ends: SmallMap<u8, u64> = SmallMap::new();
-        // The others do not know of a secret branch.
-        for node in self.nodes.iter().filter(|node| !node.hides_blocks()) {
-            if let Some(branch) = node.branch {
-                let end = ends.get_or_default(branch);
-                *end = node.height.max(*end);
-            }
-        }
+        let tip_heights = self.branch_tip_heights();
         let first = self.chain.iter().find(|block| matches!(block.place, BlockPlace::Branch(_)))?;
         let since = first.height.saturating_sub(first.span());
-        let mut lengths: Vec<u64> = ends.values().map(|end| end.saturating_sub(since)).collect();
+
+        let mut lengths: Vec<u64> =
+            tip_heights.values().map(|tip| tip.saturating_sub(since)).collect();
         lengths.sort_unstable();
-        let second = lengths.iter().rev().nth(1)?;
+        let second_longest = *lengths.iter().rev().nth(1)?;
+
         let is_old = first.at.saturating_add(SETTLED) <= self.clock.elapsed;
-        (*second >= FORK_BLOCKS || is_old || self.has_sides_without_common_branch())
-            .then_some(Fork { branches: ends.len(), since })
+        let is_fork =
+            second_longest >= FORK_BLOCKS || is_old || self.has_sides_without_common_branch();
+        is_fork.then_some(Fork { branches: tip_heights.len(), since })
+    }
+
+    /// Returns the height of each branch's highest node. Secret branches are left out, because the
+    /// other nodes don't know of them.
+    fn branch_tip_heights(&self) -> SmallMap<u8, u64> {
+        let mut heights: SmallMap<u8, u64> = SmallMap::new();
+        for node in self.nodes.iter().filter(|node| !node.hides_blocks()) {
+            if let Some(branch) = node.branch {
+                let height = heights.get_or_default(branch);
+                *height = node.height.max(*height);
+            }
+        }
+        heights
     }
 
     /// Returns the height of the highest block that all of `nodes` have. A block that is still

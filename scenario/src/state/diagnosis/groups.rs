@@ -66,11 +66,12 @@ pub(super) fn group<'a>(survey: &'a Survey<'a>, mut findings: Vec<Finding<'a>>) 
     grouping.lead_with(|finding| matches!(finding, Finding::Failing(_, part) if part.saves_data()));
     grouping.split(survey);
     grouping.odd_clocks();
-    if grouping.ungrouped.iter().filter(|finding| matches!(finding, Finding::BadLink(_))).count()
-        > 1
-    {
+    let bad_links =
+        grouping.ungrouped.iter().filter(|finding| matches!(finding, Finding::BadLink(_)));
+    if bad_links.count() > 1 {
         grouping.add(Finding::BadLinks(survey.links.hub, survey.links.count()));
     }
+    // Each finding that is left becomes a cause of its own.
     grouping.lead_with(|_| true);
     grouping.groups
 }
@@ -80,12 +81,14 @@ impl<'a> Grouping<'a> {
         self.ungrouped.extract_if(.., |finding| is_symptom(finding)).collect()
     }
 
+    /// Adds a group for `cause`, with the ungrouped findings that it explains.
     fn add(&mut self, cause: Finding<'a>) {
         let snapshot = self.snapshot;
         let symptoms = self.take(&|finding| explains(snapshot, &cause, finding));
         self.groups.push(Group { cause, symptoms });
     }
 
+    /// Makes each ungrouped finding that `is_cause` accepts the cause of a group.
     fn lead_with(&mut self, is_cause: fn(&Finding<'_>) -> bool) {
         while let Some(position) = self.ungrouped.iter().position(is_cause) {
             let cause = self.ungrouped.remove(position);
@@ -162,6 +165,7 @@ impl<'a> Grouping<'a> {
     }
 }
 
+/// Returns whether `finding` is a symptom of `cause`.
 fn explains(snapshot: &Snapshot, cause: &Finding<'_>, finding: &Finding<'_>) -> bool {
     use Finding::*;
     let lacks_contact = is_isolation(finding) || is_about_link(finding);
@@ -189,7 +193,7 @@ fn explains(snapshot: &Snapshot, cause: &Finding<'_>, finding: &Finding<'_>) -> 
         {
             true
         }
-        // Its blocks from the future put all others behind.
+        // The others refuse this node's blocks from the future, and so they seem to lag.
         (OddClock(node, _), Lagging(other)) if node.lag == 0 && other.height < node.height => true,
         (OddClock(node, _), _) => {
             (is_about_clock(finding) || lacks_contact) && involves(snapshot, finding, node)
@@ -197,6 +201,7 @@ fn explains(snapshot: &Snapshot, cause: &Finding<'_>, finding: &Finding<'_>) -> 
         (BadLinks(Some(node), _), _) => lacks_contact && involves(snapshot, finding, node),
         (BadLinks(None, _), BadLink(_)) => true,
         (Banned(bans), Penalized(_, peer, _)) => bans[0].1.id == peer.id,
+        // Otherwise, findings belong together if they are about the same peer.
         _ => cause
             .parties()
             .1

@@ -2,7 +2,7 @@
 
 use super::status::{Issue, shortened};
 use super::{Assessment, Condition, Survey, examine};
-use crate::state::model::{NodeState, Problem, Severity, Snapshot};
+use crate::state::model::{Node, NodeState, Problem, Severity, Snapshot};
 use crate::values::format::plural;
 
 /// The health of the network in a few words, such as `DEGRADED 1 down, 2 behind`. Nodes that start
@@ -20,28 +20,12 @@ pub(super) fn for_scripts(
     problems: &[Problem],
 ) -> (Option<Severity>, String) {
     let snapshot = survey.snapshot;
-    let severity = assessment
-        .status()
-        .severity
-        .max(problems.first().map(|worst| worst.severity.min(Severity::Warning)));
+    // A problem can raise the severity of the status to a warning, but no further.
+    let worst_problem = problems.first().map(|worst| worst.severity.min(Severity::Warning));
+    let severity = assessment.status().severity.max(worst_problem);
     if severity < Some(Severity::Warning) {
         return good_health(snapshot, assessment);
     }
-
-    let down = snapshot
-        .nodes
-        .iter()
-        .filter(|node| node.state == NodeState::Down && node.adversary.is_none());
-    let down = down.filter(|node| !node.has_stopped_cleanly).count();
-    let word = if down > 0 && down * 2 >= snapshot.nodes.len() {
-        "BROKEN"
-    } else if issues.contains(&Issue::Split) {
-        "SPLIT"
-    } else if issues.iter().any(|issue| matches!(issue, Issue::Fork(_))) {
-        "FORK"
-    } else {
-        "DEGRADED"
-    };
 
     let troubles = issues.iter().filter(|issue| issue.severity() >= Some(Severity::Warning));
     let details: Vec<String> = troubles.map(|issue| issue.brief(survey)).collect();
@@ -50,7 +34,25 @@ pub(super) fn for_scripts(
         ([], _) => plural(problems.len() as u64, "problem", "problems"),
         _ => details.join(", "),
     };
-    (severity, format!("{word} {details}"))
+    (severity, format!("{} {details}", bad_health_word(snapshot, issues)))
+}
+
+/// Returns the word with which the summary of an unhealthy network begins.
+fn bad_health_word(snapshot: &Snapshot, issues: &[Issue]) -> &'static str {
+    let has_failed = |node: &&Node| {
+        node.state == NodeState::Down && node.adversary.is_none() && !node.has_stopped_cleanly
+    };
+    let failed = snapshot.nodes.iter().filter(has_failed).count();
+
+    if failed > 0 && failed * 2 >= snapshot.nodes.len() {
+        "BROKEN"
+    } else if issues.contains(&Issue::Split) {
+        "SPLIT"
+    } else if issues.iter().any(|issue| matches!(issue, Issue::Fork(_))) {
+        "FORK"
+    } else {
+        "DEGRADED"
+    }
 }
 
 fn good_health(snapshot: &Snapshot, assessment: &Assessment) -> (Option<Severity>, String) {
@@ -65,8 +67,9 @@ fn good_health(snapshot: &Snapshot, assessment: &Assessment) -> (Option<Severity
     if connecting > 0 {
         return (Some(Severity::Notice), format!("CONNECTING to {connecting} of {all}"));
     }
-    // A few nodes may be meant to join later.
-    if starting > 0 || to_start > 0 && to_start * 2 >= all {
+    // Nodes that are yet to start count only if they are at least half of all, because a few may be
+    // meant to join later.
+    if starting > 0 || (to_start > 0 && to_start * 2 >= all) {
         let text = if all == 1 {
             "STARTING".to_owned()
         } else {

@@ -87,7 +87,7 @@ pub(crate) struct History {
     /// The periods of the causes that have lasted long enough to be events, oldest first.
     pub(super) periods: Vec<Period>,
     /// The periods of the causes that are still too new to be events.
-    recent: Vec<Period>,
+    pending: Vec<Period>,
     /// The indices of the watched nodes that their peers reach, but the watcher doesn't.
     pub(super) unreachable: Vec<u32>,
     /// A counter that rises whenever the periods or the unreachable nodes change.
@@ -123,7 +123,7 @@ impl History {
 
     fn end_periods(&mut self, snapshot: &Snapshot, causes: &[Cause], now: Time) {
         let goes_on = |period: &Period| causes.iter().any(|cause| cause.is_same(&period.cause));
-        self.recent.retain(goes_on);
+        self.pending.retain(goes_on);
         for period in
             self.periods.iter_mut().filter(|period| period.ended.is_none() && !goes_on(period))
         {
@@ -134,31 +134,36 @@ impl History {
         }
     }
 
+    /// Records that a cause is present. `seen` is the period that begins now if the cause is new.
     fn extend_period(&mut self, seen: Period) {
-        let Period { cause, began: now, .. } = seen.clone();
+        let now = seen.began;
+        let cause = seen.cause.clone();
+
+        // A cause that is already listed continues its period, or reopens it after a relapse.
         let gap = if matches!(cause, Cause::BadLinks(_)) { RELAPSE } else { Duration::ZERO };
-        let latest = self.periods.iter_mut().rfind(|period| period.cause.is_same(&cause));
-        if let Some(period) =
-            latest.filter(|period| period.ended.is_none_or(|ended| now.since(ended) < gap))
+        if let Some(period) = self.periods.iter_mut().rfind(|period| period.cause.is_same(&cause))
+            && period.ended.is_none_or(|ended| now.since(ended) < gap)
         {
-            // The links that a fault has cut take a while to return.
-            let cause = if matches!(period.cause, Cause::Partition(_)) {
-                period.cause.clone()
-            } else {
-                cause
-            };
+            // A partition stays one after its fault has ended, because the links take a while to
+            // return.
+            let is_partition = matches!(period.cause, Cause::Partition(_));
+            let cause = if is_partition { period.cause.clone() } else { cause };
             let extended = Period { cause, ended: None, ..*period };
-            self.revision += u64::from(*period != extended);
+            if *period != extended {
+                self.revision += 1;
+            }
             *period = extended;
             return;
         }
 
-        let Some(position) = self.recent.iter().position(|period| period.cause.is_same(&cause))
+        // A new cause waits in `pending` until it has lasted long enough to be listed.
+        let Some(position) = self.pending.iter().position(|period| period.cause.is_same(&cause))
         else {
-            return self.recent.push(seen);
+            self.pending.push(seen);
+            return;
         };
-        if now.since(self.recent[position].began) >= LASTING {
-            let period = Period { cause, ..self.recent.remove(position) };
+        if now.since(self.pending[position].began) >= LASTING {
+            let period = Period { cause, ..self.pending.remove(position) };
             push_bounded(&mut self.periods, period, PERIODS);
             self.revision += 1;
         }
@@ -170,7 +175,9 @@ impl History {
             .iter()
             .filter(|node| assessment.condition(node) == Condition::Unreachable);
         let unreachable: Vec<u32> = unreachable.map(|node| node.index).collect();
-        self.revision += u64::from(unreachable != self.unreachable);
+        if unreachable != self.unreachable {
+            self.revision += 1;
+        }
         self.unreachable = unreachable;
 
         let now = snapshot.clock.elapsed;
@@ -191,9 +198,16 @@ impl History {
     /// Returns the track record of a watched node: what its journal says, and the troubles that
     /// only the watcher has seen.
     pub(crate) fn record_of(&self, snapshot: &Snapshot, node: &Node) -> Option<TrackRecord> {
-        let mut record = node.record.clone().filter(|_| snapshot.kind == RunKind::Watch)?;
-        // A journal tells when a node was down, but not that all was well in between.
+        if snapshot.kind != RunKind::Watch {
+            return None;
+        }
+        let mut record = node.record.clone()?;
+
+        // Start the record when the watch began. A journal tells when a node was down before that,
+        // but not that all was well in between.
         record.since = record.since.max(snapshot.clock.began);
+
+        // A node that its peers still reach is not down, so its current outage is only a warning.
         if self.unreachable.contains(&node.index) {
             for lasting in
                 record.troubles.iter_mut().filter(|trouble| trouble.until >= snapshot.clock.elapsed)

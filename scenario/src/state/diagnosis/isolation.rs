@@ -54,17 +54,18 @@ fn why_alone<'a>(snapshot: &'a Snapshot, node: &'a Node) -> Isolation<'a> {
     if snapshot.has_cut_link(node.index) || snapshot.is_offline() {
         return Isolation::Barrier(Barrier::Fault);
     }
-    if let Some(ban) = ban_between(snapshot, &|one, other| one == node.index || other == node.index)
-    {
+
+    // Look for a ban between it and another observed node, and then for its ban of a former peer.
+    let involves_node = |one: u32, other: u32| one == node.index || other == node.index;
+    if let Some(ban) = ban_between(snapshot, &involves_node) {
         return Isolation::Barrier(ban);
     }
-    if let Some(ban) = node
-        .bans
-        .iter()
-        .find(|ban| node.absent_peers.iter().any(|peer| peer.id.as_ref() == Some(&ban.id)))
-    {
+    let is_of_former_peer =
+        |ban: &&Ban| node.absent_peers.iter().any(|peer| peer.id.as_ref() == Some(&ban.id));
+    if let Some(ban) = node.bans.iter().find(is_of_former_peer) {
         return Isolation::Barrier(Barrier::Ban(node, ban));
     }
+
     if has_duplicate_key(node) {
         return Isolation::SameKey;
     }

@@ -60,7 +60,7 @@ impl LinkStates {
             if let Some((one, other)) = snapshot.node(link.from).zip(snapshot.node(to)) {
                 states.0.insert(
                     (link.from, to),
-                    of_listed(snapshot, assessment, link, [one, other], slow),
+                    listed_link_state(snapshot, assessment, link, [one, other], slow),
                 );
             }
         }
@@ -68,7 +68,7 @@ impl LinkStates {
         let running: Vec<&Node> = snapshot.nodes.iter().filter(|node| node.is_running()).collect();
         for node in &running {
             for other in running.iter().filter(|other| other.index != node.index) {
-                if let Some(state) = of_missing(snapshot, node, other) {
+                if let Some(state) = missing_link_state(snapshot, node, other) {
                     states.add_missing(ends(node.index, other.index), state);
                 }
             }
@@ -100,7 +100,7 @@ fn ends(one: u32, other: u32) -> (u32, u32) {
     (one.min(other), one.max(other))
 }
 
-fn of_listed(
+fn listed_link_state(
     snapshot: &Snapshot,
     assessment: &Assessment,
     link: &Link,
@@ -114,7 +114,8 @@ fn of_listed(
         return LinkState::Banned;
     }
 
-    // The end that still runs hasn't noticed yet, or the watcher has lost sight of the other one.
+    // A link is still listed after one end has gone if the other end hasn't noticed yet. An end
+    // that only the watcher can't reach hasn't gone.
     let has_absent_end = [one, other]
         .iter()
         .any(|end| !end.is_running() && assessment.condition(end) != Condition::Unreachable);
@@ -137,7 +138,7 @@ fn finds_silent(snapshot: &Snapshot, node: &Node, other: &Node) -> bool {
 }
 
 /// Returns why `node` has no connection to `other`, if it knows a reason: a ban or a broken link.
-fn of_missing(snapshot: &Snapshot, node: &Node, other: &Node) -> Option<LinkState> {
+fn missing_link_state(snapshot: &Snapshot, node: &Node, other: &Node) -> Option<LinkState> {
     if snapshot.has_ban_between(node.index, other.index) {
         return Some(LinkState::Banned);
     }

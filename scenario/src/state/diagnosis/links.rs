@@ -59,7 +59,7 @@ pub(super) struct BadLinks<'a> {
 impl<'a> BadLinks<'a> {
     pub(super) fn new(snapshot: &'a Snapshot) -> Self {
         let mut bad = Self::default();
-        // Dropping comes first, because such a link is silent before each break.
+        // Look for dropping links first, because such a link is also silent before each break.
         for node in snapshot.nodes.iter().filter(|node| is_judged(node)) {
             bad.add_dropping(snapshot, node);
         }
@@ -67,21 +67,29 @@ impl<'a> BadLinks<'a> {
             bad.add_silent(snapshot, node);
         }
 
-        for (near, far) in bad.links.keys() {
-            let mut count = |own: u32, far: FarEnd| {
-                let (all, unconnected) = bad.of_nodes.get_or_default(own);
-                *all += 1;
-                *unconnected +=
-                    usize::from(!snapshot.node(own).is_some_and(|node| is_connected(node, far)));
-            };
+        bad.count_by_node(snapshot);
+        if bad.count() > 1 {
+            bad.hub =
+                snapshot.nodes.iter().find(|node| bad.bad_and_all_links(node).0 == bad.count());
+        }
+        bad
+    }
+
+    /// Counts each bad link for each of its observed ends.
+    fn count_by_node(&mut self, snapshot: &Snapshot) {
+        let mut count = |own: u32, far: FarEnd| {
+            let (bad, unconnected) = self.of_nodes.get_or_default(own);
+            *bad += 1;
+            if !snapshot.node(own).is_some_and(|node| is_connected(node, far)) {
+                *unconnected += 1;
+            }
+        };
+        for (near, far) in self.links.keys() {
             count(*near, *far);
             if let FarEnd::Node(far) = far {
                 count(*far, FarEnd::Node(*near));
             }
         }
-        bad.hub =
-            snapshot.nodes.iter().find(|node| bad.count() > 1 && bad.share(node).0 == bad.count());
-        bad
     }
 
     fn add_dropping(&mut self, snapshot: &Snapshot, node: &'a Node) {
@@ -102,7 +110,8 @@ impl<'a> BadLinks<'a> {
             let ends = last
                 .node
                 .map_or((node.index, FarEnd::Peer(peer)), |other| between(node.index, other));
-            // One end can miss a connection that the other has had for a moment.
+            // Keep the higher count of the two ends. One end can miss a connection that the other
+            // has had for a moment.
             let known = self.links.get(&ends).map(|link| link.trouble);
             if matches!(known, Some(LinkTrouble::Dropping(known_times)) if known_times >= times) {
                 continue;
@@ -164,7 +173,7 @@ impl<'a> BadLinks<'a> {
     }
 
     /// The number of a node's bad links, and of all its links.
-    fn share(&self, node: &Node) -> (usize, usize) {
+    fn bad_and_all_links(&self, node: &Node) -> (usize, usize) {
         let (bad, unconnected) = self.of_nodes.get(&node.index).copied().unwrap_or_default();
         (bad, node.peers.iter().filter(|peer| peer.is_ready).count() + unconnected)
     }
@@ -172,13 +181,13 @@ impl<'a> BadLinks<'a> {
     /// Returns whether at least half of a node's links are bad. If all bad links lead to one node,
     /// its peers aren't blamed for them.
     pub(super) fn are_half_of(&self, node: &Node) -> bool {
-        let (bad, all) = self.share(node);
+        let (bad, all) = self.bad_and_all_links(node);
         bad > 0 && 2 * bad >= all && self.hub.is_none_or(|hub| hub.index == node.index)
     }
 
     /// Describes how many of a node's links are bad, such as `to 3 of its 4 peers`.
     pub(super) fn describe_those_of(&self, node: &Node) -> String {
-        match self.share(node) {
+        match self.bad_and_all_links(node) {
             (1, 1) => "to its only peer".to_owned(),
             (bad, all) => format!("to {bad} of its {all} peers"),
         }
@@ -210,9 +219,11 @@ fn is_open_to(snapshot: &Snapshot, node: &Node, other: u32) -> bool {
         && snapshot.node(other).is_some_and(is_judged)
 }
 
+/// Returns whether a break has a known cause other than a bad link.
 fn is_explained(snapshot: &Snapshot, node: &Node, broken: &BrokenLink) -> bool {
     let other = broken.node.and_then(|index| snapshot.node(index));
-    // The connections from before a restart or a freeze break only after it.
+    // A connection from before a restart or a freeze breaks only afterwards, so breaks shortly
+    // after one are explained too.
     let was_away = other
         .into_iter()
         .chain([node])

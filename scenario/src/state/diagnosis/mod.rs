@@ -120,7 +120,7 @@ impl<'a> Survey<'a> {
         );
         readiness::warnings(snapshot, &mut findings);
 
-        // The sort is stable, so that lines do not jump.
+        // The sort is stable, so that equally severe problems keep their order between snapshots.
         findings.shared_sort_by_key(|finding| Reverse(finding.severity(snapshot)));
         findings
     }

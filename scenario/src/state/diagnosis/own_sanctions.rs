@@ -60,7 +60,8 @@ impl OwnSanctions {
         assessment.sanctions.clone_from(&self.sanctions);
 
         let [node] = &snapshot.nodes[..] else { return };
-        // Being offline explains more, and anything critical matters more.
+        // Keep the status if the node is offline, which explains more, or if it is critical, which
+        // matters more.
         if snapshot.is_offline() || assessment.status.severity == Some(Severity::Critical) {
             return;
         }
@@ -89,7 +90,7 @@ impl OwnSanctions {
 
 /// Returns a status such as `banned by ann`, if bans are why a node has no peers.
 fn describe_ban(node: &Node) -> Option<String> {
-    // A peer that no longer answers has stopped, whatever its last word was.
+    // A peer that no longer answers has stopped, so its earlier ban isn't what keeps the node out.
     let banning =
         node.absent_peers.iter().filter(|peer| peer.has_banned_node() && !peer.is_not_answering());
     let names: Vec<String> = banning.map(|peer| peer.name.clone()).collect();

@@ -42,6 +42,7 @@ pub(super) fn complaints<'a>(snapshot: &'a Snapshot, findings: &mut Vec<Finding<
             if peer.outbox.messages >= OUTBOX_MESSAGES || peer.outbox.bytes >= OUTBOX_BYTES {
                 findings.push(Finding::FullOutbox(node, peer));
             }
+            // Only the first node to report a peer's trouble gets a finding.
             if let Some(finding) = trouble(snapshot, node, peer)
                 && troubled.insert(&peer.id)
             {
@@ -55,7 +56,8 @@ pub(super) fn complaints<'a>(snapshot: &'a Snapshot, findings: &mut Vec<Finding<
 }
 
 fn trouble<'a>(snapshot: &Snapshot, node: &'a Node, peer: &'a Peer) -> Option<Finding<'a>> {
-    // If the peer is observed, either it or the link has a finding of its own.
+    // Report silence only for an external peer. If the peer is observed, either it or the link has
+    // a finding of its own.
     if let Some(since) = peer.silent_since {
         return peer.node.is_none().then_some(Finding::PeerSilent(node, peer, since));
     }
@@ -80,7 +82,7 @@ fn recent_loss<'a>(snapshot: &Snapshot, peer: &'a Peer) -> Option<Loss<'a>> {
         at: it.at,
     });
 
-    // Both are newest first.
+    // Both lists are newest first, so the sum keeps the reason and time of its first penalty.
     let recent = listed.chain(unlisted).filter(|loss| loss.points > 0.0 && loss.at >= since);
     let sum = recent
         .reduce(|latest, earlier| Loss { points: latest.points + earlier.points, ..latest })?;

@@ -15,6 +15,7 @@ const SLOW_RTT: Duration = Duration::from_secs(2);
 /// The fewest links with a measured round trip that are needed to report that all links are slow.
 const MIN_MEASURED_LINKS: usize = 3;
 
+/// Finds an overloaded machine, or else a network whose links are all slow.
 pub(super) fn slowness(snapshot: &Snapshot) -> Option<Finding<'_>> {
     if snapshot.load.lag >= MIN_RUN_LAG {
         return Some(Finding::Overload);
@@ -47,6 +48,7 @@ impl Snapshot {
     }
 }
 
+/// Finds a chain that has stopped growing, with the likely cause.
 pub(super) fn stalled_chain<'a>(
     Survey { snapshot, sides, .. }: &Survey<'a>,
 ) -> Option<Finding<'a>> {
@@ -58,7 +60,7 @@ pub(super) fn stalled_chain<'a>(
         .map(|node| hash_rate(node))
         .fold(0, u64::saturating_add);
 
-    // External peers may mine.
+    // Blame the lack of a miner only if there are no external peers, which might mine.
     if tries == 0 && snapshot.external_peers.is_empty() {
         let is_overdue =
             !snapshot.is_chainless && since.saturating_add(NO_BLOCK) <= snapshot.clock.elapsed;
@@ -67,6 +69,8 @@ pub(super) fn stalled_chain<'a>(
             .then_some(Finding::NoBlocks(since, StallCause::NoMiner));
     }
 
+    // Otherwise, report a stall only if every node says so, and no split or clock failure explains
+    // it.
     let has_other_finding =
         sides.is_some() || running.iter().all(|node| clock_failure(node).is_some());
     if has_other_finding

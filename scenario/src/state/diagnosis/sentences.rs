@@ -375,7 +375,7 @@ fn no_blocks(snapshot: &Snapshot, time: &str, why: StallCause) -> Explanation {
 }
 
 fn reversed(snapshot: &Snapshot, payment: &Payment, unlisted: u64) -> Option<String> {
-    // It may wait for a block again by now.
+    // Look for the step of the reversal, because the payment's status may have changed since.
     let reversal =
         payment.steps.iter().rfind(|step| matches!(step.status, PaymentStatus::Reversed { .. }))?;
     let what = describe_payment(&payment.id, &payment.transfer, &reversal.status, &|it| {

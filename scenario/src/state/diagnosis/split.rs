@@ -19,7 +19,8 @@ impl Sides {
             return None;
         }
 
-        // Of two equal parts, the one with the first node is the rest of the network.
+        // The sort is stable, so of two equally large parts, the one with the first node becomes
+        // side 0.
         let mut parts = parts.to_vec();
         parts.shared_sort_by_key(|part| Reverse(part.len()));
         let numbered = parts.iter().enumerate();

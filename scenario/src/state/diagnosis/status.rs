@@ -119,7 +119,7 @@ pub(super) fn issues(
     let snapshot = survey.snapshot;
     let mut issues = Vec::new();
     for (condition, _) in assessment.counts() {
-        // The links are named themselves, and the others are as planned.
+        // Bad links are an issue of their own, and the other three conditions are intended.
         let is_news = !matches!(
             condition,
             Condition::BadLinks | Condition::First | Condition::Stopped | Condition::ToStart
@@ -154,6 +154,8 @@ pub(super) fn issues(
     issues
 }
 
+/// Returns the status of the whole run, for the dashboard's header. `issues` are sorted worst
+/// first.
 pub(super) fn of_run(survey: &Survey<'_>, assessment: &Assessment, issues: &[Issue]) -> Status {
     let snapshot = survey.snapshot;
     if let Some(failure) = snapshot.failures.iter().rfind(|failure| is_current(snapshot, failure)) {
@@ -163,23 +165,10 @@ pub(super) fn of_run(survey: &Survey<'_>, assessment: &Assessment, issues: &[Iss
     let mut status = match (&snapshot.nodes[..], issues.first()) {
         ([node], _) => assessment.status_of(snapshot, node),
         (_, None) => without_issues(snapshot, assessment),
-        (_, Some(worst)) => {
-            // "n2 is cut off" says all about such a split.
-            let is_split_implied = issues.contains(&Issue::Nodes(
-                Condition::CutOff,
-                survey.parts.len().saturating_sub(1) as u64,
-            ));
-            let named = issues
-                .iter()
-                .filter(|issue| **issue != Issue::Split || !is_split_implied)
-                .take(NAMED_ISSUES);
-            let sentences: Vec<String> =
-                named.map(|issue| issue.sentence(survey, assessment)).collect();
-            Status::new(worst.severity(), sentences.join(", "))
-        }
+        (_, Some(worst)) => Status::new(worst.severity(), name_issues(survey, assessment, issues)),
     };
 
-    // A status never looks better than the list of problems.
+    // A status must never look better than the list of problems.
     let problems = assessment.problems();
     let has_warning = problems.iter().any(|group| group.problem.severity >= Severity::Warning);
     if has_warning && status.severity < Some(Severity::Warning) {
@@ -188,6 +177,19 @@ pub(super) fn of_run(survey: &Survey<'_>, assessment: &Assessment, issues: &[Iss
             format!("{}, {}", status.text, plural(problems.len() as u64, "problem", "problems"));
     }
     status
+}
+
+/// Joins the sentences of the first few issues.
+fn name_issues(survey: &Survey<'_>, assessment: &Assessment, issues: &[Issue]) -> String {
+    // If each smaller part is one node that is cut off, "n2 is cut off" already says that the
+    // network is split.
+    let smaller_parts = survey.parts.len().saturating_sub(1) as u64;
+    let is_split_implied = issues.contains(&Issue::Nodes(Condition::CutOff, smaller_parts));
+
+    let named = issues.iter().filter(|issue| **issue != Issue::Split || !is_split_implied);
+    let sentences: Vec<String> =
+        named.take(NAMED_ISSUES).map(|issue| issue.sentence(survey, assessment)).collect();
+    sentences.join(", ")
 }
 
 /// Returns whether a failure of the run should still be shown as its status. A protocol's failure

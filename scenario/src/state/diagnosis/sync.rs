@@ -52,8 +52,8 @@ impl Node {
         match self.sync.phase {
             _ if self.state == NodeState::Syncing => true,
             SyncPhase::Synced | SyncPhase::Idle => false,
-            // Anyone can claim a better chain, so that changes nothing for a node that had the
-            // whole one.
+            // Anyone can claim a better chain, so a mere claim is no download for a node that had
+            // the whole chain.
             _ if self.awaits_headers() => !self.is_first && !self.sync.was_complete,
             _ => true,
         }
@@ -81,13 +81,8 @@ pub fn describe_sync(snapshot: &Snapshot, node: &Node) -> String {
         }
         SyncStatus::InSync if snapshot.is_chainless => "running".to_owned(),
         SyncStatus::InSync => {
-            match node
-                .peers
-                .iter()
-                .filter(|peer| has_unproven_lead(snapshot, node, peer))
-                .map(|peer| peer.height)
-                .max()
-            {
+            let ahead = node.peers.iter().filter(|peer| has_unproven_lead(snapshot, node, peer));
+            match ahead.map(|peer| peer.height).max() {
                 Some(reported) => format!("at block {height}; a peer reports {}", exact(reported)),
                 None => format!("in sync{at_block}"),
             }

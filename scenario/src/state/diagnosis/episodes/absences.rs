@@ -32,7 +32,8 @@ const fn time_away(what: &Happening) -> Option<Duration> {
 
 impl Grouping {
     pub(super) fn outages(&mut self, unreachable: &[u32]) {
-        // The latest first, because a link comes up for the later of its two nodes.
+        // Go newest first: a link returns when the later of its two nodes starts, so the return
+        // belongs to that node's outage.
         for outage in self.take_outages().into_iter().rev() {
             self.outage(outage, unreachable);
         }
@@ -62,54 +63,63 @@ impl Grouping {
         outages
     }
 
+    /// Makes one episode of a quick restart, and otherwise one each of the end and the start.
+    ///
+    /// `unreachable` lists the nodes that the watcher has lost although they still run.
     fn outage(&mut self, Outage { node, ends, start }: Outage, unreachable: &[u32]) {
         let started_at = start.as_ref().map(|start| start.incident.at);
         let ended_at = ends.first().map(|end| end.incident.at);
-        let mut returns = match started_at {
-            Some(at) => self.take_returns(node, at, ended_at.is_some()),
-            None => Vec::new(),
-        };
-        returns.splice(0..0, start.clone());
 
-        // What the node says itself counts for more than what its watcher has found.
-        let own = ends.iter().find(|end| !matches!(end.incident.what, Happening::Down { .. }));
-        let (Some(mut headline), Some(ended_at)) = (own.or(ends.first()).cloned(), ended_at) else {
-            self.episodes.extend(
-                start.map(|start| Episode { headline: Headline::Report(start), parts: returns }),
-            );
+        let mut start_parts = Vec::new();
+        if let Some(start) = &start {
+            start_parts.push(start.clone());
+            start_parts.extend(self.take_returns(node, start.incident.at, ended_at.is_some()));
+        }
+
+        let Some(ended_at) = ended_at else {
+            if let Some(start) = start {
+                self.episodes
+                    .push(Episode { headline: Headline::Report(start), parts: start_parts });
+            }
             return;
         };
 
-        let away = started_at.map(|at| at.since(ended_at));
+        // The node's own account of its end makes a better headline than its watcher's.
+        let own = ends.iter().find(|end| !matches!(end.incident.what, Happening::Down { .. }));
+        let mut headline = own.unwrap_or(&ends[0]).clone();
         let mut parts = ends;
-        parts.extend(self.take(&mut |candidate| {
+        parts.extend(self.take_losses(node, ended_at, started_at));
+
+        if let Some(start) = start {
+            let downtime = start.incident.at.since(ended_at);
+            if downtime <= RESTART && start.comeback != Comeback::NewIdentity {
+                headline.comeback = Comeback::After(downtime);
+                parts.extend(start_parts);
+            } else {
+                self.episodes
+                    .push(Episode { headline: Headline::Report(start), parts: start_parts });
+            }
+        } else if unreachable.contains(&node) {
+            // The node hasn't ended after all: it just doesn't answer the watcher.
+            headline.incident.what = Happening::Silent { time: None };
+            parts.clear();
+        }
+        self.episodes.push(Episode { headline: Headline::Report(headline), parts });
+    }
+
+    /// Takes the reports of the links that a node loses while it is down.
+    fn take_losses(&mut self, node: u32, ended_at: Time, started_at: Option<Time>) -> Vec<Report> {
+        self.take(&mut |candidate| {
             let is_meanwhile = ended_at <= candidate.at() + SAME_MOMENT
                 && started_at.is_none_or(|at| candidate.at() <= at + SAME_MOMENT);
-            // A watcher can't tell a dead node from a silent one at first.
+            // Silence counts too, because a watcher can't tell a dead node from a silent one at
+            // first.
             let is_effect = matches!(
                 candidate.what(),
                 Happening::Left { .. } | Happening::Silent { time: None }
             );
             is_effect && candidate.involves(node) && is_meanwhile
-        }));
-
-        match (start, away) {
-            (Some(start), Some(away))
-                if away <= RESTART && start.comeback != Comeback::NewIdentity =>
-            {
-                headline.comeback = Comeback::After(away);
-                parts.extend(returns);
-            }
-            (Some(start), _) => {
-                self.episodes.push(Episode { headline: Headline::Report(start), parts: returns })
-            }
-            (None, _) if unreachable.contains(&node) => {
-                headline.incident.what = Happening::Silent { time: None };
-                parts.clear();
-            }
-            (None, _) => {}
-        }
-        self.episodes.push(Episode { headline: Headline::Report(headline), parts });
+        })
     }
 
     /// Takes the first reconnection on each link of a node after its start. A peer that isn't
@@ -117,29 +127,33 @@ impl Grouping {
     fn take_returns(&mut self, node: u32, started_at: Time, has_run: bool) -> Vec<Report> {
         let earlier =
             self.ungrouped.iter().filter(|candidate| has_run && candidate.at() < started_at);
-        let known: Vec<Link> = earlier.filter_map(Candidate::link).collect();
+        let former_links: Vec<Link> = earlier.filter_map(Candidate::link).collect();
 
-        let mut returned = Vec::new();
+        let mut returned_links = Vec::new();
         self.take(&mut |candidate| {
-            // The clocks of two machines differ, but a node reports no peer before its own start.
-            let is_after = candidate.report.node != node || candidate.at() >= started_at;
             let is_arrival =
                 matches!(candidate.what(), Happening::Joined { .. }) && candidate.involves(node);
-            let Some(link) = candidate.link().filter(|_| is_arrival && is_after) else {
+            // Another node's report may seem a little early, because the clocks of two machines
+            // differ. An early report of the node itself is from its previous run.
+            let is_of_previous_run = candidate.report.node == node && candidate.at() < started_at;
+            if !is_arrival || is_of_previous_run {
                 return false;
-            };
+            }
+            let Some(link) = candidate.link() else { return false };
 
-            let is_expected = candidate.other.is_some() || known.contains(&link);
+            let is_expected = candidate.other.is_some() || former_links.contains(&link);
             let is_return = is_expected
                 && is_within(candidate.at(), started_at, REJOINING)
-                && !returned.contains(&link);
+                && !returned_links.contains(&link);
             if is_return {
-                returned.push(link);
+                returned_links.push(link);
             }
             is_return
         })
     }
 
+    /// Groups the links that a node loses and regains under the sleep, freeze or silence that
+    /// caused it.
     pub(super) fn freezes(&mut self) {
         for headline in self.take(&mut |candidate| time_away(candidate.what()).is_some()) {
             let length = time_away(&headline.incident.what).unwrap_or_default();
@@ -163,6 +177,7 @@ impl Grouping {
         }
     }
 
+    /// Joins the shutdown of an external peer and its quick return into one episode.
     pub(super) fn restarts_of_peers(&mut self) {
         let mut position = 0;
         while position < self.ungrouped.len() {

@@ -147,8 +147,11 @@ pub(crate) fn episodes(
     reports.shared_sort_by_key(|report| report.incident.at);
     let mut ungrouped = Vec::with_capacity(reports.len());
     for report in reports {
-        let peer = report.incident.what.peer().filter(|_| history.is_some());
-        let other = peer.and_then(|peer| names.index_of(&peer.id));
+        // In the view of one node, no other node's reports are known.
+        let other = match report.incident.what.peer() {
+            Some(peer) if history.is_some() => names.index_of(&peer.id),
+            _ => None,
+        };
         ungrouped.push(Candidate { report, other });
     }
     let mut grouping = Grouping { ungrouped, episodes: Vec::new() };
@@ -157,7 +160,7 @@ pub(crate) fn episodes(
     if names.count() == 1 {
         grouping.expulsions();
     }
-    // The latest action that fits a report is its cause.
+    // Go through the actions newest first, so that a report goes to the latest one that fits it.
     for action in actions.iter().rev() {
         grouping.action(action);
     }
@@ -183,11 +186,39 @@ const fn ends_or_starts_run(what: &Happening) -> bool {
     ends_run(what) || matches!(what, Happening::Started)
 }
 
+/// Returns whether `time` is at most `length` after `from`. It may also be slightly before, because
+/// the clocks of two nodes differ.
 fn is_within(time: Time, from: Time, length: Duration) -> bool {
     from <= time + SAME_MOMENT && time <= from + length
 }
 
+impl Action {
+    /// Returns whether the candidate is the end or start of a node's run that follows the action at
+    /// once.
+    fn has_stopped_or_started(&self, candidate: &Candidate) -> bool {
+        let is_at_once = match self.node {
+            Some(node) => candidate.report.node == node && candidate.at() < self.at + SAME_MOMENT,
+            None => candidate.at() < self.at + RESTART_GAP,
+        };
+        is_at_once && self.at <= candidate.at() && ends_or_starts_run(candidate.what())
+    }
+
+    /// Returns whether the candidate's kind and time fit an effect of the action on a link.
+    fn may_have_caused(&self, candidate: &Candidate) -> bool {
+        let delay = match candidate.what() {
+            Happening::Joined { .. } | Happening::Unbanned { .. } => REJOINING,
+            // The peers of a paused node give up on it one by one, which takes a while.
+            Happening::Left { reason, .. } if Reason::of(reason) == Reason::NoAnswer => REJOINING,
+            Happening::Left { .. } => SAME_MOMENT,
+            Happening::Downloaded { .. } => return is_within(candidate.at(), self.at, SAME_LOSS),
+            _ => return false,
+        };
+        (self.at..self.at + delay).contains(&candidate.at())
+    }
+}
+
 impl Grouping {
+    /// Removes and returns the ungrouped reports that `is_part` accepts. It is asked oldest first.
     fn take(&mut self, is_part: &mut dyn FnMut(&Candidate) -> bool) -> Vec<Report> {
         self.ungrouped
             .extract_if(.., |candidate| is_part(candidate))
@@ -199,34 +230,14 @@ impl Grouping {
         self.episodes.push(Episode { headline: Headline::Summary(at, summary), parts });
     }
 
+    /// Groups the effects of an action under it: the nodes that stop or start at once, and what
+    /// happens to their links.
     fn action(&mut self, action: &Action) {
-        let mut parts = self.take(&mut |candidate| {
-            let is_at_once = match action.node {
-                Some(node) => {
-                    candidate.report.node == node && candidate.at() < action.at + SAME_MOMENT
-                }
-                None => candidate.at() < action.at + RESTART_GAP,
-            };
-            is_at_once && action.at <= candidate.at() && ends_or_starts_run(candidate.what())
-        });
+        let mut parts = self.take(&mut |candidate| action.has_stopped_or_started(candidate));
 
         let nodes: Vec<u32> = parts.iter().map(|part| part.node).chain(action.node).collect();
         parts.extend(self.take(&mut |candidate| {
-            let is_effect = match candidate.what() {
-                Happening::Joined { .. } | Happening::Unbanned { .. } => {
-                    (action.at..action.at + REJOINING).contains(&candidate.at())
-                }
-                // The peers of a paused node give up on it one by one.
-                Happening::Left { reason, .. } if Reason::of(reason) == Reason::NoAnswer => {
-                    (action.at..action.at + REJOINING).contains(&candidate.at())
-                }
-                Happening::Left { .. } => {
-                    (action.at..action.at + SAME_MOMENT).contains(&candidate.at())
-                }
-                Happening::Downloaded { .. } => is_within(candidate.at(), action.at, SAME_LOSS),
-                _ => false,
-            };
-            is_effect && nodes.iter().any(|node| candidate.involves(*node))
+            action.may_have_caused(candidate) && nodes.iter().any(|node| candidate.involves(*node))
         }));
         self.add_summary(action.at, Summary::Action(action.clone()), parts);
     }

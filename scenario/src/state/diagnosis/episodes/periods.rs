@@ -21,6 +21,7 @@ const fn ends_link(what: &Happening) -> bool {
 }
 
 impl Grouping {
+    /// Adds the episodes for the beginning and the end of a problem's cause.
     pub(super) fn period(&mut self, period: &Period) {
         let Evidence { reported, during, after } = match &period.cause {
             Cause::Split(sides) | Cause::Partition(sides) => self.split(period, sides),
@@ -28,6 +29,7 @@ impl Grouping {
             Cause::Disk(_) | Cause::Clock(_) => Evidence::default(),
         };
 
+        // A fault already has episodes: the actions that began and ended it.
         let cause = period.cause.clone();
         if let Cause::Partition(_) = cause {
             self.add_to_action(period.began, during);
@@ -35,16 +37,14 @@ impl Grouping {
             return;
         }
 
-        match reported {
-            None if period.was_underway => {
-                self.add_summary(period.began, Summary::Found(cause.clone()), during)
-            }
-            _ => self.add_summary(
-                reported.unwrap_or(period.began),
-                Summary::Began(cause.clone()),
-                during,
-            ),
-        }
+        let is_start_unknown = reported.is_none() && period.was_underway;
+        let summary = if is_start_unknown {
+            Summary::Found(cause.clone())
+        } else {
+            Summary::Began(cause.clone())
+        };
+        self.add_summary(reported.unwrap_or(period.began), summary, during);
+
         if let Some(ended) = period.ended {
             self.add_summary(ended, Summary::Ended(cause), after);
         }
@@ -60,9 +60,10 @@ impl Grouping {
         }
     }
 
+    /// Takes the reports about the links between the sides of a split.
     fn split(&mut self, period: &Period, sides: &Sides) -> Evidence {
-        // The links go one by one, and the last one makes the split. That may be long before a
-        // watcher finds it.
+        // The links end one by one, and the split begins when the last one does. That may be long
+        // before a watcher finds the split.
         let last = self
             .ungrouped
             .iter()
@@ -70,6 +71,7 @@ impl Grouping {
         let reported = last.filter(|candidate| ends_link(candidate.what())).map(Candidate::at);
         let began = reported.unwrap_or(period.began);
 
+        // The returns go first, because some of them come before the split is seen to end.
         let after = self.take(&mut |candidate| {
             let is_return =
                 matches!(candidate.what(), Happening::Joined { .. } | Happening::Unbanned { .. });
@@ -78,18 +80,20 @@ impl Grouping {
             });
             is_return && is_in_time && candidate.crosses(sides)
         });
+
         let during = self.take(&mut |candidate| {
-            let has_begun = began <= candidate.at()
-                || ends_link(candidate.what()) && began <= candidate.at() + REJOINING;
-            candidate.crosses(sides)
-                && has_begun
-                && period.ended.is_none_or(|ended| candidate.at() <= ended + SAME_MOMENT)
+            let led_up_to_it = ends_link(candidate.what()) && began <= candidate.at() + REJOINING;
+            let has_begun = began <= candidate.at() || led_up_to_it;
+            let is_before_end =
+                period.ended.is_none_or(|ended| candidate.at() <= ended + SAME_MOMENT);
+            candidate.crosses(sides) && has_begun && is_before_end
         });
         Evidence { reported, during, after }
     }
 
     fn bad_links(&mut self, period: &Period, node: u32) -> Evidence {
-        // The drops can begin long before there are enough of them, or before a watcher does.
+        // Move the start back along the earlier drops. They can begin long before there are enough
+        // of them to count as a problem, or before the watcher starts.
         let mut began = period.began;
         for candidate in self.ungrouped.iter().rev().filter(|candidate| candidate.involves(node)) {
             if matches!(candidate.what(), Happening::Left { .. })

@@ -56,21 +56,23 @@ impl Grouping {
     /// Groups the sanctions against the only observed node: its peers drop it and ban it, and then
     /// it returns.
     pub(super) fn expulsions(&mut self) {
-        while let Some((at, kind)) = self.end_of_expulsion() {
+        while let Some((ended_at, kind)) = self.end_of_expulsion() {
             let drops = self.ungrouped.iter().filter(|candidate| {
-                candidate.at() <= at + SAME_MOMENT && suffered(candidate.what()).is_some()
+                candidate.at() <= ended_at + SAME_MOMENT && suffered(candidate.what()).is_some()
             });
             let drops: Vec<_> = drops.map(|candidate| (candidate.link(), candidate.at())).collect();
+
+            // Take everything that happens on a link from its first drop to its last.
             let parts = self.take(&mut |candidate| {
                 let mut on_link = drops.iter().filter(|(link, _)| *link == candidate.link());
-                on_link.clone().any(|(_, at)| *at <= candidate.at())
-                    && on_link.any(|(_, at)| candidate.at() <= *at)
+                let is_after_first = on_link.clone().any(|(_, at)| *at <= candidate.at());
+                is_after_first && on_link.any(|(_, at)| candidate.at() <= *at)
             });
 
             let imposed_by =
                 peers_in(parts.iter().filter(|part| suffered(&part.incident.what) == Some(kind)));
-            self.readmission(at, peers_in(parts.iter()));
-            self.add_summary(at, Summary::Expelled(kind, imposed_by), parts);
+            self.readmission(ended_at, peers_in(parts.iter()));
+            self.add_summary(ended_at, Summary::Expelled(kind, imposed_by), parts);
         }
     }
 
@@ -81,16 +83,18 @@ impl Grouping {
             .ungrouped
             .iter()
             .filter_map(|candidate| Some((candidate.at(), suffered(candidate.what())?)));
-        let mut last = sanctions.next()?;
-        for next in sanctions {
-            if last.1 == SanctionKind::Ban || !is_within(next.0, last.0, SAME_MISBEHAVIOR) {
+        let (mut last_at, mut last_kind) = sanctions.next()?;
+        for (at, kind) in sanctions {
+            if last_kind == SanctionKind::Ban || !is_within(at, last_at, SAME_MISBEHAVIOR) {
                 break;
             }
-            last = next;
+            last_at = at;
+            last_kind = kind;
         }
-        Some(last)
+        Some((last_at, last_kind))
     }
 
+    /// Groups the first return of each `missing` peer after an expulsion into one episode.
     fn readmission(&mut self, expelled_at: Time, mut missing: Vec<NamedPeer>) {
         let returns = self.take(&mut |candidate| {
             let Happening::Joined { peer } = candidate.what() else { return false };

@@ -324,7 +324,7 @@ fn first_blocks_on_both_sides_of_a_partition_are_a_fork() {
         health_with([Some(0), Some(0), Some(1), Some(1)]),
         "SPLIT n0, n1 | n2, n3, fork since block 100"
     );
-    // The next block of their side decides.
+    // Rival blocks within one side are no fork, because that side's next block decides.
     assert_eq!(health_with([Some(0), Some(1), None, None]), "SPLIT n0, n1 | n2, n3");
 }
 
