@@ -1,5 +1,9 @@
 //! The peers that a node isn't connected to: those that it dials, and those that left.
 //!
+//! An absent peer is either a *former* peer, whose id is known, or an *unreached* address, at which
+//! no handshake has succeeded. Each sort has its own limit. There is at most one entry for an
+//! address, and it is removed when the peer connects.
+//!
 //! If two nodes have two connections, one is closed, often before the handshake of the other is
 //! complete. Such a *handover* is no departure, unless the peer is still missing after
 //! [`HANDOVER`].
@@ -19,6 +23,7 @@ use rumormill_node::chain::NodeId;
 use rumormill_node::proto::{ConnectionId, DialError, DisconnectReason, Event};
 use serde::{Deserialize, Serialize};
 use std::net::SocketAddr;
+use std::time::Duration;
 
 /// The peers that a node is dialing or that have left, newest first.
 #[derive(Clone, Default, Serialize, Deserialize)]
@@ -27,17 +32,20 @@ pub(crate) struct AbsentPeers(Vec<Shared<AbsentPeer, model::AbsentPeer>>);
 #[derive(Clone, Serialize, Deserialize)]
 struct AbsentPeer {
     name: String,
+    /// The peer's id, or `None` for an unreached address.
     id: Option<NodeId>,
     address: SocketAddr,
     absence: Absence,
+    /// When the peer left, or when its address was first dialed.
     since: RunTime,
     next_attempt: Option<RunTime>,
     has_other_chain: bool,
     last_seen: Option<Box<LastSeen>>,
+    /// Whether the connection broke, rather than being closed in order. `None` means no.
     was_lost: Option<bool>,
     ended_by: Option<EndedBy>,
     /// Whether the connection was closed as a duplicate, and the peer's other connection may yet
-    /// take over.
+    /// take over. `None` means no.
     is_in_handover: Option<bool>,
 }
 
@@ -47,6 +55,17 @@ struct LastSeen {
     number: ConnectionId,
     connection: Connection,
     traffic: LinkTraffic,
+}
+
+/// Whether the outcome of a dial replaces the reason that is already listed for its address.
+#[derive(Clone, Copy)]
+enum Precedence {
+    /// A failure replaces an earlier failure. Why the peer left says more than either, and that the
+    /// node is dialing again says less.
+    Usual,
+    /// The outcome replaces any reason: the peer has returned with other settings, or has banned
+    /// the node.
+    Overriding,
 }
 
 impl AbsentPeers {
@@ -62,50 +81,49 @@ impl AbsentPeers {
         let at = context.at;
         match event {
             Event::Started { .. } => self.0.clear(),
-            // The peer has dialed in meanwhile.
+
+            // Ignore a dial to a peer that has connected to this node in the meantime.
             Event::Connecting { address } | Event::DialFailed { address, .. }
                 if connections.has_peer_at(*address) => {}
             Event::PunchFailed { peer, .. } if connections.has_peer(*peer) => {}
 
             Event::Connecting { address } => {
-                self.note_attempt(AbsentPeer::new(at, *address, Absence::Dialing), false)
+                self.note_attempt(
+                    AbsentPeer::new(at, *address, Absence::Dialing),
+                    Precedence::Usual,
+                );
             }
             Event::DialFailed { address, reason, retry_in } => {
-                let mut attempt =
-                    AbsentPeer::new(at, *address, Absence::Refused(reason.to_string()));
-                attempt.next_attempt = Some(at + *retry_in);
-                self.note_attempt(attempt, matches!(reason, DialError::Incompatible(_)));
+                self.note_failed_dial(at, *address, reason, *retry_in);
             }
             Event::PunchFailed { peer, address, reason, pause, .. } => {
-                let mut attempt = AbsentPeer::new(
-                    at,
-                    *address,
-                    Absence::Refused(format!("hole punching failed: {reason}")),
-                );
+                let absence = Absence::Refused(format!("hole punching failed: {reason}"));
+                let mut attempt = AbsentPeer::new(at, *address, absence);
                 attempt.id = Some(*peer);
                 attempt.next_attempt = pause.map(|pause| at + pause);
+
+                // The peer may be listed under another address.
                 self.0.retain(|known| known.id != attempt.id);
                 self.insert(attempt);
             }
+
             Event::AddressForgotten { address } => self.remove(*address),
             Event::NewPeer { peer, address, .. } => {
-                self.0.retain(|known| known.id != Some(*peer) && known.address != *address)
+                self.0.retain(|known| known.id != Some(*peer) && known.address != *address);
             }
-            Event::Disconnected { connection, address, reason, traffic, .. }
-                if let Some(closed) = connections.get(*connection) =>
-            {
+
+            Event::Disconnected { connection, address, reason, traffic, .. } => {
+                let Some(closed) = connections.get(*connection) else { return };
+
                 if connections.is_duplicate(*connection) {
+                    // The peer isn't absent, because it has another connection.
                     self.remove(closed.address());
                 } else if closed.is_ready() {
-                    let traffic = links
-                        .link(*connection)
-                        .map(|link| link.closed(at, traffic))
-                        .unwrap_or_default();
-                    self.note_departure(
-                        at,
-                        LastSeen { number: *connection, connection: closed.clone(), traffic },
-                        reason,
-                    );
+                    let link = links.link(*connection);
+                    let traffic = link.map(|link| link.closed(at, traffic)).unwrap_or_default();
+                    let last_seen =
+                        LastSeen { number: *connection, connection: closed.clone(), traffic };
+                    self.note_departure(at, last_seen, reason);
                 } else if closed.is_outbound() && !connections.has_peer_at(*address) {
                     self.note_failed_handshake(at, *address, reason);
                 }
@@ -114,6 +132,24 @@ impl AbsentPeers {
         }
     }
 
+    fn note_failed_dial(
+        &mut self,
+        at: RunTime,
+        address: SocketAddr,
+        error: &DialError,
+        retry_in: Duration,
+    ) {
+        let mut attempt = AbsentPeer::new(at, address, Absence::Refused(error.to_string()));
+        attempt.next_attempt = Some(at + retry_in);
+
+        let precedence = match error {
+            DialError::Incompatible(_) => Precedence::Overriding,
+            _ => Precedence::Usual,
+        };
+        self.note_attempt(attempt, precedence);
+    }
+
+    /// Records the end of a peer's only established connection.
     fn note_departure(&mut self, at: RunTime, last_seen: LastSeen, reason: &DisconnectReason) {
         let closed = &last_seen.connection;
         let mut peer = AbsentPeer::new(at, closed.address(), Absence::Left(why_left(reason)));
@@ -126,6 +162,8 @@ impl AbsentPeers {
         self.insert(peer);
     }
 
+    /// Returns whether a peer's connection was closed as a duplicate, and its other one may yet
+    /// take over.
     pub(crate) fn awaits_handover(&self, id: NodeId) -> bool {
         self.0.iter().any(|known| known.id == Some(id) && known.is_in_handover())
     }
@@ -133,21 +171,21 @@ impl AbsentPeers {
     /// Gives up on a peer whose duplicate connection was closed, and whose other one hasn't taken
     /// over in time. Returns its departure, with the time at which the connection ended.
     pub(crate) fn fail_handover(&mut self, now: RunTime) -> Option<(RunTime, Happening)> {
-        let peer = self
+        let oldest_overdue = self
             .0
             .iter_mut()
-            .rfind(|known| known.is_in_handover() && now.since(known.since) >= HANDOVER)?
-            .edit();
+            .rfind(|known| known.is_in_handover() && now.since(known.since) >= HANDOVER)?;
+        let peer = oldest_overdue.edit();
         peer.is_in_handover = Some(false);
 
         let (Absence::Left(reason) | Absence::Refused(reason)) = &peer.absence else { return None };
         let named = peer.last_seen.as_ref()?.connection.named();
-        Some((
-            peer.since,
-            Happening::Left { peer: named, reason: reason.clone(), ended_by: peer.ended_by },
-        ))
+        let departure =
+            Happening::Left { peer: named, reason: reason.clone(), ended_by: peer.ended_by };
+        Some((peer.since, departure))
     }
 
+    /// Records a dial that got a connection, which ended before the handshake was complete.
     fn note_failed_handshake(
         &mut self,
         at: RunTime,
@@ -162,42 +200,51 @@ impl AbsentPeers {
             }
             _ => reason.to_string(),
         };
-        let is_better_reason = has_other_chain || Reason::of(&text) == Reason::Banned;
-        self.note_attempt(
-            AbsentPeer { has_other_chain, ..AbsentPeer::new(at, address, Absence::Refused(text)) },
-            is_better_reason,
-        );
+        let precedence = if has_other_chain || Reason::of(&text) == Reason::Banned {
+            Precedence::Overriding
+        } else {
+            Precedence::Usual
+        };
+
+        let mut attempt = AbsentPeer::new(at, address, Absence::Refused(text));
+        attempt.has_other_chain = has_other_chain;
+        self.note_attempt(attempt, precedence);
     }
 
-    /// Records an attempt to dial a peer.
-    ///
-    /// Why the peer left, or why the last attempt failed, says more than that the node is dialing
-    /// again, so that reason stays. `is_better_reason` overrides it, for a peer that has returned
-    /// with other settings or has banned the node.
-    fn note_attempt(&mut self, attempt: AbsentPeer, is_better_reason: bool) {
+    /// Records an attempt to dial a peer. If its address is already listed, that entry keeps the
+    /// more telling reason.
+    fn note_attempt(&mut self, attempt: AbsentPeer, precedence: Precedence) {
         let Some(known) = self.0.iter_mut().find(|known| known.address == attempt.address) else {
-            return self.insert(attempt);
+            self.insert(attempt);
+            return;
         };
 
         let known = known.edit();
         known.next_attempt = attempt.next_attempt;
-        if is_better_reason
-            || attempt.absence != Absence::Dialing && !matches!(known.absence, Absence::Left(_))
-        {
+
+        let has_failed = attempt.absence != Absence::Dialing;
+        let has_left = matches!(known.absence, Absence::Left(_));
+        let replaces_reason = match precedence {
+            Precedence::Usual => has_failed && !has_left,
+            Precedence::Overriding => true,
+        };
+        if replaces_reason {
             known.absence = attempt.absence;
             known.has_other_chain = attempt.has_other_chain;
         }
     }
 
+    /// Adds a peer in place of any entry for its address, and evicts the oldest entry of the same
+    /// sort if there are too many.
     fn insert(&mut self, peer: AbsentPeer) {
-        let is_former = peer.id.is_some();
+        let is_former = peer.is_former();
         self.remove(peer.address);
         self.0.insert(0, Shared::new(peer));
 
         let limit = if is_former { FORMER_PEERS } else { UNREACHED_PEERS };
-        let mut alike =
-            self.0.iter().enumerate().filter(|(_, known)| known.id.is_some() == is_former);
-        if let Some((oldest, _)) = alike.nth(limit) {
+        let mut same_sort =
+            self.0.iter().enumerate().filter(|(_, known)| known.is_former() == is_former);
+        if let Some((oldest, _)) = same_sort.nth(limit) {
             self.0.remove(oldest);
         }
     }
@@ -233,6 +280,12 @@ impl AbsentPeer {
         }
     }
 
+    /// Returns whether this is a former peer, rather than an unreached address. The target of a
+    /// failed hole punch counts as one too, because its id is known.
+    const fn is_former(&self) -> bool {
+        self.id.is_some()
+    }
+
     fn is_in_handover(&self) -> bool {
         self.is_in_handover == Some(true)
     }
@@ -260,7 +313,7 @@ impl LastSeen {
     fn output(&self, at: RunTime) -> Peer {
         let mut peer = self.connection.output(self.number, at);
         self.traffic.fill(&mut peer);
-        // These say how the node treats the peer now, which it no longer does.
+        // Clear the health and the used rate, which only mean something for an open connection.
         Peer { health: None, rate_used: 0, ..peer }
     }
 }

@@ -34,9 +34,10 @@ impl Condition {
                     .map(|failure| (sanitize(&failure.part), sanitize(&failure.error)));
                 let earlier = std::mem::replace(&mut self.failures, current.collect());
 
-                // A failure first arrives as a warning, which shouldn't be shown twice, and whose
-                // advice mustn't outlast it. That still happens if a failure is over before the
-                // next reading.
+                // Remove the warnings that repeat a current or just-ended failure. A failure first
+                // arrives as a warning, which shouldn't be shown twice, and whose advice mustn't
+                // outlast the failure. The warning of a failure that is over before the next
+                // reading stays.
                 for (_, error) in earlier.iter().chain(&self.failures) {
                     self.warnings.retain(|(_, text)| !is_part_of(text, error));
                 }

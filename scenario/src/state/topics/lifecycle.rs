@@ -50,7 +50,7 @@ impl Lifecycle {
             }
             Event::Listening { address } => self.address = Some(Formatted::new(*address)),
             Event::Misbehaving { behavior } => self.misconduct = behavior.as_deref().map(sanitize),
-            // The recordings of earlier releases have only this.
+            // Recordings of earlier releases have no `Misbehaving` event for a double spend.
             Event::DoubleSpend { .. } => {
                 self.misconduct = Some(AttackKind::DOUBLE_SPEND.to_owned())
             }

@@ -18,7 +18,7 @@ use strum::VariantArray;
 /// node that is too large to be generated traffic, which pays at most `generated`.
 pub fn is_users_payment(event: &Event, generated: u64) -> bool {
     let Event::Payment { is_kept, is_received, transfer, .. } = event else { return false };
-    *is_kept || *is_received && transfer.amount > generated
+    *is_kept || (*is_received && transfer.amount > generated)
 }
 
 /// Returns whether an info log line is about a block or a payment, or counts them. It goes by the
@@ -206,7 +206,8 @@ impl LogBuffer {
             if entry.before_start.is_some() && has_seen_earlier_run {
                 continue;
             }
-            // A watcher's clock reaches back to before the start of the node.
+            // A line from before the node's start gets its real time, because a watcher's clock
+            // reaches back that far.
             let at = entry.at - entry.before_start.unwrap_or_default();
             entries.push((
                 Kind::of(&entry),
@@ -231,7 +232,7 @@ impl LogBuffer {
 
     pub(crate) fn output(&self) -> Vec<Arc<LogLine>> {
         let mut lines: Vec<_> = self.lines.iter().flatten().cloned().collect();
-        // Merges the sorted runs.
+        // Each kind is already in order, so this merges them.
         lines.shared_sort_by_key(|line| line.number);
         lines
     }

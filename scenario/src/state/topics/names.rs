@@ -1,4 +1,14 @@
 //! The names of nodes, peers and accounts.
+//!
+//! A node is called by the first of these that it has:
+//!
+//! 1. The name of an *observed* node, one that reports its events to this run.
+//! 2. A name that the run has *given* to a node that it doesn't observe, as in a class.
+//! 3. A name *learned* from a handshake: the one that the peer claims, or else its address.
+//! 4. Its short id.
+//!
+//! An observed node without a name is called by the address that the user typed, its port, or its
+//! short id.
 
 use crate::state::limits::{LEARNED_NAMES, NODES};
 use crate::state::model::{Peer, replace_ids};
@@ -148,7 +158,8 @@ impl Names {
             None => (id.short(), CalledBy::Id(id)),
         };
 
-        // Records have no other way to say that a node has no name.
+        // A default name or short id means that the node has no name, which records can't say in
+        // any other way.
         if let Some(name) = self.nodes.get_mut(index as usize)
             && [default_name(&id), id.short()].contains(name)
         {
@@ -247,14 +258,22 @@ impl Names {
     /// Chooses a name for a peer from its address. The source port of an inbound peer changes with
     /// each connection, so it must not change the name.
     fn name_by_address(&self, id: NodeId, address: SocketAddr, earlier: Option<String>) -> String {
-        let only_dials = self.sources.contains(&address);
+        let is_source_address = self.sources.contains(&address);
         let host = address.ip().to_canonical().to_string();
-        match earlier {
-            Some(name) if only_dials || name == host || name == id.short() => name,
-            _ if !only_dials || address.ip().is_loopback() => address_name(address),
-            _ if host.len() > MAX_NAME || self.is_taken(&host) => id.short(),
-            _ => host,
+
+        // Keep an earlier name unless the peer says where it listens. A name that is its host or
+        // its short id stays even then.
+        if let Some(name) = earlier
+            && (is_source_address || name == host || name == id.short())
+        {
+            return name;
         }
+        if !is_source_address || address.ip().is_loopback() {
+            return address_name(address);
+        }
+
+        // A remote peer that only dials is named after its host, without the port.
+        if host.len() > MAX_NAME || self.is_taken(&host) { id.short() } else { host }
     }
 
     fn remember(&mut self, id: NodeId, name: String) {
@@ -303,7 +322,7 @@ impl Names {
             .chain(self.peers.values().flatten())
             .chain(learned)
             .map(String::as_str);
-        // The dashboard of a node calls it `you`.
+        // `you` is reserved, because a node's own dashboard calls it that.
         known.chain(["you"]).any(|known| known.eq_ignore_ascii_case(name))
     }
 

@@ -22,13 +22,14 @@ pub(crate) fn happening(
     let WordingContext { fold, is_cluster, .. } = context;
     let node = fold.nodes.get(&index)?;
     let names = &fold.names;
-    // Each node has its journal, but a cluster lists its reorgs with all nodes that take part.
+    // With journals, each node's start and reorgs are incidents. An experiment lists a reorg once
+    // instead, with all the nodes that take part.
     let has_journal = fold.has_journals();
 
     match event {
         Event::Started { .. } => {
-            // The nodes of a preset start at once, and the members of a class may have run for
-            // long.
+            // Without a journal, only a restart or a late start in a cluster is news. The other
+            // nodes of a preset start at once, and the members of a class may have run for long.
             let is_late = is_cluster && at.output() >= SAME_MOMENT;
             (has_journal || is_late || node.lifecycle.is_down()).then_some(Happening::Started)
         }
@@ -56,7 +57,8 @@ pub(crate) fn happening(
                 ended_by: Some(ended_by(reason)),
             })
         }
-        // A good peer can afford a mistake.
+        // A penalty counts only if it leaves the reputation negative, because a good peer can
+        // afford a mistake.
         Event::Reputation { connection, delta: ..0, value: ..0, reason, .. } => {
             Some(Happening::Penalized {
                 peer: names.named(node.connections.get(*connection)?.id()),
@@ -81,14 +83,15 @@ pub(crate) fn happening(
         }
         Event::Unbanned { peer } => Some(Happening::Unbanned { peer: names.named(*peer) }),
         Event::Sync { phase: SyncPhase::Synced, .. } => {
-            let (blocks, time) = node.sync.download(at)?;
+            let (blocks, time) = node.sync.catch_up_totals(at)?;
             (blocks > HISTORY_BLOCKS).then_some(Happening::Downloaded { blocks, time })
         }
-        // Two miners often find a block at the same time.
+        // A reorg of one block doesn't count, because two miners often find a block at the same
+        // time.
         Event::Reorg { depth: depth @ 2.., .. } if has_journal => {
             Some(Happening::Reorg { depth: *depth })
         }
-        // After a start, a node repeats earlier reversals with their age.
+        // Only a fresh reversal counts. After a start, a node repeats earlier ones with their age.
         Event::Payment {
             id,
             transfer,
@@ -104,7 +107,7 @@ pub(crate) fn happening(
                 text: format!("a payment of {} from {from} to {to}", coins(transfer.amount)),
             })
         }
-        // Its sentence names no connection.
+        // The sentence of a double spend names no connection, so it needs no peer names.
         Event::DoubleSpend { .. } => {
             Some(Happening::Attacked { text: describe(event, names, &|_| String::new()) })
         }

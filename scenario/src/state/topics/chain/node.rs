@@ -58,7 +58,8 @@ impl NodeChain {
                     Some(Stall { block_time: *block_time, hashes: *hashes, ahead: *ahead });
             }
             Event::MiningChanged { tries_per_second } => self.set_mining(*tries_per_second),
-            // A node that doesn't mine can still mine single blocks.
+            // Only a mining node has a difficulty to update, although any node can mine single
+            // blocks.
             Event::Mining { difficulty, .. } if let Some(mining) = &mut self.mining => {
                 mining.difficulty = *difficulty
             }
@@ -109,6 +110,7 @@ impl NodeChain {
         let position = self.blocks.partition_point(|own| own.block.height > block.height);
         self.blocks.insert(position, OwnBlock { block, from, accepted: 0 });
 
+        // Evict the lowest block that is not among the latest of the main chain.
         if self.blocks.len() > NODE_BLOCKS {
             let main: Vec<BlockId> = self.main_chain().map(|own| own.block.id).collect();
             if let Some(lowest) = self.blocks.iter().rposition(|own| !main.contains(&own.block.id))

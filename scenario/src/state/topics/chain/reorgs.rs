@@ -92,7 +92,8 @@ impl Reorgs {
             });
         }
 
-        // Further reorgs can happen while the node reads the fees from its store.
+        // Search for the reorg that lost the rewards. It needn't be the latest, because further
+        // reorgs can happen while the node reads the fees from its store.
         if let Event::RewardsLost {
             depth,
             fork_height,
@@ -117,23 +118,17 @@ impl Reorgs {
             .recent
             .iter_mut()
             .find(|known| known.is_like(&switch) || known.is_reverse_of(&switch));
-        let Some(known) = last.filter(|known| {
-            known.is_like(&switch) && switch.first_at.since(known.last_at) < REORG_GAP
-        }) else {
-            increase(&mut self.combined, 1);
-            self.recent.insert(0, Shared::new(switch));
-            self.recent.truncate(REORGS);
+        if let Some(known) = last
+            && known.is_like(&switch)
+            && switch.first_at.since(known.last_at) < REORG_GAP
+        {
+            known.edit().merge(switch);
             return;
-        };
-
-        let known = known.edit();
-        known.last_at = switch.last_at;
-        known.add_nodes(&switch.nodes);
-        if switch.deepest > known.deepest {
-            known.deepest = switch.deepest;
-            known.old = switch.old;
-            known.new = switch.new;
         }
+
+        increase(&mut self.combined, 1);
+        self.recent.insert(0, Shared::new(switch));
+        self.recent.truncate(REORGS);
     }
 
     /// Removes the letters of each reorg if another branch has got one of them. The reorg then
@@ -196,6 +191,18 @@ impl Reorgs {
 }
 
 impl Reorg {
+    /// Adds a later switch between the same branches. The branches shown are the deepest switch's.
+    fn merge(&mut self, switch: Self) {
+        self.last_at = switch.last_at;
+        self.add_nodes(&switch.nodes);
+        if switch.deepest > self.deepest {
+            self.deepest = switch.deepest;
+            self.old = switch.old;
+            self.new = switch.new;
+        }
+    }
+
+    /// Returns whether both reorgs switch between the same two branches, in the same direction.
     fn is_like(&self, other: &Self) -> bool {
         self.fork == other.fork && self.old.id == other.old.id && self.new.id == other.new.id
     }
@@ -249,8 +256,8 @@ impl Branch {
     fn output(&self, fork: u64) -> model::Branch {
         let mut blocks: Vec<_> = self.blocks.iter().map(TreeBlock::output).collect();
         if let Some(lowest) = blocks.first_mut() {
-            // The heights tell how many blocks are missing, even if the tree never had them on a
-            // branch.
+            // Count the missing blocks by their heights, because the tree may never have had them
+            // on a branch. The totals are used only if they cover all of them.
             let known = self.earlier.map(Stretch::output);
             lowest.earlier = match lowest.height.saturating_sub(fork).saturating_sub(1) {
                 0 => None,

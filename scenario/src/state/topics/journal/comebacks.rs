@@ -44,7 +44,8 @@ impl Journal {
 fn end_of_last_run(incidents: &[Incident]) -> Option<&Incident> {
     match incidents.iter().rposition(|known| known.what == Happening::Started) {
         Some(start) => incidents[start..].iter().find(|known| ends_run(&known.what)),
-        // A node that was down when its watcher began may never have run.
+        // Without a known start, `Down` doesn't count as an end: a node that was down when its
+        // watcher began may never have run.
         None => incidents
             .iter()
             .find(|known| ends_run(&known.what) && !matches!(known.what, Happening::Down { .. })),

@@ -113,6 +113,7 @@ impl Journal {
         let previous =
             last_about_runs(&mut self.incidents[..position]).map(|previous| &mut previous.what);
         match (previous, &incident.what) {
+            // Of a failure and the shutdown that goes with it, only the failure is kept.
             (Some(Happening::Failed { .. }), Happening::Stopped) => {}
             (Some(end @ Happening::Stopped), Happening::Failed { .. }) => *end = incident.what,
             _ => {
@@ -171,6 +172,7 @@ impl Journal {
     /// The number of crashes in a row, if the node is in a crash loop.
     pub(crate) fn crash_loop(&self, now: Time) -> Option<usize> {
         let mut crashes = 0;
+        // Walk back in time, until a clean stop or a stable stretch before `end`.
         let mut end = now;
         for Incident { at, what } in about_runs(&self.incidents).rev() {
             match what {
@@ -197,6 +199,7 @@ impl Journal {
     }
 }
 
+/// Iterates over the starts, ends and interruptions of the node's process.
 fn about_runs(incidents: &[Incident]) -> impl DoubleEndedIterator<Item = &Incident> {
     incidents.iter().filter(|incident| Category::of(incident) == Category::Run)
 }

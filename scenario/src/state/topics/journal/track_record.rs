@@ -92,7 +92,7 @@ impl Journal {
 
     /// Updates the restart counter from the node's own journal, before that replaces the watcher's.
     pub(super) fn count_missed_restarts(&mut self, own: &[Incident]) {
-        // A restart loop gives up two incidents at a time, so a full journal may lack one.
+        // Allow for one free place, because a restart loop evicts two incidents at a time.
         let is_full = about_runs(own).count() + 1 >= JOURNAL_RUNS;
         if self.counted_restarts > 0 {
             self.counted_restarts += self.missed_starts(own);

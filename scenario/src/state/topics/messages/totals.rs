@@ -44,7 +44,7 @@ impl TrafficTotals {
         &self,
         rates: impl Iterator<Item = (&'a str, f64)>,
     ) -> Vec<MessageCount> {
-        // Rates are rounded after they are added, so that many small ones are not lost.
+        // Add the rates before rounding them, so that many small ones are not lost.
         let mut sums: SmallMap<&str, f64> = SmallMap::new();
         for (kind, rate) in rates {
             *sums.get_or_default(kind) += rate;

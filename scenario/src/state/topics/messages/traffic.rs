@@ -127,10 +127,8 @@ impl Traffic {
             Event::Loss { connection, sent, lost }
                 if let Some(link) = self.links.get_mut(connection) =>
             {
-                increase(
-                    &mut totals.drops,
-                    link.losses.update(at, Packets { sent: *sent, lost: *lost }),
-                );
+                let newly_lost = link.losses.update(at, Packets { sent: *sent, lost: *lost });
+                increase(&mut totals.drops, newly_lost);
             }
             _ => {}
         }
@@ -152,6 +150,8 @@ impl Traffic {
             .fold(self.received_on_closed.unwrap_or(0), u64::saturating_add)
     }
 
+    /// Returns whether the last reading, or else the node's start, is recent enough to be the base
+    /// of a rate.
     fn has_recent_reading(&self, now: RunTime) -> bool {
         let gap = match self.last_report {
             Some(last) => now.since(last),
@@ -160,13 +160,18 @@ impl Traffic {
         gap <= Duration::from_secs(RATE_SECONDS as u64)
     }
 
+    /// Adds a reading of the connections' counters to the current second, and ends that second
+    /// unless the reading is early.
     fn count_bytes(&mut self, at: RunTime, peers: &[PeerTraffic], totals: &mut TrafficTotals) {
         let unmeasured = self.unmeasured(at);
         let completes_second = self.last_report.is_none() || unmeasured >= EARLY_READING;
-        // A report that is late or follows a lost one contains the traffic of several seconds.
-        let seconds = unmeasured.saturating_add(Duration::from_millis(500)).as_secs();
-        self.skip_seconds(seconds.saturating_sub(1));
 
+        // A report that is late or follows a lost one covers several seconds. All its traffic
+        // counts for the last one, and the others are empty.
+        let rounded_seconds = unmeasured.saturating_add(Duration::from_millis(500)).as_secs();
+        self.skip_seconds(rounded_seconds.saturating_sub(1));
+
+        // A further reading at the moment when a second ended still belongs to that second.
         if completes_second || !unmeasured.is_zero() {
             self.begin_second();
         }
@@ -182,7 +187,8 @@ impl Traffic {
     }
 
     fn count_messages(&mut self, kinds: &[KindCount], totals: &mut TrafficTotals) {
-        // New kinds appear between the known ones.
+        // Walk both lists together. They have the same order, but new kinds can appear between the
+        // known ones.
         let mut known = std::mem::take(&mut self.received).into_iter().peekable();
         for kind in kinds.iter().take(KINDS) {
             let (before, mut recent) =
@@ -201,7 +207,7 @@ impl Traffic {
     }
 
     fn begin_second(&mut self) {
-        // An early reading has begun it already.
+        // An early reading has already begun this second.
         if self.last_report > self.measured_until {
             return;
         }
@@ -215,11 +221,13 @@ impl Traffic {
         }
     }
 
+    /// Computes the rates from the sliding windows, and adds them to the histories.
     fn end_second(&mut self) {
         for link in self.links.values_mut() {
             let [bytes_in, bytes_out, messages_in, messages_out] =
                 link.recent.map(|recent| recent.rate(self.seconds).round() as u64);
             link.rate = TrafficSample { bytes_in, bytes_out, messages_in, messages_out };
+            // A peer's sample covers several seconds, and is overwritten until they are over.
             if self.sampled_seconds > 0 {
                 link.rate_history.pop();
             }
@@ -263,7 +271,8 @@ impl Traffic {
     /// Resets the traffic rates and discards the second that has just been counted, because it
     /// isn't known when its traffic flowed.
     fn begin_rates_anew(&mut self) {
-        // Before a first reading, the seconds without traffic were never measured either.
+        // Drop the sample just taken. At the first reading, drop all, because the empty seconds
+        // before it were never measured either.
         let is_first = self.last_report.is_none();
         self.samples.truncate(if is_first { 0 } else { self.samples.len().saturating_sub(1) });
         for link in self.links.values_mut() {
@@ -304,7 +313,7 @@ impl Traffic {
         node.peer_bandwidth = self.peer_bandwidth;
         node.lacks_rates = self.last_report.is_none() || self.seconds == 0;
         node.traffic.clone_from(&self.samples);
-        // Without the traffic of peers that have disconnected since.
+        // Recompute the last sample, to leave out the peers that have disconnected since.
         if let Some(last) = node.traffic.last_mut() {
             *last = self.rate();
         }
@@ -325,6 +334,8 @@ impl LinkTraffic {
         link
     }
 
+    /// Takes a reading of the connection's counters, and adds their increase to the current second
+    /// and to `totals`.
     fn count(&mut self, at: RunTime, counters: &PeerTraffic, totals: &mut TrafficTotals) {
         let PeerTraffic {
             bytes_in, bytes_out, messages_in, messages_out, rate_used, receipt, ..
@@ -343,12 +354,8 @@ impl LinkTraffic {
             messages_in: messages_in.saturating_sub(before.messages_in),
             messages_out: messages_out.saturating_sub(before.messages_out),
         };
-        for (recent, count) in self.recent.iter_mut().zip([
-            new.bytes_in,
-            new.bytes_out,
-            new.messages_in,
-            new.messages_out,
-        ]) {
+        let counts = [new.bytes_in, new.bytes_out, new.messages_in, new.messages_out];
+        for (recent, count) in self.recent.iter_mut().zip(counts) {
             recent.add(count);
         }
         increase(&mut totals.bytes_in, new.bytes_in);

@@ -22,7 +22,7 @@ impl Values {
     ) {
         match event {
             Event::Started { .. } => self.0.clear(),
-            // Recordings and members of a class can contain anything.
+            // Check the value again, because recordings and members of a class can report anything.
             Event::Value { name, value }
                 if value.check(name).is_ok() && self.has_room_for(name) =>
             {

@@ -32,8 +32,8 @@ impl NodePayments {
     fn apply(&mut self, event: &Event) {
         match event {
             Event::Started { balance, tip, .. } => {
-                // A node doesn't say how many payments its stored chain has, but that is usually
-                // the one with which it stopped.
+                // A node doesn't say how many payments its stored chain has. Keep the count if it
+                // starts at the tip at which it stopped, as it usually does.
                 let confirmed = if self.tip == Some(*tip) { self.confirmed } else { 0 };
                 *self =
                     Self { balance: Some(*balance), confirmed, tip: Some(*tip), ..Self::default() };
@@ -129,7 +129,8 @@ impl PaymentCount {
         }
 
         node.apply(event);
-        // Other readings come only with an audience, and must not change what a story says.
+        // Only these events may raise the count. Other reports are sent only while somebody
+        // watches, and must not change what a story says.
         if matches!(
             event,
             Event::TransactionAccepted { .. }

@@ -72,9 +72,10 @@ impl RecentPayments {
                 payment.is_kept |= is_kept;
                 payment.is_received |= is_received;
 
-                // A payment reaches the receiver's mempool later than the sender's, perhaps when it
-                // is in a block elsewhere. And only the sender knows whether it has replaced the
-                // payment on purpose.
+                // The status follows the reports of one node, preferably the receiver. It doesn't
+                // take over with `Pending`, because a payment reaches its mempool late, perhaps
+                // when it is already in a block elsewhere. Nor does it with `Replaced`, because
+                // only the sender knows whether that was on purpose.
                 let knows_best = is_received
                     && !matches!(status, PaymentStatus::Pending | PaymentStatus::Replaced { .. });
                 if knows_best || !is_running(payment.node) {
@@ -88,13 +89,15 @@ impl RecentPayments {
                 self.next_block = Some(transactions.as_slice().into())
             }
             Event::TransactionAccepted { id, from } => {
+                // Its spread is measured only while the payment still has its first status.
                 let Some(payment) =
                     self.listed.get_mut(&id).filter(|payment| payment.steps.len() == 1)
                 else {
                     return;
                 };
                 let payment = payment.edit();
-                payment.reached = (payment.reached.0.saturating_add(1), now.since(payment.at));
+                let (nodes, _) = payment.reached;
+                payment.reached = (nodes.saturating_add(1), now.since(payment.at));
                 if from.is_none() {
                     payment.sent_by = Some(node);
                 }
@@ -156,11 +159,13 @@ impl RecentPayments {
     /// Evicts the least important payments if the list is full. `own` is the account of a single
     /// node.
     pub(crate) fn shrink(&mut self, now: RunTime, own: Option<AccountId>) {
-        // Many at once, because choosing them takes a pass over all.
+        // Let the list grow to twice its size and evict many at once, because choosing them takes a
+        // pass over all.
         if self.listed.len() < 2 * PAYMENTS {
             return;
         }
 
+        // Sort the least important payments first.
         let mut ranked: Vec<_> = self.listed.values().cloned().collect();
         ranked.shared_sort_by_key(|payment| {
             let shown = payment.share(Payment::output);
@@ -172,7 +177,7 @@ impl RecentPayments {
         self.unlisted_reversals.expire(now);
         let mut spared = if own.is_some() { LATEST_PAYMENTS } else { 0 };
         for payment in &ranked[..PAYMENTS] {
-            // The feed of relayed messages still shows it.
+            // Spare the latest payments, because the feed of relayed messages still shows them.
             if spared > 0 && self.last_number.saturating_sub(payment.number) < LATEST_PAYMENTS {
                 spared -= 1;
                 continue;
@@ -255,7 +260,8 @@ impl Payment {
             PaymentStatus::Reversed { .. } => {
                 self.warns_until = Some(now + REVERSAL_WARNING.saturating_sub(age))
             }
-            // After a reversal, only a bump or the payer's own decision replaces a payment.
+            // The warning ends when the payment is confirmed or replaced. After a reversal, only a
+            // bump or the payer's own decision replaces it.
             PaymentStatus::Confirmed { .. } | PaymentStatus::Replaced { .. } => {
                 self.warns_until = None
             }

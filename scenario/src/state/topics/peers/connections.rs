@@ -333,9 +333,13 @@ impl Connections {
     /// tip.
     pub(crate) fn tick(&mut self, now: RunTime, height: u64) {
         for Connection { facts, .. } in self.open.values_mut() {
-            facts.lead.take_if(|(reported, _)| facts.height.min(*reported) <= height);
-            if facts.height > height && !facts.is_height_inferred() {
-                facts.lead.get_or_insert((facts.height, now));
+            // A lead ends when the node reaches the claimed height, or the peer falls back to its
+            // own.
+            if facts.lead.is_some_and(|(claimed, _)| facts.height.min(claimed) <= height) {
+                facts.lead = None;
+            }
+            if facts.lead.is_none() && facts.height > height && !facts.is_height_inferred() {
+                facts.lead = Some((facts.height, now));
             }
         }
     }
@@ -345,10 +349,10 @@ impl Connections {
     pub(crate) fn obstacle(&self) -> Option<Obstacle> {
         let obstacle = self.open.values().find_map(|open| open.facts.better_chain())?;
         let is_clock = matches!(obstacle, Obstacle::Clock { .. });
-        // A peer that only gets blocks through this node has none to show, but its clock says who
-        // is wrong.
+        // A peer whose clock is ahead counts too. If it only gets blocks through this node, it has
+        // no better chain to show, but its clock says who is wrong.
         let is_opposed = |facts: &PeerFacts| {
-            facts.better_chain().is_some() || is_clock && facts.clock_offset > Some(0)
+            facts.better_chain().is_some() || (is_clock && facts.clock_offset > Some(0))
         };
 
         let peers = || self.open.values().filter(|open| open.is_ready());
@@ -493,7 +497,7 @@ impl Connection {
             obstacle: facts.obstacle,
             rtt: self.rtt(),
             rtt_history: facts.rtt_history.clone(),
-            // The score is from the time when the peer still answered.
+            // A silent peer's score is out of date, so it isn't shown.
             health: if self.is_silent() { None } else { facts.health },
             last_request: facts.last_request.clone(),
             last_received: facts.last_received.clone(),

@@ -65,8 +65,8 @@ impl Discovery {
                 increase(&mut self.dials.attempts, 1);
                 self.known_addresses = self.known_addresses.max(1);
             }
-            // The node reports its address book only every ten seconds, but it has reached the
-            // addresses that it dialed.
+            // The node reports its address book only every ten seconds. Until then, count at least
+            // the addresses that it has dialed successfully.
             Event::NewPeer { connection, .. } => {
                 let reached = connections.iter().filter(|(id, open)| {
                     open.is_outbound() && (open.is_ready() || id == connection)
@@ -75,7 +75,7 @@ impl Discovery {
                 self.known_addresses = self.known_addresses.max(self.tried_addresses);
             }
             Event::DialFailed { reason, .. } => self.count_failure(of_dial(reason)),
-            // The node has the peer, or no longer wants one.
+            // These aren't failed dials: the node already has the peer, or is shutting down.
             Event::Disconnected {
                 reason: DisconnectReason::Duplicate | DisconnectReason::ShuttingDown,
                 ..
@@ -85,11 +85,8 @@ impl Discovery {
                     .get(*connection)
                     .is_some_and(|closed| closed.is_outbound() && !closed.is_ready()) =>
             {
-                self.count_failure(if is_other_chain(reason) {
-                    "other-chain"
-                } else {
-                    "handshake"
-                });
+                let label = if is_other_chain(reason) { "other-chain" } else { "handshake" };
+                self.count_failure(label);
             }
             _ => {}
         }

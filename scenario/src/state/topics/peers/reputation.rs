@@ -69,6 +69,7 @@ impl Reputation {
         self.reading.or(self.last_change().map(|last| (last.at, last.value)))
     }
 
+    /// Adds a penalty that `changes` has evicted to the unlisted ones.
     fn sum_up(&mut self, Change { at, delta, reason, .. }: Change) {
         let loss = u64::from(delta.unsigned_abs());
         match self
@@ -94,7 +95,7 @@ impl Reputation {
 
     pub(super) fn fill(&self, peer: &mut Peer, now: RunTime) {
         let Some((at, value)) = self.last_known() else { return };
-        // It decays between two reports.
+        // Apply the decay since the last report.
         let current = decayed(value, now.since(at));
         peer.reputation = points(current);
         peer.reputation_terms =

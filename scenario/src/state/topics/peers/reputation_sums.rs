@@ -37,10 +37,15 @@ impl Sums {
     pub(super) fn add_change(&mut self, before: i32, passed: Duration, change: &Change) {
         let delta = i64::from(change.delta);
         let value = i64::from(change.value);
-        let excess = i64::from(decayed(before, passed)) + delta - value;
-        if value.abs() == CAP && excess * value.signum() > ROUNDING {
+
+        // If the value is at the cap and should be beyond it, the cap has taken the excess. The
+        // decay can't be observed then, so the expected one is assumed.
+        let expected = decayed(before, passed);
+        let excess = i64::from(expected) + delta - value;
+        let was_capped = value.abs() == CAP && excess * value.signum() > ROUNDING;
+        if was_capped {
             self.capped = self.capped.saturating_sub(excess);
-            self.add_decay(before, passed, decayed(before, passed));
+            self.add_decay(before, passed, expected);
         } else {
             self.add_decay(before, passed, change.value.saturating_sub(change.delta));
         }
@@ -56,8 +61,8 @@ impl Sums {
     /// Accounts for the decay of a reputation that went from `before` to `after` without a reported
     /// change.
     pub(super) fn add_decay(&mut self, before: i32, passed: Duration, after: i32) {
-        // The decay is linear within each half-life, so it is up to twice as fast as if it had
-        // begun with `before`.
+        // Allow for up to twice the expected decay. It is linear within each half-life, so it can
+        // be that much faster than if it had begun at `before`.
         let most = i64::from(decayed(before, passed.saturating_mul(2))) - i64::from(before);
         let observed = i64::from(after) - i64::from(before);
         let is_plausible = (most.min(0) - ROUNDING..=most.max(0) + ROUNDING).contains(&observed);

@@ -70,7 +70,7 @@ impl CatchUp {
         self.sources.requests.remove(&height);
         self.sources.lowest = Some(self.sources.lowest.map_or(height, |lowest| lowest.min(height)));
         Arc::make_mut(&mut self.sources.senders).add(height, from);
-        self.advance(at);
+        self.note_progress(at);
     }
 
     /// Returns the height above which blocks have been downloaded. It is below `start` if the
@@ -106,7 +106,7 @@ impl CatchUp {
         increase(&mut self.mined, 1);
     }
 
-    pub(super) const fn advance(&mut self, at: RunTime) {
+    pub(super) const fn note_progress(&mut self, at: RunTime) {
         self.last_progress = at;
     }
 

@@ -1,5 +1,12 @@
 //! How far a node has synchronized, what it downloads from whom, and whether it lags behind the
 //! others.
+//!
+//! - A *catch-up* lasts from when the node starts to look for a better chain until it is synced.
+//!   Being idle or paused only interrupts it. In it, the node first *searches* for headers, and
+//!   then *downloads* blocks.
+//! - The *target* is the height that the node itself knows it must reach.
+//! - The *goal* is the height at which the node's branch ends among all observed nodes, or the
+//!   best height if it is alone on its branch. Its *lag* is the distance to the goal.
 
 mod catch_up;
 mod past;
@@ -75,18 +82,18 @@ impl SyncState {
         match event {
             Event::Started { height, .. } => {
                 *self = Self { since: at, ..Self::default() };
-                self.follow_tip(*height);
+                self.record_tip(*height);
             }
-            Event::TipChanged { height, .. } => self.follow_tip(*height),
+            Event::TipChanged { height, .. } => self.record_tip(*height),
             Event::Sync { phase, height, headers, target, downloaded, from, state, history } => {
-                self.follow_phase(at, *phase, *height, condition.is_first());
-                self.follow_headers(at, *headers, *target);
+                self.record_phase(at, *phase, *height, condition.is_first());
+                self.record_headers(at, *headers, *target);
 
-                // A block that the node validates has counted when it arrived, unless the node has
-                // mined it.
+                // New headers during validation aren't progress. A block that the node validates
+                // was counted when it arrived, or the node has mined it.
                 let has_new_headers = *headers > self.headers && *phase != SyncPhase::Validating;
                 if has_new_headers || *state > self.state {
-                    self.advance(at);
+                    self.note_progress(at);
                 }
 
                 self.missed = (*phase == SyncPhase::Idle && headers > height).then_some(*headers);
@@ -124,9 +131,11 @@ impl SyncState {
             Event::BlockMined { .. } if let Some(catch_up) = &mut self.catch_up => {
                 catch_up.count_mined()
             }
-            Event::TrafficStats { condition, .. } if condition.is_receiving => self.advance(at),
-            // A proven height is the target until the node reports one. A node that is in sync has
-            // found that chain to be lighter.
+            Event::TrafficStats { condition, .. } if condition.is_receiving => {
+                self.note_progress(at)
+            }
+            // A peer's proven height raises the target until the node reports its own. A synced
+            // node ignores it, because it has found that chain to be lighter.
             Event::PeerHeight { connection, height }
                 if self.phase != SyncPhase::Synced && connections.get(*connection).is_some() =>
             {
@@ -139,7 +148,7 @@ impl SyncState {
         }
     }
 
-    fn follow_tip(&mut self, height: u64) {
+    fn record_tip(&mut self, height: u64) {
         if matches!(self.phase, SyncPhase::Idle | SyncPhase::Synced) {
             self.headers = height.max(self.missed.unwrap_or(0));
             self.target = self.headers;
@@ -151,11 +160,13 @@ impl SyncState {
 
     /// Records the phase and the height that the node has reported. `is_first` says that it is the
     /// first node of its network, and so has the whole chain.
-    fn follow_phase(&mut self, at: RunTime, phase: SyncPhase, height: u64, is_first: bool) {
+    fn record_phase(&mut self, at: RunTime, phase: SyncPhase, height: u64, is_first: bool) {
         let is_synced = phase == SyncPhase::Synced;
-        self.was_complete = is_synced || is_searching(phase) && (self.was_complete || is_first);
+        // A chain that was complete stays so while the node only searches for a better one.
+        let stays_complete = is_searching(phase) && (self.was_complete || is_first);
+        self.was_complete = is_synced || stays_complete;
         if is_synced {
-            self.finish(at, height);
+            self.record_finished_catch_up(at, height);
         }
 
         let previous = std::mem::replace(&mut self.phase, phase);
@@ -176,17 +187,17 @@ impl SyncState {
                 self.catch_up = Some(CatchUp::new(at, height));
                 self.start = height;
             }
-            (false, true) => self.advance(at),
+            (false, true) => self.note_progress(at),
             (true, false) if let Some(catch_up) = &mut self.catch_up => {
                 catch_up.interrupt(at.since(self.since))
             }
-            // A history of version 1 has none.
+            // The state comes from a history of version 1, which has no catch-up.
             (true, true) if self.catch_up.is_none() => {
                 self.catch_up = Some(CatchUp::new(at, self.start))
             }
             _ => {}
         }
-        // The steps of a synchronization are timed as one.
+        // The phases of one catch-up are timed together, so a change between them keeps `since`.
         if phase != previous && !(is_catching_up(phase) && is_catching_up(previous)) {
             self.since = at;
         }
@@ -201,7 +212,7 @@ impl SyncState {
         let mined = self.catch_up.as_ref().map_or(0, CatchUp::mined);
         let validated = height.saturating_sub(self.start).saturating_sub(mined);
         if validated > self.validated {
-            self.advance(at);
+            self.note_progress(at);
         }
         self.validated = validated;
     }
@@ -224,8 +235,8 @@ impl SyncState {
 
     /// Records the catch-up that is about to end as the last finished one. A download of only a few
     /// blocks is part of following the chain, and isn't recorded.
-    fn finish(&mut self, at: RunTime, height: u64) {
-        let Some((blocks, took)) = self.download(at) else { return };
+    fn record_finished_catch_up(&mut self, at: RunTime, height: u64) {
+        let Some((blocks, took)) = self.catch_up_totals(at) else { return };
         let Some(catch_up) = &self.catch_up else { return };
         if blocks <= HISTORY_BLOCKS {
             return;
@@ -238,8 +249,8 @@ impl SyncState {
 
     /// Notes which peer sent the headers and when the last ones arrived, as the node reports its
     /// best header. If that is far above the previous one, it is from the peer that was asked.
-    fn follow_headers(&mut self, at: RunTime, headers: u64, target: u64) {
-        let Some((_, time)) = self.download(at) else { return };
+    fn record_headers(&mut self, at: RunTime, headers: u64, target: u64) {
+        let Some((_, time)) = self.catch_up_totals(at) else { return };
         let Some(catch_up) = &mut self.catch_up else { return };
         if let Some(from) = &self.from
             && is_history(self.headers, headers)
@@ -251,9 +262,9 @@ impl SyncState {
         }
     }
 
-    fn advance(&mut self, at: RunTime) {
+    fn note_progress(&mut self, at: RunTime) {
         if let Some(catch_up) = &mut self.catch_up {
-            catch_up.advance(at);
+            catch_up.note_progress(at);
         }
     }
 
@@ -330,7 +341,7 @@ impl SyncState {
 
     /// Returns the number of blocks that peers have sent in the current catch-up, and how long it
     /// has run. Returns `None` if there is no catch-up.
-    pub(crate) fn download(&self, now: RunTime) -> Option<(u64, Duration)> {
+    pub(crate) fn catch_up_totals(&self, now: RunTime) -> Option<(u64, Duration)> {
         let catch_up = self.catch_up.as_ref()?;
         let current =
             if is_catching_up(self.phase) { now.since(self.since) } else { Duration::ZERO };
@@ -395,7 +406,8 @@ impl SyncState {
             obstacle,
         };
 
-        // The node stores none of the refused headers, so by its own account it is at the tip.
+        // A node stores none of the headers that it refuses, and so reports itself as synced.
+        // Correct that.
         if obstacle.is_some() && self.phase == SyncPhase::Synced {
             node.sync.phase = SyncPhase::Discovering;
         }

@@ -29,15 +29,14 @@ impl Past {
     /// Records the node's lag, if it has changed and the last change is at least a second old.
     pub(super) fn sample_lag(&mut self, now: RunTime, missing: u64) {
         let lag = if missing < LAG_BLOCKS { 0 } else { missing };
-        if self
-            .lag
-            .last()
-            .is_some_and(|(at, last)| *last == lag || now.since(*at) < Duration::from_secs(1))
+        if let Some(&(last_at, last_lag)) = self.lag.last()
+            && (last_lag == lag || now.since(last_at) < Duration::from_secs(1))
         {
             return;
         }
-
         self.lag.push((now, lag));
+
+        // Keep the newest of the old samples, which gives the lag at the start of the history.
         let old = self.lag.partition_point(|(at, _)| now.since(*at) > LAG_HISTORY);
         self.lag.drain(..old.saturating_sub(1));
     }

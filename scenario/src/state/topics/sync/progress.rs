@@ -22,6 +22,7 @@ use std::time::Duration;
 pub(crate) struct Progress {
     /// The time of the first reading of the block count.
     began: RunTime,
+    /// The time and the block count of the last reading.
     last: (RunTime, u64),
     /// The block count at the last update, which may have come too soon to be a reading.
     latest: Option<u64>,
@@ -51,6 +52,7 @@ impl Pace {
         Self { average, held: average, steady_since: Some(at) }
     }
 
+    /// Takes a new average. The held speed changes only if the average has left its tolerance.
     fn follow(self, average: f64, elapsed: Duration, at: RunTime) -> Self {
         let Some(steady_since) = self.steady_since else { return Self::new(average, at) };
         if (self.held / ESTIMATE_TOLERANCE..=self.held * ESTIMATE_TOLERANCE).contains(&average) {
@@ -67,16 +69,20 @@ impl Progress {
         Self { began: at, last: (at, height), latest: None, rate: None, pause: None, pace: None }
     }
 
+    /// Records that the count of blocks is `height`, and updates the speeds if that is a reading.
     pub(crate) fn update(&mut self, at: RunTime, height: u64) {
-        let (last, last_height) = self.last;
-        let interval = at.since(last);
-        let has_risen = height > self.latest.replace(height).unwrap_or(last_height);
+        let (last_at, last_height) = self.last;
+        let interval = at.since(last_at);
+        let has_risen = height > self.latest.unwrap_or(last_height);
+        self.latest = Some(height);
         if !has_risen || interval < SYNC_SAMPLE {
             return;
         }
 
+        let is_first_reading = self.pause.is_none();
         self.last = (at, height);
-        if self.pause.replace(interval).is_none() {
+        self.pause = Some(interval);
+        if is_first_reading {
             self.began = at;
             return;
         }
@@ -84,17 +90,18 @@ impl Progress {
         let measured = height.saturating_sub(last_height) as f64 / interval.as_secs_f64();
         let elapsed = at.since(self.began);
         let smooth = |earlier: Option<f64>, smoothing: Duration| {
-            // At the start, smooths over the elapsed time only. Otherwise the first measurement
-            // would dominate.
+            // At the start, smooth over the elapsed time only, so that the first measurement
+            // doesn't dominate.
             let weight = (-interval.as_secs_f64() / smoothing.min(elapsed).as_secs_f64()).exp();
             earlier.map_or(measured, |earlier| earlier * weight + measured * (1.0 - weight))
         };
         self.rate = Some(smooth(self.rate, SYNC_SMOOTHING));
 
         let average = smooth(self.pace.map(|pace| pace.average), ESTIMATE_SMOOTHING);
-        self.pace = Some(
-            self.pace.map_or(Pace::new(average, at), |pace| pace.follow(average, elapsed, at)),
-        );
+        self.pace = Some(match self.pace {
+            Some(pace) => pace.follow(average, elapsed, at),
+            None => Pace::new(average, at),
+        });
     }
 
     /// Discards the measured speed, so that the next reading counts as the first.
@@ -119,13 +126,16 @@ impl Progress {
     /// block in 20 seconds.
     pub(crate) fn eta(&self, now: RunTime, missing: u64) -> Option<Duration> {
         let rate = self.rate(now).filter(|rate| *rate >= 0.05)?;
+        // The long-term speed is out of date if the current one has left it far behind.
         let pace = self.pace.filter(|pace| rate < pace.held * ESTIMATE_OUTRUN)?;
         let left = Duration::try_from_secs_f64(missing as f64 / pace.held).ok()?;
 
+        // The longer the estimate, the longer the speed must have been steady.
         let (shortest, longest) = ESTIMATE_EVIDENCE;
-        let is_steady = self.last.0.since(pace.steady_since?)
-            >= (left / ESTIMATE_REACH).clamp(shortest, longest);
-        is_steady.then(|| format::round_estimate(left))
+        let (last_at, _) = self.last;
+        let steady_for = last_at.since(pace.steady_since?);
+        let needed = (left / ESTIMATE_REACH).clamp(shortest, longest);
+        (steady_for >= needed).then(|| format::round_estimate(left))
     }
 }
 

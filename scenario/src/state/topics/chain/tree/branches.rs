@@ -178,7 +178,7 @@ impl BlockTree {
         let mut highest: Vec<usize> = (0..self.blocks.len()).collect();
         for tip in tips.into_iter().rev() {
             for position in chain(tip, &parents) {
-                // A higher tip has already been here, and at all blocks below.
+                // A higher tip has already claimed this block and all its ancestors.
                 if highest[position] > tip {
                     break;
                 }

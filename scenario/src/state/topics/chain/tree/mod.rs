@@ -80,7 +80,7 @@ impl BlockTree {
                     .refused
                     .get_or_insert_with(|| Arc::new(RefusedCopy { node, sender, body: **body }));
             }
-            // These say nothing about the block itself.
+            // These errors don't show that the block itself is invalid.
             Event::BlockInvalid {
                 reason: BlockError::BodyMismatch | BlockError::Unchecked,
                 ..
@@ -106,7 +106,8 @@ impl BlockTree {
             return;
         }
 
-        // A branch that has fallen far behind still grows.
+        // An old block is added only if it extends a known one, because a branch that has fallen
+        // far behind still grows.
         if self.is_too_old(&new) {
             let Some(parent) = self.parent_of(&new.block) else { return };
             new.branch = self.blocks[parent].branch;
@@ -247,7 +248,8 @@ impl BlockTree {
         let roots: Vec<usize> =
             (0..lines.len()).filter(|position| begins_branch(&lines[*position])).collect();
 
-        // What all remaining branches have in common is no longer part of the fork.
+        // Skip the stretches that all remaining branches share, which are no longer part of the
+        // fork.
         let is_common = |stretch: &&Stretch| {
             roots.iter().all(|root| self.blocks[*root].dropped.contains(stretch))
         };

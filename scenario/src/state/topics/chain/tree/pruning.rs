@@ -80,12 +80,11 @@ impl BlockTree {
 
         let children: Vec<_> =
             higher.iter_mut().filter(|child| child.block.parent == parent.block.id).collect();
-        // A stale block beside a branch doesn't split it.
-        let splits = children
-            .iter()
-            .filter(|child| child.branch.is_some() || parent.branch.is_none())
-            .count()
-            > 1;
+        // The branch splits here if several children continue it. A stale child beside a branch
+        // doesn't count.
+        let continuing =
+            children.iter().filter(|child| child.branch.is_some() || parent.branch.is_none());
+        let splits = continuing.count() > 1;
         for child in children {
             child.dropped.clone_from(&parent.dropped);
             if splits {

@@ -146,7 +146,7 @@ fn missing_parents_are_not_forks() {
     tree.set_tip(1, 8, block(8));
     tree.set_tip(2, 7, block(77));
     assert_eq!(places(&tree), []);
-    // Two blocks of the same height are.
+    // Missing parents alone are no fork, but two blocks of the same height are.
     grow(&mut tree, 0, [109], &[1]);
     assert_eq!(places(&tree).len(), 2);
 }

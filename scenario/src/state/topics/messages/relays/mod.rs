@@ -76,7 +76,8 @@ impl Relays {
     ) {
         let arrival = |source| Arrival { at: context.at, node: context.node, source, running };
         match event {
-            // The node had them before it started, so their way to others is no news.
+            // Stored blocks start no trace. The node had them before it started, so their way to
+            // other nodes is no news.
             Event::StoredBlocks { blocks } => {
                 for block in blocks {
                     self.seen.insert(&block.id.0);
@@ -144,7 +145,7 @@ impl Relays {
             _ => None,
         });
         for trace in own.take(usize::try_from(length).unwrap_or(usize::MAX)) {
-            trace.begin_again(context.at);
+            trace.restart_timing(context.at);
         }
     }
 
@@ -160,6 +161,7 @@ impl Relays {
             return;
         }
 
+        // Make room by evicting the oldest entry that is not a chat message, if there is one.
         let entries = &mut self.lists[list];
         if entries.len() >= RELAYS[list]
             && let Some(oldest) = entries.iter().position(|entry| entry.rumor_origin().is_none())

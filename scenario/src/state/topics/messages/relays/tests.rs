@@ -220,7 +220,7 @@ fn path_starts_at_an_external_peer() {
         snapshot.nodes[0].peers[0].last_received,
         Some(format!("transaction {}", transaction(3).short()))
     );
-    // Its name is learned later.
+    // The path uses the peer's name once that is known.
     run.apply(3_000, RunEvent::PeerNames { names: vec![(id(70), "bob".to_owned())] });
     assert_eq!(run.snapshot(3_000).relays[0].path, ["bob", "n0"]);
 }
@@ -431,7 +431,7 @@ fn blocks_have_their_transfers() {
         fee: 1,
         nonce: 0,
     };
-    // Each node of another program may report them.
+    // In another program's run, every node may report a block's transfers.
     for node in 0..2 {
         run.event(2_001, node, Event::Transfers { id: block(2), transfers: vec![transfer] });
     }

@@ -88,6 +88,7 @@ pub(super) struct Trace {
     arrivals: BTreeMap<u32, Source>,
     /// The time of each arrival since the first one, sorted.
     times: Vec<Duration>,
+    /// The time from the first arrival to the last.
     took: Duration,
     /// The item's first arrivals at nodes, in order, up to a limit.
     hops: Vec<Hop>,
@@ -142,7 +143,7 @@ impl Trace {
 
     /// Measures the propagation times from `at`, unless the item has already left its first node.
     /// The events of several processes do not come in order.
-    pub(super) fn begin_again(&mut self, at: RunTime) {
+    pub(super) fn restart_timing(&mut self, at: RunTime) {
         if self.arrivals.len() == 1 {
             self.at = at;
         }
@@ -150,14 +151,15 @@ impl Trace {
 
     pub(super) fn set_rumor(&mut self, origin: NodeId, text: &str) {
         self.rumor_origin = Some(origin);
-        // A recording or a watched node can report anything.
+        // Sanitize the text again, because a recording or a watched node can report anything.
         self.note = chat::printable(text);
     }
 
     pub(super) fn rumor_sender(&self, names: &Names) -> Option<String> {
         let origin = self.rumor_origin?;
         let source = names.index_of(&origin).and_then(|node| self.arrivals.get(&node));
-        // A node doesn't learn its own rumor from a peer.
+        // A node doesn't get its own message from a peer. If the claimed sender did, the claim is
+        // forged.
         let is_forged = matches!(source, Some(Source::Node(_) | Source::ExternalPeer(_)));
         Some(if is_forged { "someone".to_owned() } else { names.peer(&origin) })
     }
@@ -167,15 +169,18 @@ impl Trace {
         if self.arrivals.get(&node).is_some_and(|known| *known != Source::Unreported) {
             return;
         }
-        // The connection of a block is always known, so this is its miner.
+        // A block's connection is always known, so a local block is reported by its miner, here
+        // after another node has reported it.
         let is_late_origin =
             self.kind == RelayKind::Block && source == Source::Local && !self.arrivals.is_empty();
 
-        self.begin_by(at);
+        self.move_start_back(at);
         let from = if let Source::Node(from) = source { Some(from) } else { None };
         let hop = Hop { node, from, after: at.since(self.at) };
-        if self.arrivals.insert(node, source).is_some() {
-            return self.correct(hop);
+        let was_unreported = self.arrivals.insert(node, source).is_some();
+        if was_unreported {
+            self.replace_assumed_hop(hop);
+            return;
         }
 
         if !self.is_complete {
@@ -195,7 +200,7 @@ impl Trace {
 
     /// Replaces the hop of an unreported sender, which was added with the time of the first
     /// receiver.
-    fn correct(&mut self, hop: Hop) {
+    fn replace_assumed_hop(&mut self, hop: Hop) {
         let Some(assumed) = self.hops.iter_mut().find(|known| known.node == hop.node) else {
             return;
         };
@@ -208,21 +213,19 @@ impl Trace {
 
     /// Moves the start of the trace back to `at`, if that is earlier, and adjusts all times. The
     /// events of several processes do not come in order.
-    fn begin_by(&mut self, at: RunTime) {
-        let earlier = self.at.since(at);
-        if earlier.is_zero() {
+    fn move_start_back(&mut self, at: RunTime) {
+        let shift = self.at.since(at);
+        if shift.is_zero() {
             return;
         }
 
         self.at = at;
-        for time in self
-            .hops
-            .iter_mut()
-            .map(|hop| &mut hop.after)
-            .chain(&mut self.times)
-            .chain([&mut self.took])
-        {
-            *time = time.saturating_add(earlier);
+        self.took = self.took.saturating_add(shift);
+        for hop in &mut self.hops {
+            hop.after = hop.after.saturating_add(shift);
+        }
+        for time in &mut self.times {
+            *time = time.saturating_add(shift);
         }
     }
 
@@ -287,7 +290,7 @@ impl Trace {
             Source::Node(node) => self.arrivals.get(node).copied(),
             _ => None,
         });
-        // After lost events, sources can form a cycle.
+        // Limit the length, because lost events can make the sources form a cycle.
         let sources: Vec<Source> = sources.take(MAX_PATH).collect();
 
         let mut path = Vec::new();

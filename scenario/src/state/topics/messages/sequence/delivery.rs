@@ -5,8 +5,8 @@
 //! link has lost or duplicated, and the end of a connection loses the rest.
 
 use super::{
-    Expected, Place, Route, RouteState, SequenceFold, learn, link, message_mut, message_size,
-    position_of,
+    Expected, Place, Route, RouteState, SequenceFold, link, message_mut, message_size, position_of,
+    remember_name,
 };
 use crate::state::limits::LATE_MESSAGE;
 use crate::state::model::{Mark, SequenceEntry, SequenceMessage, SequenceRow};
@@ -19,7 +19,13 @@ use std::time::Duration;
 
 impl SequenceFold {
     /// Records a step in the life of a protocol's message: it is sent, lost or received.
-    pub(super) fn follow(&mut self, at: Duration, node: String, step: &MessageStep, names: &Names) {
+    pub(super) fn apply_step(
+        &mut self,
+        at: Duration,
+        node: String,
+        step: &MessageStep,
+        names: &Names,
+    ) {
         match step {
             MessageStep::Sent { number, to, content, cause } => {
                 let receiver = to.map(|to| names.peer(&to));
@@ -46,7 +52,8 @@ impl SequenceFold {
             MessageStep::Duplicated { number } => self.set_copies(&node, *number, 2, None),
             MessageStep::Stored => self.note_change(at, &node),
             MessageStep::Timer { name } => {
-                // What follows isn't the effect of a message that has arrived at the same moment.
+                // Forget the last received message. What follows is the timer's effect, even if
+                // that message arrived at the same moment.
                 self.note_received(at, node.clone(), Vec::new());
                 self.mark(at, node, Mark::Timer(sanitize(name)));
             }
@@ -62,7 +69,7 @@ impl SequenceFold {
         content: &MessageContent,
         names: &Names,
     ) -> SequenceMessage {
-        learn(&mut self.protocols, &content.protocol);
+        remember_name(&mut self.protocols, &content.protocol);
         let kind = sanitize(&content.kind);
         let data = sanitize(&names.replace_known_ids(&content.data));
         SequenceMessage { from, to, kind, data, ..SequenceMessage::default() }
@@ -99,16 +106,14 @@ impl SequenceFold {
     /// Records how many copies of the message that a node has just sent will arrive: none if its
     /// link has lost it, and two if it has duplicated it.
     fn set_copies(&mut self, node: &str, number: u64, copies: usize, loss: Option<String>) {
-        let own = self
+        // The message is the latest one on one of the node's routes.
+        let own_routes = self
             .routes
             .range_mut((node.to_owned(), None)..)
             .take_while(|((from, _), _)| from == node);
-        let Some(expected) = own
-            .filter_map(|(_, route_state)| route_state.expected.back_mut())
-            .find(|it| it.number == number)
-        else {
-            return;
-        };
+        let mut latest = own_routes.filter_map(|(_, route_state)| route_state.expected.back_mut());
+        let Some(expected) = latest.find(|expected| expected.number == number) else { return };
+
         expected.copies = copies;
         if let Some(message) = message_mut(&mut self.rows, expected.place) {
             message.loss = loss;
@@ -124,49 +129,61 @@ impl SequenceFold {
         publication: Option<u64>,
         mut message: SequenceMessage,
     ) {
-        if publication.is_none()
-            && !self.stopped.contains_key(&message.from)
-            && message.from != node
-        {
+        // A direct message shows that the two nodes are connected, unless its sender is down by
+        // now.
+        let is_direct = publication.is_none();
+        if is_direct && !self.stopped.contains_key(&message.from) && message.from != node {
             self.links.entry(link(&node, &message.from)).or_insert(true);
         }
 
-        let rows = &mut self.rows;
         let route = (message.from.clone(), message.to.clone());
-        let found = self.routes.get_mut(&route).and_then(|route_state| {
-            Some((route_state.find(rows, &message, publication)?, route_state))
-        });
-        let Some((position, route_state)) = found else {
-            // The sender isn't observed, or the row of the message is gone.
-            message.arrivals.push((node.clone(), at));
-            self.push(at, SequenceEntry::Message(message));
-            return self.note_received(at, node, vec![self.last_place()]);
-        };
+        if let Some(route_state) = self.routes.get(&route)
+            && let Some(position) = route_state.find(&self.rows, &message, publication)
+        {
+            self.receive_expected(at, node, &route, position);
+            return;
+        }
 
+        // The sender isn't observed, or the row of the message is gone, so the message gets a new
+        // row.
+        message.arrivals.push((node.clone(), at));
+        self.push(at, SequenceEntry::Message(message));
+        self.note_received(at, node, vec![self.last_place()]);
+    }
+
+    /// Records the arrival at `node` of the message at `position` among those in flight on a route.
+    ///
+    /// A message's arrow is drawn in the row where it was sent. If that would mislead, because the
+    /// message is late or arrives a second time, the arrival gets a row of its own too.
+    fn receive_expected(&mut self, at: Duration, node: String, route: &Route, position: usize) {
+        let Some(route_state) = self.routes.get_mut(route) else { return };
         let Expected { place, copies, .. } = route_state.expected[position];
-        let Some(sent) = message_mut(rows, place) else { return };
+        let Some(sent) = message_mut(&mut self.rows, place) else { return };
         sent.arrivals.push((node.clone(), at));
         sent.loss = None;
 
-        // An arrow is drawn where its message is sent. If that would mislead, the arrival gets a
-        // row of its own.
-        let mut is_late =
+        let (_, receiver) = route;
+        let is_direct = receiver.is_some();
+        let has_receiver_changed =
             self.activities.get(&node).is_some_and(|activity| place.row < activity.changed_before);
-        let is_again = publication.is_none() && sent.arrivals.len() > 1;
-        if publication.is_none() {
-            is_late |= place.row < route_state.last_arrived
-                || sent.sent.is_some_and(|sent| at.saturating_sub(sent) >= LATE_MESSAGE);
+        let was_overtaken = place.row < route_state.last_arrived;
+        let was_slow = sent.sent.is_some_and(|sent| at.saturating_sub(sent) >= LATE_MESSAGE);
+        let is_late = has_receiver_changed || (is_direct && (was_overtaken || was_slow));
+        let is_repeat = is_direct && sent.arrivals.len() > 1;
+
+        // A published message stays expected, because any number of nodes can receive it.
+        if is_direct {
             route_state.last_arrived = route_state.last_arrived.max(place.row);
             if sent.arrivals.len() == copies {
                 route_state.expected.remove(position);
             }
         }
-        if is_late && !is_again {
+        if is_late && !is_repeat {
             sent.late_receivers.push(node.clone());
         }
 
         let mut places = vec![place];
-        if is_late || is_again {
+        if is_late || is_repeat {
             let arrival = arrival_at(sent, &node);
             self.push(at, SequenceEntry::Arrival(arrival));
             places.push(self.last_place());
@@ -182,11 +199,10 @@ impl SequenceFold {
 
     /// Marks the messages that are in flight on a route as lost.
     pub(super) fn lose(&mut self, route: &Route, reason: &str) {
-        for expected in
-            self.routes.get(route).into_iter().flat_map(|route_state| &route_state.expected)
-        {
-            if let Some(message) =
-                message_mut(&mut self.rows, expected.place).filter(|message| message.is_under_way())
+        let Some(route_state) = self.routes.get(route) else { return };
+        for expected in &route_state.expected {
+            if let Some(message) = message_mut(&mut self.rows, expected.place)
+                && message.is_under_way()
             {
                 message.loss = Some(reason.to_owned());
             }

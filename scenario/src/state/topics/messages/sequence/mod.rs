@@ -1,6 +1,9 @@
 //! Keeps the last rows of the [`Sequence`] diagram, and finds out what has become of each message.
 //!
-//! `delivery` matches each arrival with the message that was sent.
+//! A row is a message, a fault, or a *mark*: something that happened at one node, such as a timer
+//! or a new value. The copies of a broadcast share a row, as its *parts*. A *route* is a sender and
+//! a receiver, and has the messages that are in flight between them. `delivery` matches each
+//! arrival with the message that was sent.
 //!
 //! The diagram is not part of a history, so it keeps its rows in their public form.
 
@@ -56,6 +59,8 @@ struct Expected {
     place: Place,
     /// The number that the sender has given the message.
     number: u64,
+    /// How many copies will arrive: 0 if the link has lost the message, and 2 if it has duplicated
+    /// it.
     copies: usize,
 }
 
@@ -76,8 +81,11 @@ pub(crate) struct SequenceFold {
     next_number: u64,
     /// The total size of the texts and data in the diagram's rows, in bytes.
     bytes: usize,
+    /// The latest rows with reports, which outlast their eviction from `rows`.
     reports: VecDeque<Arc<SequenceRow>>,
+    /// Each node's protocol values as of the first row that is still kept.
     earlier: Arc<BTreeMap<String, NodeValues>>,
+    /// The latest of the evicted rows that show faults.
     earlier_faults: VecDeque<Arc<SequenceRow>>,
     activities: BTreeMap<String, Activity>,
     routes: BTreeMap<Route, RouteState>,
@@ -94,9 +102,9 @@ impl SequenceFold {
         let at = context.at.output();
         let node = || names.node(index).into_owned();
         match event {
-            Event::ProtocolMessage(step) => self.follow(at, node(), step, names),
+            Event::ProtocolMessage(step) => self.apply_step(at, node(), step, names),
             Event::Custom { protocol, text } => {
-                learn(&mut self.protocols, protocol);
+                remember_name(&mut self.protocols, protocol);
                 self.note_change(at, &node());
                 self.mark(at, node(), Mark::Report(sanitize(&names.replace_known_ids(text))));
                 self.reports.extend(self.rows.back().cloned());
@@ -154,7 +162,7 @@ impl SequenceFold {
     /// Records that a protocol has set a value on a node. The values that one event sets share a
     /// row.
     pub(crate) fn set_value(&mut self, at: Duration, node: &str, name: &str, value: ProtocolValue) {
-        learn(&mut self.value_names, name);
+        remember_name(&mut self.value_names, name);
         self.note_change(at, node);
         match self.last_mark(at, node) {
             Some(Mark::Values { values, .. }) => {
@@ -200,8 +208,8 @@ impl SequenceFold {
             self.lose(route, &format!("{node} went down"));
         }
 
-        // The node's own row explains why it loses its peers, so the links only get a row when
-        // they are back.
+        // Mark the node's links as down without adding rows, because its own row explains why it
+        // loses its peers. They get a row when they are back.
         for (ends, is_up) in &mut self.links {
             if ends.iter().any(|end| end == node) {
                 *is_up = false;
@@ -227,7 +235,8 @@ impl SequenceFold {
 
     /// Returns the last row's mark, if it is for this node and this moment.
     fn last_mark(&mut self, at: Duration, node: &str) -> Option<&mut Mark> {
-        match &mut Arc::make_mut(self.rows.back_mut().filter(|row| row.at == at)?).entry {
+        let row = self.rows.back_mut().filter(|row| row.at == at)?;
+        match &mut Arc::make_mut(row).entry {
             SequenceEntry::Mark { node: own, mark } if own == node => Some(mark),
             _ => None,
         }
@@ -245,13 +254,17 @@ impl SequenceFold {
         self.forget_excess();
     }
 
+    /// Evicts the oldest rows until the diagram is within its limits. The last row always stays.
     fn forget_excess(&mut self) {
-        while self.rows.len() > SEQUENCE_ROWS || self.bytes > SEQUENCE_BYTES && self.rows.len() > 1
+        while self.rows.len() > SEQUENCE_ROWS
+            || (self.bytes > SEQUENCE_BYTES && self.rows.len() > 1)
         {
             self.forget_oldest();
         }
     }
 
+    /// Evicts the oldest row. Its values and faults are kept, and its messages are no longer
+    /// expected.
     fn forget_oldest(&mut self) {
         let Some(row) = self.rows.pop_front() else { return };
         self.bytes -= size(&row);
@@ -312,8 +325,8 @@ impl SequenceFold {
         let mut rows = if failures.is_empty() { Vec::new() } else { self.forgotten_part() };
         rows.extend(self.rows.iter().cloned());
 
-        // The runner learns of a failure after the events around it, so these rows have numbers of
-        // their own.
+        // The runner learns of a failure after the events around it, so its rows are inserted here,
+        // and numbered down from `u64::MAX`.
         for (number, (at, entry)) in (0..=u64::MAX).rev().zip(failure_entries(failures, names)) {
             let position = failure_position(&rows, at, &entry);
             rows.insert(position, Arc::new(SequenceRow { number, at, entry }));
@@ -359,11 +372,13 @@ fn failure_position(rows: &[Arc<SequenceRow>], at: Duration, entry: &SequenceEnt
     rows.iter().rposition(|row| row.at <= at).map_or(0, |before| before + 1)
 }
 
+/// Returns the key of the link between two nodes, which is the same from both ends.
 fn link(first: &str, second: &str) -> [String; 2] {
     [first.min(second).to_owned(), first.max(second).to_owned()]
 }
 
-fn learn(names: &mut Vec<String>, name: &str) {
+/// Adds a name to a list, if it is new and there is room.
+fn remember_name(names: &mut Vec<String>, name: &str) {
     if names.len() < SEQUENCE_NAMES && names.iter().all(|known| known != name) {
         names.push(name.to_owned());
     }
