@@ -33,7 +33,7 @@ impl Echoes {
         if !is_expected {
             self.expected.insert((peer, node), change);
         }
-        // A ban ends the link, but it says more than that.
+        // A ban is never just an echo, because it says more than that the link has ended.
         is_expected && !matches!(what, Happening::Banned { .. })
     }
 }

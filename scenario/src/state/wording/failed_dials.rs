@@ -69,7 +69,8 @@ impl FailedDials {
                 if let Some(Failure { reason: Reason::NoHandshake(_), .. }) =
                     self.failures.get(&(node, *address))
                 {
-                    // The last dial got this far too.
+                    // The last dial also connected and then failed its handshake, so connecting is
+                    // no news.
                     return true;
                 }
                 self.failures.remove(&(node, *address));
@@ -102,6 +103,7 @@ impl FailedDials {
             return None;
         }
 
+        // A count of zero means that the latest failure was logged.
         let repeats =
             self.repeats.get(&node).filter(|repeats| repeats.count == 0 && repeats.reported > 0)?;
         Some(format!(

@@ -24,12 +24,8 @@ pub(crate) fn incident_note(fold: &Fold, index: u32, incident: &Incident) -> Opt
         Happening::Joined { peer } => {
             let open = node.connections.ready_with(peer.id)?;
             let path = if open.is_outbound() { [own, &peer.name] } else { [&peer.name, own] };
-            note(
-                at,
-                RelayKind::Connect,
-                &path,
-                if open.is_punched() { "by hole punching" } else { open.agent() },
-            )
+            let text = if open.is_punched() { "by hole punching" } else { open.agent() };
+            note(at, RelayKind::Connect, &path, text)
         }
         Happening::Left { peer, reason, .. } => {
             note(at, RelayKind::Disconnect, &[own, &peer.name], reason)
@@ -107,7 +103,7 @@ fn reorg_row(reorg: &Reorg, names: &Names) -> Relay {
         at: reorg.at.0,
         kind: RelayKind::Reorg,
         id: reorg.new.id.clone(),
-        // Of the block with this id.
+        // The height is that of the new branch's first block, whose id the row has.
         height: Some(reorg.fork.saturating_add(1)),
         path: vec![reorg.who(|node| names.node(node))],
         note: reorg.change(),

@@ -30,7 +30,9 @@ impl Feelers {
                 false
             }
             Event::Connected { address, direction: Direction::Outbound, .. } => {
-                self.dialed.get_mut(&node).is_some_and(|dialed| !dialed.remove(address))
+                let Some(dialed) = self.dialed.get_mut(&node) else { return false };
+                let was_reported = dialed.remove(address);
+                !was_reported
             }
             Event::Disconnected { reason, .. } => *reason == DisconnectReason::FeelerAnswered,
             _ => false,

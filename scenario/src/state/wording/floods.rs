@@ -48,10 +48,10 @@ impl Kind {
 
     fn rate(self) -> Rate {
         match self {
-            // More than people type.
+            // The limit is more than people can type.
             Self::Rumor => Rate { burst: 20, count: 1, per: SECOND },
             Self::Refusal => Rate { burst: 5, count: 1, per: 60 * SECOND },
-            // A node with all its slots taken can lose its peers and get them back.
+            // The burst lets a node with all its slots taken lose its peers and get them back.
             Self::Connection => Rate { burst: 500, count: 1, per: SECOND },
             Self::Payment => Rate { burst: 1_000, count: 10, per: SECOND },
         }

@@ -35,8 +35,8 @@ pub fn level(event: &Event, sync_target: u64) -> Option<(LogLevel, &'static str)
         Event::PunchFailed { pause, .. } => (if pause.is_some() { Warn } else { Info }, "net"),
         Event::Unmapped { .. } | Event::DialFailed { .. } => (Warn, "net"),
         Event::Connecting { .. } => (Debug, "net"),
-        // An inbound connection is reported as a new peer, or with the reason for its end. Queries
-        // are not.
+        // An inbound connection gets its info line as a new peer, or with the reason for its end.
+        // An inbound query gets none.
         Event::Connected { direction: Direction::Inbound, .. }
         | Event::Disconnected { query: true, .. } => (Debug, "net"),
         Event::Connected { .. } | Event::Disconnected { .. } => (Info, "net"),
@@ -53,7 +53,7 @@ pub fn level(event: &Event, sync_target: u64) -> Option<(LogLevel, &'static str)
         Event::Mining { .. } => (Debug, "mining"),
         Event::MiningChanged { .. } => (Info, "mining"),
         Event::ChainStalled { .. } => (Warn, "chain"),
-        // Thousands, of which only the progress matters.
+        // A sync downloads thousands of old blocks, and only its progress matters.
         Event::BlockReceived { height, .. } if is_history(*height, sync_target) => (Debug, "chain"),
         Event::BlockReceived { .. } => (Info, "chain"),
         Event::BlockAccepted { .. } => (Debug, "chain"),
@@ -104,7 +104,7 @@ pub(super) fn usual_level(event: &Event) -> Option<LogLevel> {
 fn payment_level(status: &PaymentStatus, is_kept: bool, is_received: bool) -> LogLevel {
     match status {
         PaymentStatus::Reversed { .. } => LogLevel::Warn,
-        // Its submission has a line already.
+        // The payment's submission already has an info line.
         PaymentStatus::Pending => LogLevel::Debug,
         PaymentStatus::Unaffordable | PaymentStatus::Conflict { .. } | PaymentStatus::Unknown
             if is_kept =>
@@ -441,7 +441,7 @@ fn describe_sync(
         SyncPhase::Discovering => "looking for a longer chain".to_owned(),
         SyncPhase::Headers => {
             let from = source.map_or_else(String::new, |source| format!(" from {source}"));
-            // How many there are is unknown until the first ones arrive.
+            // The number of headers to download is unknown until the first ones arrive.
             let progress =
                 if target > height { format!(" {headers} of {target}") } else { String::new() };
             format!("headers{progress}{from}")

@@ -26,7 +26,7 @@ impl SyncLine<'_> {
             (u128::from(height) * 100 / u128::from(self.target.max(1))).min(100) as u64
         };
         match self.phase {
-            // How many there are is unknown until the first ones arrive.
+            // The number of headers to download is unknown until the first ones arrive.
             SyncPhase::Discovering | SyncPhase::Headers if self.target <= self.height => 0,
             SyncPhase::Headers => of_target(self.headers),
             SyncPhase::State => self.state.unwrap_or(0).into(),

@@ -55,7 +55,8 @@ fn is_printed(event: &Event) -> bool {
 
 /// Converts a duration, as serde serializes it, to milliseconds. Returns `None` for other values.
 fn to_milliseconds(value: &Value) -> Option<Value> {
-    let (seconds, nanos) = (value.get("secs")?.as_u64()?, value.get("nanos")?.as_u64()?);
+    let seconds = value.get("secs")?.as_u64()?;
+    let nanos = value.get("nanos")?.as_u64()?;
     let micros = seconds.saturating_mul(1_000_000).saturating_add(nanos / 1_000);
     Some(if micros.is_multiple_of(1_000) {
         Value::from(micros / 1_000)
@@ -72,12 +73,12 @@ pub(super) fn json_control(at: Time, control: &RunEvent, names: &Names) -> Optio
         RunEvent::Down { node, reason } => {
             json!({ "at": at, "node": names.node(*node), "event": "down", "reason": reason })
         }
-        // Scripts know this as a node that is down.
+        // A silent node is reported as `down`, which is the event that scripts know.
         RunEvent::Silent { node, reason } => {
             let node = names.node(*node);
             json!({ "at": at, "node": node, "event": "down", "reason": reason, "silent": true })
         }
-        // An error has the line of its event.
+        // A protocol's error is left out, because its own event already has a line.
         RunEvent::Failure { failure } if !matches!(failure.kind, FailureKind::Error(_)) => {
             json!({ "at": at, "event": "failure", "text": failure.text })
         }

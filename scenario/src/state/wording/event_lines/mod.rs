@@ -86,7 +86,8 @@ fn plain_line(
     highest: LogLevel,
 ) -> Option<String> {
     let level = match event.event {
-        // Without a dashboard, nothing else shows that the node is busy.
+        // These two are raised to info, because without a dashboard nothing else shows that the
+        // node is busy.
         Event::Sync { .. } | Event::Connecting { .. } => LogLevel::Info,
         _ => usual_level(&event.event)?,
     };
@@ -97,7 +98,7 @@ fn plain_line(
     let text = describe(&event.event, names, peer_name);
     let prefix = if matches!(event.event, Event::Warning { .. }) { "warning: " } else { "" };
     let name = match (&event.event, names.node(event.node)) {
-        // A node without a name goes by its port, which only its next event tells.
+        // A node without a name is called by its port, which isn't known until its next event.
         (Event::Started { id, .. }, name) if name == id.short() => "node".into(),
         (_, name) => name,
     };
@@ -316,7 +317,7 @@ impl<W: Write> Lines<W> {
             RunEvent::Log { target, text, .. } if target == FAULTS => {
                 (LogLevel::Warn, sanitize(text))
             }
-            // An error has the line of its event.
+            // A protocol's error is left out, because its own event already has a line.
             RunEvent::Failure { failure } if !matches!(failure.kind, FailureKind::Error(_)) => {
                 (LogLevel::Error, format!("the run has failed: {}", sanitize(&failure.text)))
             }
@@ -408,18 +409,20 @@ impl<W: Write> Lines<W> {
 
     pub fn flush(&mut self) -> std::io::Result<()> {
         let result = self.out.flush();
-        self.check(result)
+        self.ignore_closed_pipe(result)
     }
 
     fn print(&mut self, line: &str) -> std::io::Result<()> {
-        // The bar is drawn again below this line.
-        let clear = if self.bar.take().is_some() { "\r\x1b[K" } else { "" };
+        // Erase the progress bar. Its next update draws it again, below this line.
+        let clear = if self.bar.is_some() { "\r\x1b[K" } else { "" };
+        self.bar = None;
+
         let result = if self.is_closed {
             Ok(())
         } else {
             writeln!(self.out, "{clear}{}", escape_unprintable(line))
         };
-        self.check(result)
+        self.ignore_closed_pipe(result)
     }
 
     /// Draws the bar of a node, unless another node's is there: they would replace each other
@@ -430,10 +433,11 @@ impl<W: Write> Lines<W> {
         }
         self.bar = Some(node);
         let result = write!(self.out, "\r{}\x1b[K", sanitize(bar));
-        self.check(result)
+        self.ignore_closed_pipe(result)
     }
 
-    fn check(&mut self, result: std::io::Result<()>) -> std::io::Result<()> {
+    /// Notes whether a write has found the pipe closed, which isn't an error.
+    fn ignore_closed_pipe(&mut self, result: std::io::Result<()>) -> std::io::Result<()> {
         self.is_closed |= result.as_ref().is_err_and(|error| error.kind() == ErrorKind::BrokenPipe);
         if self.is_closed { Ok(()) } else { result }
     }

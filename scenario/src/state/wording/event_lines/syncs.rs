@@ -21,7 +21,7 @@ struct SyncReport {
     progress: Progress,
     is_printed: bool,
     /// The time of the last report that was printed.
-    printed: Time,
+    printed_at: Time,
 }
 
 impl SyncReport {
@@ -29,8 +29,11 @@ impl SyncReport {
     /// changed or the interval has passed.
     fn is_next_due(&self, phase: SyncPhase, at: Time) -> bool {
         let is_same_phase =
-            self.phase == phase || is_downloading(self.phase) && is_downloading(phase);
-        !is_same_phase || is_under_way(phase) && at.since(self.printed) >= PROGRESS_INTERVAL
+            self.phase == phase || (is_downloading(self.phase) && is_downloading(phase));
+        if !is_same_phase {
+            return true;
+        }
+        is_under_way(phase) && at.since(self.printed_at) >= PROGRESS_INTERVAL
     }
 }
 
@@ -54,12 +57,12 @@ impl Syncs {
             target,
             progress: Progress::new(now, height),
             is_printed: true,
-            printed: at,
+            printed_at: at,
         };
         if let Some(previous) = self.0.remove(&node) {
             if !previous.is_next_due(phase, at) {
                 report.is_printed = false;
-                report.printed = previous.printed;
+                report.printed_at = previous.printed_at;
             }
             if is_under_way(previous.phase) {
                 report.progress = previous.progress;
@@ -94,7 +97,7 @@ impl Syncs {
             phase,
             SyncPhase::Headers | SyncPhase::State | SyncPhase::Blocks | SyncPhase::Validating
         );
-        // A new block is not worth a bar.
+        // Fetching a few new blocks is too brief for a progress bar.
         let is_long = target.saturating_sub(height) > HISTORY_BLOCKS;
         (is_active && is_long).then_some(SyncLine {
             phase,

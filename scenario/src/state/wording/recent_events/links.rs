@@ -29,47 +29,32 @@ impl Ends {
     }
 }
 
+/// Puts a row about links into words. `repeats` says how often it has happened, if more than once.
 pub(super) fn sentence(
     context: WordingContext<'_>,
     row: &Row,
     repeats: Option<&str>,
     length: Length,
 ) -> String {
-    let mut links = Vec::new();
-    for item in row.items.values() {
-        let reporter = context.fold.names.node(item.report.node).into_owned();
-        links.extend(
-            item.report
-                .incident
-                .what
-                .peer()
-                .map(|peer| Ends { reporter, peer: display_name(context, peer) }),
-        );
-    }
+    let links = ends_of_links(context, row);
 
     let (Kind::Departure(ended_by) | Kind::Recovery(ended_by)) = row.kind else {
+        let arrival = arrival(context, row, &links);
         return match repeats {
-            Some(repeats) => format!("{} ({repeats})", arrival(context, row, &links)),
-            None => arrival(context, row, &links),
+            Some(repeats) => format!("{arrival} ({repeats})"),
+            None => arrival,
         };
     };
 
-    let mut last = departure(context, &links, ended_by.unwrap_or(EndedBy::Network));
-    if let Some(reason) = common_reason(row) {
-        last = match (length, Reason::of(reason)) {
-            (Length::Full, _) => format!("{last}: {reason}"),
-            (_, Reason::Stopped) => format!("{} shut down", peers(&links)),
-            (_, Reason::Rejected) if context.is_single => {
-                format!("{} dropped this node", peers(&links))
-            }
-            (_, Reason::Banned) if context.is_single => {
-                format!("{} banned this node", peers(&links))
-            }
-            (_, reason) => last + &reason.clause(),
-        };
-    }
+    let departure = departure(context, &links, ended_by.unwrap_or(EndedBy::Network));
+    let last = match common_reason(row) {
+        Some(reason) if length == Length::Full => format!("{departure}: {reason}"),
+        Some(reason) => with_short_reason(context, &links, departure, Reason::of(reason)),
+        None => departure,
+    };
     let Some(repeats) = repeats else { return last };
 
+    // Repeated drops are counted, and only the full sentence describes the last one.
     let who = match links.len() {
         _ if context.is_single => peers(&links),
         1 => pair(row, &links[0]),
@@ -83,6 +68,32 @@ pub(super) fn sentence(
     match length {
         Length::Short => format!("{who} disconnected {repeats}{state}"),
         Length::Full => format!("{who} disconnected {repeats}{state}; last: {last}"),
+    }
+}
+
+fn ends_of_links(context: WordingContext<'_>, row: &Row) -> Vec<Ends> {
+    let mut links = Vec::new();
+    for item in row.items.values() {
+        if let Some(peer) = item.report.incident.what.peer() {
+            let reporter = context.fold.names.node(item.report.node).into_owned();
+            links.push(Ends { reporter, peer: display_name(context, peer) });
+        }
+    }
+    links
+}
+
+/// Works the reason into the short sentence about a departure. Some reasons replace the sentence.
+fn with_short_reason(
+    context: WordingContext<'_>,
+    links: &[Ends],
+    departure: String,
+    reason: Reason,
+) -> String {
+    match reason {
+        Reason::Stopped => format!("{} shut down", peers(links)),
+        Reason::Rejected if context.is_single => format!("{} dropped this node", peers(links)),
+        Reason::Banned if context.is_single => format!("{} banned this node", peers(links)),
+        _ => departure + &reason.clause(),
     }
 }
 
@@ -131,12 +142,10 @@ fn departure(context: WordingContext<'_>, links: &[Ends], ended_by: EndedBy) -> 
 
     let subject = enumerate(&actors, "nodes");
     if actors.len() == 1 || others.len() == 1 {
-        return format!(
-            "{subject} {verb} {}",
-            enumerate(&others, if actors.len() == 1 { "peers" } else { "nodes" })
-        );
+        let noun = if actors.len() == 1 { "peers" } else { "nodes" };
+        return format!("{subject} {verb} {}", enumerate(&others, noun));
     }
-    // Names on both sides would claim a link between each two.
+    // Only count the links. Names on both sides would suggest a link between every pair.
     let verb = if ended_by == EndedBy::Peer { "closed" } else { verb };
     format!("{subject} {verb} {} links", links.len())
 }

@@ -26,7 +26,7 @@ use crate::state::model::{EventGroup, Past, RecentEvent, Snapshot};
 use crate::state::records::Incident;
 use crate::state::topics::bounded::push_bounded;
 use crate::state::topics::journal::Comeback;
-use rows::Rows;
+use rows::{Row, Rows};
 use rumormill_node::proto::Time;
 use rumormill_node::shared_sort::SharedSort;
 use rumormill_node::small_map::SmallMap;
@@ -50,10 +50,13 @@ pub(crate) struct RecentEvents {
     revision: u64,
 
     for_scripts: Lists,
+    /// The dashboard's lists, as they were last built.
     past: Past,
+    /// The revision for which `past` was built.
     past_revision: Option<u64>,
 }
 
+/// The lists of events for scripts, with the revision for which they were built.
 #[derive(Clone, Default)]
 struct Lists {
     revision: Option<u64>,
@@ -109,15 +112,18 @@ impl RecentEvents {
     /// Fills in the events of the run, and those of each watched node. The snapshot already has its
     /// nodes and reorgs.
     pub(crate) fn fill(&mut self, context: WordingContext<'_>, snapshot: &mut Snapshot) {
-        // A history can bring any number of reorgs.
+        // The lists are rebuilt only if this sum has changed. It includes the number of reorgs, of
+        // which a restored history can add any.
         let revision =
             Some((self.revision + context.fold.revision()).wrapping_add(snapshot.totals.reorgs));
         if self.for_scripts.revision != revision {
             let of_nodes = watched(context)
-                .map(|node| (node, self.flat(context.alone(), snapshot, Some(node)).into()))
+                .map(|node| {
+                    (node, self.script_events(context.alone(), snapshot, Some(node)).into())
+                })
                 .collect();
-            self.for_scripts =
-                Lists { revision, of_run: self.flat(context, snapshot, None), of_nodes };
+            let of_run = self.script_events(context, snapshot, None);
+            self.for_scripts = Lists { revision, of_run, of_nodes };
         }
 
         snapshot.events.clone_from(&self.for_scripts.of_run);
@@ -137,22 +143,11 @@ impl RecentEvents {
             self.for_scripts.revision.map(|revision| revision.wrapping_add(history.revision()));
         if self.past_revision != revision {
             self.past_revision = revision;
-            let mut reports = self.reports(context, None);
-            let mut other_reorgs = snapshot.reorgs.clone();
-            let mut finished = coins::events(context, &mut reports, &mut other_reorgs);
-            finished.extend(reorgs::events(context, &other_reorgs, None));
-
-            let all = episodes(reports, &self.actions, &context.fold.names, Some(history));
-            self.past.events = grouped(context, self.settled.clone(), all, finished);
-
+            self.past.events = self.run_groups(context, snapshot, history);
             self.past.events_of_nodes.clear();
             for node in watched(context) {
-                let own =
-                    episodes(self.reports(context, Some(node)), &[], &context.fold.names, None);
-                let reorgs = reorgs::events(context.alone(), &snapshot.reorgs, Some(node));
-                self.past
-                    .events_of_nodes
-                    .insert(node, grouped(context.alone(), Rows::default(), own, reorgs));
+                let groups = self.node_groups(context, snapshot, node);
+                self.past.events_of_nodes.insert(node, groups);
             }
         }
 
@@ -164,16 +159,44 @@ impl RecentEvents {
         Past { network: snapshot.network.clone(), records, ..self.past.clone() }
     }
 
+    /// Builds the dashboard's list of events for the whole run.
+    fn run_groups(
+        &self,
+        context: WordingContext<'_>,
+        snapshot: &Snapshot,
+        history: &History,
+    ) -> Arc<[EventGroup]> {
+        // A reorg that has cost rewards is listed as that loss, so `coins` takes it out of both
+        // lists.
+        let mut reports = self.reports(context, None);
+        let mut other_reorgs = snapshot.reorgs.clone();
+        let mut worded = coins::events(context, &mut reports, &mut other_reorgs);
+        worded.extend(reorgs::events(context, &other_reorgs, None));
+
+        let episodes = episodes(reports, &self.actions, &context.fold.names, Some(history));
+        grouped(context, self.settled.clone(), episodes, worded)
+    }
+
+    /// Builds the dashboard's list of events for the page of one watched node.
+    fn node_groups(
+        &self,
+        context: WordingContext<'_>,
+        snapshot: &Snapshot,
+        node: u32,
+    ) -> Arc<[EventGroup]> {
+        let episodes = episodes(self.reports(context, Some(node)), &[], &context.fold.names, None);
+        let reorgs = reorgs::events(context.alone(), &snapshot.reorgs, Some(node));
+        grouped(context.alone(), Rows::default(), episodes, reorgs)
+    }
+
     /// Returns the incidents of all nodes, or of the node `only`, oldest first. A link change that
     /// both ends have reported appears once.
     fn reports(&self, context: WordingContext<'_>, only: Option<u32>) -> Vec<Report> {
         let mut reports = Vec::new();
-        for (&node, journal) in context
-            .fold
-            .journals()
-            .iter()
-            .filter(|(node, _)| only.is_none_or(|only| only == **node))
-        {
+        for (&node, journal) in context.fold.journals() {
+            if only.is_some_and(|only| only != node) {
+                continue;
+            }
             for (incident, comeback) in journal.with_comebacks() {
                 reports.push(Report { node, incident: incident.clone(), comeback });
             }
@@ -188,7 +211,8 @@ impl RecentEvents {
         reports
     }
 
-    fn flat(
+    /// Builds the list of events for scripts, of the run or of the node `only`, newest first.
+    fn script_events(
         &self,
         context: WordingContext<'_>,
         snapshot: &Snapshot,
@@ -199,7 +223,8 @@ impl RecentEvents {
         events.extend(reorgs::events(context, &snapshot.reorgs, only));
 
         let mut events = newest_first(events);
-        // Recordings of earlier versions have a node that fails among the faults too.
+        // Drop a fault that repeats an incident. Recordings of earlier versions also list a failing
+        // node among the faults.
         events.dedup_by(|older, newer| {
             older.reporter.is_none() && (older.time, &older.text) == (newer.time, &newer.text)
         });
@@ -213,6 +238,7 @@ fn watched(context: WordingContext<'_>) -> impl Iterator<Item = u32> {
     nodes.copied()
 }
 
+/// Adds reports to `rows`, and words each row as a full sentence.
 fn in_full(
     context: WordingContext<'_>,
     mut rows: Rows,
@@ -224,6 +250,7 @@ fn in_full(
     rows.into_rows().filter_map(|row| sentences::event(context, &row, Length::Full)).collect()
 }
 
+/// Words the reports that are grouped under one of the dashboard's events, newest first.
 fn details(context: WordingContext<'_>, mut reports: Vec<Report>) -> Vec<Arc<RecentEvent>> {
     reports.shared_sort_by_key(|report| report.incident.at);
     newest_first(in_full(context, Rows::default(), reports))
@@ -250,7 +277,7 @@ fn grouped(
     context: WordingContext<'_>,
     mut rows: Rows,
     episodes: Vec<Episode>,
-    finished: Vec<Arc<RecentEvent>>,
+    worded: Vec<Arc<RecentEvent>>,
 ) -> Arc<[EventGroup]> {
     let mut summaries = Vec::new();
     for Episode { headline, parts } in episodes {
@@ -264,29 +291,32 @@ fn grouped(
 
     let mut groups = Vec::new();
     for RepeatedEvent { mut event, count, parts } in summaries {
-        event.text.extend(
-            sentences::repeats(count, event.since, event.time)
-                .map(|repeats| format!(" ({repeats})")),
-        );
+        if let Some(repeats) = sentences::repeats(count, event.since, event.time) {
+            event.text.push_str(&format!(" ({repeats})"));
+        }
         groups.push(EventGroup::new(Arc::new(event), details(context, parts)));
     }
-    for row in rows.into_rows() {
-        let Some(event) = sentences::event(context, &row, Length::Short) else { continue };
-        let full = sentences::event(context, &row, Length::Full).filter(|full| *full != event);
-        let parts = details(context, row.items.into_values().flat_map(|item| item.parts).collect());
-        // A headline is among its own parts.
-        groups.push(EventGroup::new(
-            event,
-            if parts.len() > 1 { parts } else { Vec::from_iter(full) },
-        ));
-    }
-    groups.extend(finished.into_iter().map(EventGroup::from));
+    groups.extend(rows.into_rows().filter_map(|row| row_group(context, row)));
+    groups.extend(worded.into_iter().map(EventGroup::from));
 
     groups.shared_sort_by_key(|group| group.event.time);
     groups.reverse();
     groups.into()
 }
 
+/// Words a row as a short sentence, with the incidents behind it as its details.
+fn row_group(context: WordingContext<'_>, row: Row) -> Option<EventGroup> {
+    let short = sentences::event(context, &row, Length::Short)?;
+    let full = sentences::event(context, &row, Length::Full).filter(|full| *full != short);
+    let parts = details(context, row.items.into_values().flat_map(|item| item.parts).collect());
+
+    // A headline is among its own parts, so a single part adds nothing. The row's full sentence
+    // is then its only detail, if that says more than the short one.
+    let details = if parts.len() > 1 { parts } else { Vec::from_iter(full) };
+    Some(EventGroup::new(short, details))
+}
+
+/// Adds a summary, merging it with a recent one that has the same text.
 fn add_summary(summaries: &mut Vec<RepeatedEvent>, event: RecentEvent, parts: Vec<Report>) {
     let repeated = summaries.iter().rposition(|it| {
         it.event.text == event.text && event.time.since(it.event.time) < REPEAT_GAP

@@ -148,6 +148,8 @@ pub(super) struct Row {
 }
 
 impl Row {
+    /// Returns whether an item belongs in this row: it has the same kind and count, and its first
+    /// and last occurrences are simultaneous with the row's.
     fn is_for(&self, kind: &Kind, item: &Item) -> bool {
         let Some(known) = self.items.values().next() else { return false };
         let are_in_step = known.count == item.count
@@ -161,7 +163,8 @@ impl Row {
         let peer = |item: &Item| item.report.incident.what.peer().map(|peer| peer.id);
         match self.kind {
             Kind::Penalty(_) | Kind::Ban { .. } => SAME_MISBEHAVIOR,
-            // Each node has its own timeout for a frozen peer.
+            // Departures of the same peer may be further apart, because each node has its own
+            // timeout for a frozen peer.
             Kind::Departure(_) if self.items.values().all(|known| peer(known) == peer(item)) => {
                 SAME_LOSS
             }
@@ -210,6 +213,7 @@ impl Rows {
 struct List(Vec<Row>);
 
 impl List {
+    /// Adds an item, merged with a recent one of the same kind about the same subject.
     fn add_repeatable(&mut self, kind: Kind, subject: Subject, mut item: Item) {
         if let Some(position) = self.find(subject, item.last, &|known| *known == kind)
             && let Some(earlier) = self.take(position, subject)
@@ -236,17 +240,19 @@ impl List {
         {
             self.place(Kind::Recovery(ended_by), subject, Item { last: item.last, ..drops });
         } else if self.0[position].kind == kind {
-            // A node that restarts finds its peers again without having lost them.
+            // Two arrivals in a row are a repeat: a node that restarts finds its peers again
+            // without having reported their loss.
             self.add_repeatable(kind, subject, item);
         } else {
             self.place(kind, subject, item);
         }
     }
 
+    /// Adds the drop of a link, merged with its recent drops and returns.
     fn add_departure(&mut self, kind: Kind, subject: Subject, mut item: Item) {
         let is_drop = |known: &Kind| matches!(known, Kind::Departure(_) | Kind::Recovery(_));
         if let Some(previous) = self.find(subject, item.last, &is_drop) {
-            // The rows after the previous drop have the returns.
+            // Remove the link's returns since the previous drop, which the merged item replaces.
             for position in (previous + 1..self.0.len()).rev() {
                 self.take(position, subject);
             }
@@ -262,11 +268,8 @@ impl List {
     /// fault that did so has its own row.
     fn forget_short_outage(&mut self, subject: Subject, now: Time) {
         let Some(position) = self.find(subject, now, &|known| *known == Kind::Down) else { return };
-        if self.0[position]
-            .items
-            .get(&subject)
-            .is_some_and(|down| down.count == 1 && now.since(down.last) < RESTART_GAP)
-        {
+        let down = self.0[position].items.get(&subject);
+        if down.is_some_and(|down| down.count == 1 && now.since(down.last) < RESTART_GAP) {
             self.take(position, subject);
         }
     }

@@ -116,6 +116,7 @@ pub(super) fn event(
     length: Length,
 ) -> Option<Arc<RecentEvent>> {
     let fold = context.fold;
+    // The item that happened first speaks for the row.
     let lead = row.items.values().min_by_key(|item| item.last)?;
     let since = row.items.values().map(|item| item.first).min()?;
     let repeats = repeats(lead.count, since, lead.last);
@@ -138,7 +139,7 @@ pub(super) fn event(
         since,
         severity: severity(&lead.report),
         nodes,
-        // A journal is a file, which can contain anything.
+        // Sanitize the text, because it may come from a journal file, which can contain anything.
         text: sanitize(&text),
         reorg: find_reorg(context, &lead.report, at),
         reporter: Some(lead.report.node),
@@ -180,17 +181,42 @@ fn sentence(
     repeats: Option<&str>,
     length: Length,
 ) -> Option<String> {
+    let statement = statement(context, row, lead, length)?;
+    let reason = match lead.report.incident.what {
+        _ if length == Length::Short => None,
+        // Repeated outages get no reason, because each fault that kills a node gives another one.
+        Happening::Down { .. } if repeats.is_some() => None,
+        // A departure needs no reason here, because the statement says that the peer has restarted.
+        Happening::Left { .. } => None,
+        _ => common_reason(row),
+    };
+    Some(match (repeats, reason) {
+        (Some(repeats), Some(reason)) => format!("{statement} ({repeats}): {reason}"),
+        (Some(repeats), None) => format!("{statement} ({repeats})"),
+        (None, Some(reason)) => format!("{statement}: {reason}"),
+        (None, None) => statement,
+    })
+}
+
+/// Says who did what in a row that isn't about links. `lead` is the item that speaks for the row.
+fn statement(
+    context: WordingContext<'_>,
+    row: &Row,
+    lead: &Item,
+    length: Length,
+) -> Option<String> {
     let names: Vec<String> = row
         .items
         .values()
         .map(|item| context.fold.names.node(item.report.node).into_owned())
         .collect();
+    if matches!(row.kind, Kind::Outage(_)) {
+        return Some(outage(context, row, lead, &names));
+    }
+
     let who = enumerate(&names, "nodes");
     let by = if context.is_single { String::new() } else { format!(" by {who}") };
-    let what = &lead.report.incident.what;
-
-    let statement = match what {
-        _ if matches!(row.kind, Kind::Outage(_)) => outage(context, row, lead, &names),
+    Some(match &lead.report.incident.what {
         Happening::Penalized { peer, reason } if length == Length::Short => {
             format!(
                 "{} lost reputation{}",
@@ -212,30 +238,17 @@ fn sentence(
         Happening::Reversed { text, .. } => format!("{text} was reversed"),
         Happening::Attacked { text } => format!("{who} {text}"),
         _ => {
-            let predicate = match (names.len(), repeats) {
-                (1, None) => with_details(&lead.report),
-                (1, Some(_)) => in_general(&lead.report, Number::Singular),
-                _ => in_general(&lead.report, Number::Plural),
-            }?;
-            // This isn't the node's own word, but that of its watcher.
+            // Details are only true of one incident of one node.
+            let predicate = match names.len() {
+                1 if lead.count > 1 => in_general(&lead.report, Number::Singular)?,
+                1 => with_details(&lead.report)?,
+                _ => in_general(&lead.report, Number::Plural)?,
+            };
+            // Even a single node is named if it is down, because its watcher says that, not the
+            // node itself.
             let is_named = !context.is_single || row.kind == Kind::Down;
             if is_named { format!("{who} {predicate}") } else { predicate }
         }
-    };
-
-    let reason = match what {
-        _ if length == Length::Short => None,
-        // Each fault that kills a node gives another reason.
-        Happening::Down { .. } if repeats.is_some() => None,
-        // The statement says that the peer has restarted.
-        Happening::Left { .. } => None,
-        _ => common_reason(row),
-    };
-    Some(match (repeats, reason) {
-        (Some(repeats), Some(reason)) => format!("{statement} ({repeats}): {reason}"),
-        (Some(repeats), None) => format!("{statement} ({repeats})"),
-        (None, Some(reason)) => format!("{statement}: {reason}"),
-        (None, None) => statement,
     })
 }
 
@@ -338,13 +351,16 @@ fn in_general(report: &Report, number: Number) -> Option<String> {
     Some(predicate.to_owned())
 }
 
-/// The reason that all items of a row give.
+/// Returns the reason that all items of a row give, or the first one's for a row of penalties.
 pub(super) fn common_reason(row: &Row) -> Option<&str> {
     let mut reasons = row.items.values().map(|item| item.report.incident.what.reason());
-    let first = reasons.next()??;
+    let first = reasons.next().flatten()?;
+
     // One example of what a peer does wrong says more than none.
-    (matches!(row.kind, Kind::Penalty(_)) || reasons.all(|reason| reason == Some(first)))
-        .then_some(first)
+    if matches!(row.kind, Kind::Penalty(_)) {
+        return Some(first);
+    }
+    reasons.all(|reason| reason == Some(first)).then_some(first)
 }
 
 fn display_names(context: WordingContext<'_>, peers: &[NamedPeer]) -> String {

@@ -69,7 +69,8 @@ impl LossSeries {
     fn continues_with(&self, reorg: &Reorg, loss: Loss) -> bool {
         let is_soon =
             self.steps.last().is_some_and(|last| reorg.at.0.saturating_sub(last.at.0) < REORG_GAP);
-        // A second switch at one fork can bring back blocks that are already counted.
+        // A second reorg at the same fork starts a new series, because it can bring back blocks
+        // that are already counted.
         let is_new_fork = self.steps.iter().all(|step| step.fork != reorg.fork);
         is_soon && is_new_fork && loss.has_more_work == self.total.has_more_work
     }
