@@ -20,7 +20,8 @@ impl Fold {
             names: &self.names,
         };
 
-        // These need a connection that the event may close.
+        // These topics go before `connections`, because they need the connection that the event may
+        // close.
         node.absent_peers.apply(context, event, &node.connections, &node.traffic);
         node.breaks.apply(context, event, &node.connections);
         node.discovery.apply(context, event, &node.connections);
@@ -36,6 +37,8 @@ impl Fold {
 
         self.sequence.apply(context, event);
         self.tree.apply(context, event, &node.lifecycle);
+        // Events that the watcher has already counted must not add to the totals or the reorgs
+        // again.
         if novelty == Novelty::Repeated {
             node.traffic.apply(context, event, &mut TrafficTotals::default());
         } else {

@@ -35,7 +35,8 @@ impl Links {
 
     pub(super) fn fill(&self, snapshot: &mut Snapshot, nodes: &BTreeMap<u32, NodeTopics>) {
         let external_peers = external_peers(nodes);
-        let reports = sorted_reports(nodes, &external_peers.keys().copied().zip(0..).collect());
+        let positions = external_peers.keys().copied().zip(0..).collect();
+        let reports = sorted_reports(nodes, &positions);
         let mut links: Vec<Link> =
             reports.chunk_by(|one, next| one.ends == next.ends).map(combine).collect();
 
@@ -124,7 +125,7 @@ fn combine(reports: &[Report<'_>]) -> Link {
         }
     }
 
-    // A frozen node still has its last ping.
+    // A silent link has no round trip, although a frozen node still reports its last one.
     if reports.iter().any(|report| report.connection.is_silent()) {
         link.rtt = None;
     }

@@ -88,7 +88,7 @@ pub(crate) enum Novelty {
 
 impl Fold {
     pub(crate) fn new(run: &RunInfo) -> Self {
-        // Watched nodes have started before their dashboard.
+        // A watcher counts from the Unix epoch, because its nodes have started before it.
         let start = if run.kind == RunKind::Watch { Time(0) } else { run.start };
         let began = RunTime::new(run.start.since(start));
         let mut fold = Self {
@@ -182,14 +182,13 @@ impl Fold {
     /// Gives a node's former id back to the other node that has it. This happens when a node that
     /// ran with a copy of another's key gets a key of its own.
     fn return_shared_id(&mut self, index: u32, new: NodeId) {
-        let Some(former) = self
-            .nodes
-            .get(&index)
-            .and_then(|node| node.lifecycle.id())
-            .filter(|former| *former != new)
-        else {
+        let Some(former) = self.nodes.get(&index).and_then(|node| node.lifecycle.id()) else {
             return;
         };
+        if former == new {
+            return;
+        }
+
         let owner = self
             .nodes
             .iter()
@@ -284,7 +283,7 @@ impl Fold {
     /// Recounts the running nodes. Must be called whenever a node has started or stopped.
     fn count_running(&mut self) {
         self.running = saturating_u32(self.running_nodes().count());
-        // A watcher can outlast the chain that it began with.
+        // A watcher can outlast the chain that it began with, and its number of nodes can change.
         if self.kind == RunKind::Watch {
             self.tree.forget_abandoned_chain();
             self.log.make_room_for(self.nodes.len());

@@ -98,6 +98,7 @@ impl Fold {
         resumptions.any(|at| broken.at <= at.output().saturating_add(SAME_MOMENT))
     }
 
+    /// Returns a track record with only the last sleep or freeze, for nodes that aren't watched.
     fn record_of_absence(&self) -> Option<TrackRecord> {
         let absence = self.last_absence.as_ref()?;
         let from = absence.start.output();
@@ -118,7 +119,8 @@ impl Fold {
             return None;
         }
 
-        // A watched cluster has no history, and reports nothing while it is paused.
+        // Late reports count only for a node with a history. One without may belong to a watched
+        // cluster, which reports nothing while it is paused.
         if self.kind == RunKind::Watch
             && !node.lacks_history
             && let Some(report) = topics.traffic.last_report()

@@ -91,7 +91,7 @@ fn seconds_without_a_traffic_report_count_as_zero() {
     assert_eq!(snapshot.traffic[0].bytes_in, 1_000);
     let snapshot = run.snapshot(310_100);
     let zeros = snapshot.traffic.iter().rev().take_while(|sample| sample.bytes_in == 0).count();
-    // After the seconds of the average.
+    // The rate only reaches zero once the averaging window has emptied.
     assert!((4..=6).contains(&zeros), "{zeros}");
     assert_eq!(snapshot.nodes[0].peers[0].rate, (0, 0));
 }
@@ -109,7 +109,7 @@ fn node_is_lagging_after_a_grace_period_until_it_has_the_tip() {
     assert_eq!(states(&snapshot), [Ok, Ok, Ok]);
     let snapshot = run.snapshot(5_000);
     assert_eq!(states(&snapshot), [Ok, Ok, Lagging]);
-    // Independent of the times of snapshots.
+    // The state changes at a tick, whenever the snapshots are taken.
     assert_eq!(snapshot.nodes[2].state_since, Duration::from_millis(4_250));
     run.sync(6_000, 2, SyncPhase::Blocks, 0, 5);
     assert_eq!(states(&run.snapshot(6_100)), [Ok, Ok, Syncing]);
@@ -270,7 +270,7 @@ fn downloads_are_shown_until_the_node_is_synchronized() {
         (other.requested_blocks, other.received_blocks, other.blocks_per_second),
         ((0, 0), 0, 0.0)
     );
-    // It continues after a time without peers.
+    // The same catch-up continues after a time without peers.
     run.sync(16_020, 0, SyncPhase::Idle, 60, 1_000);
     run.sync(16_040, 0, SyncPhase::Blocks, 61, 1_000);
     let sync = &run.snapshot(16_040).nodes[0].sync;
@@ -418,7 +418,7 @@ fn messages_are_counted_by_kind_across_nodes_and_restarts() {
     assert_eq!(counts(&mut run, 9_000), [line("block", 1, 0), line("ping", 12, 1)]);
     run.event(9_100, 0, Event::Stopped);
     assert_eq!(counts(&mut run, 9_200), [line("block", 1, 0), line("ping", 12, 0)]);
-    // Its counters start at 0, also after a crash.
+    // A node's counters start at 0 again after each start, also after a crash.
     run.started(10_000, 0, 0);
     count_messages(&mut run, 11_000, 0, 5, 0);
     run.started(12_000, 0, 0);

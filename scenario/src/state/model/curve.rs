@@ -22,13 +22,16 @@ impl Curve {
     }
 
     pub(in crate::state) fn add(&mut self, at: Duration, value: u64) {
-        // The last point is only kept for good once it is far enough from the one before.
+        // Replace the last point if it is too close to the one before. It only stays once it is far
+        // enough away.
         if let [.., (before, _), (last, _)] = self.points[..]
             && last.saturating_sub(before) < self.interval
         {
             self.points.pop();
         }
         self.points.push((at, value));
+
+        // A full curve keeps every second point, and spaces the next ones accordingly.
         if self.points.len() > POINTS {
             self.interval = at.saturating_sub(self.points[0].0) / (POINTS as u32 / 2);
             self.points = self.points.iter().copied().step_by(2).collect();

@@ -198,7 +198,7 @@ impl Host {
                 false
             }
             Capability::NodeRequests => takes_requests,
-            // Members mine as their teacher says.
+            // In a class, the teacher decides how the members mine.
             Capability::Mining => takes_requests && kind != HostKind::Class,
             Capability::InstantBlocks => takes_requests && self.has_proof_of_work,
             Capability::Faults => takes_faults,

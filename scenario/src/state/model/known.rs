@@ -27,7 +27,8 @@ impl Node {
     /// Marks a value that survives a restart of the node, such as its height or balance, as
     /// current, stale or unknown.
     pub fn lasting<T>(&self, value: T) -> Known<T> {
-        // A node reports its tip with its start, and the rest of these values with it.
+        // A node first reports all these values with its start, so without a tip none of them is
+        // known.
         if !self.is_running() && self.tip.is_empty() {
             Known::Unknown
         } else if !self.is_running() || self.is_paused || self.outdated_since.is_some() {

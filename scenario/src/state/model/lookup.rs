@@ -108,24 +108,29 @@ impl Snapshot {
             return "faucet".into();
         }
 
-        let id = NodeId(account.0).to_string();
-        let node = self.nodes.iter().find(|node| node.id == id).map(|node| &node.name);
-        let peer = || {
-            self.nodes
-                .iter()
-                .flat_map(|node| &node.peers)
-                .find(|peer| peer.id == id)
-                .map(|peer| &peer.name)
-        };
-        let absent = || {
-            self.nodes
-                .iter()
-                .flat_map(|node| &node.absent_peers)
-                .find(|peer| peer.id.as_ref() == Some(&id))
-        };
-        let other = || self.others.iter().find(|(_, other)| *other == id).map(|(name, _)| name);
-        let name = node.or_else(other).or_else(peer).or_else(|| absent().map(|peer| &peer.name));
-        name.map_or_else(|| account.short().into(), |name| name.as_str().into())
+        match self.name_of_id(&NodeId(account.0).to_string()) {
+            Some(name) => name.into(),
+            None => account.short().into(),
+        }
+    }
+
+    /// Looks up the name for a node id: among the observed nodes, the other members of a class, the
+    /// peers, and the absent peers, in that order.
+    fn name_of_id(&self, id: &str) -> Option<&str> {
+        if let Some(node) = self.nodes.iter().find(|node| node.id == id) {
+            return Some(&node.name);
+        }
+        if let Some((name, _)) = self.others.iter().find(|(_, other)| other == id) {
+            return Some(name);
+        }
+
+        let mut peers = self.nodes.iter().flat_map(|node| &node.peers);
+        if let Some(peer) = peers.find(|peer| peer.id == id) {
+            return Some(&peer.name);
+        }
+
+        let mut absent = self.nodes.iter().flat_map(|node| &node.absent_peers);
+        absent.find(|peer| peer.id.as_deref() == Some(id)).map(|peer| peer.name.as_str())
     }
 
     /// Returns a payment's confirmations: the number of blocks from its own to the tip of the node
@@ -147,8 +152,8 @@ impl Snapshot {
 
     /// The number of waiting payments that [`payments`](Self::payments) has no room for.
     pub fn unlisted_waiting(&self) -> u64 {
-        // A list that was never full has dropped none, and is more recent than a total that comes
-        // from a mempool.
+        // A list that was never full has evicted nothing. It is also more recent than the total,
+        // which comes from a mempool, so a difference would mislead.
         if self.payments.len() < PAYMENTS {
             return 0;
         }
@@ -214,8 +219,10 @@ impl Snapshot {
 
     /// The reorg that a row of [`Snapshot::relays`] stands for.
     pub fn reorg_of(&self, relay: &Relay) -> Option<&Arc<Reorg>> {
-        let mut reorgs = self.reorgs.iter().filter(|_| relay.kind == RelayKind::Reorg);
-        reorgs.find(|reorg| reorg.key() == (relay.at, relay.id.as_str()))
+        if relay.kind != RelayKind::Reorg {
+            return None;
+        }
+        self.reorgs.iter().find(|reorg| reorg.key() == (relay.at, relay.id.as_str()))
     }
 
     /// The latest fault of a kind that affects a node.
@@ -306,9 +313,13 @@ impl Node {
     /// Returns why the node's sync can't continue, and what helps, if its peers have pruned the
     /// blocks that it needs.
     pub fn sync_failure(&self) -> Option<&str> {
-        let failure = self.failures.iter().find(|(part, _)| part == Failure::SYNC);
-        // The download of a newer snapshot is progress.
-        failure.filter(|_| self.sync.phase == SyncPhase::Blocks).map(|(_, error)| error.as_str())
+        // The failure holds only while the node asks for blocks. Downloading a newer snapshot
+        // instead is progress.
+        if self.sync.phase != SyncPhase::Blocks {
+            return None;
+        }
+        let (_, error) = self.failures.iter().find(|(part, _)| part == Failure::SYNC)?;
+        Some(error)
     }
 
     /// Returns the progress of the node's sync in percent, or `None` if it has no target. It is
@@ -316,7 +327,7 @@ impl Node {
     pub fn synced_percent(&self) -> Option<u64> {
         match self.sync.phase {
             _ if !self.is_running() => None,
-            // Lagging or paused. A lag of one block is usual.
+            // The node isn't downloading, but lags by more than the usual one block.
             SyncPhase::Synced | SyncPhase::Paused if self.lag > 1 => {
                 Some(format::percent(self.height, self.height.saturating_add(self.lag)).min(99))
             }

@@ -84,6 +84,7 @@ impl Payment {
     /// Returns whether the payment must stay listed, because a user is waiting for it or it was
     /// reversed recently.
     pub fn needs_attention(&self, now: Duration) -> bool {
-        self.is_kept && self.status.is_open() || self.warns_until.is_some_and(|until| until > now)
+        let is_awaited = self.is_kept && self.status.is_open();
+        is_awaited || self.warns_until.is_some_and(|until| until > now)
     }
 }

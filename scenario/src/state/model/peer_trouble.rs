@@ -42,7 +42,7 @@ impl Peer {
             {
                 Some(reason)
             }
-            // The history of an earlier release has no sums.
+            // The history of an earlier release has no terms, so take the latest penalty instead.
             _ => self
                 .reputation_history
                 .iter()
@@ -87,7 +87,8 @@ impl Snapshot {
             return None;
         }
 
-        // The node lists only its latest blocks, and the peer may lack earlier ones too.
+        // Measure from the oldest listed block that the peer lacks. The node lists only its latest
+        // blocks, so the peer may have been behind for longer.
         let oldest_missing = node.blocks.iter().rfind(|block| block.height > peer.height);
         let since = oldest_missing.map_or(node.tip_since, |block| block.at);
         let has_had_time = since.saturating_add(PEER_LAG_GRACE) <= self.clock.elapsed;
@@ -96,7 +97,8 @@ impl Snapshot {
 }
 
 fn is_flooding(node: &Node, peer: &Peer) -> bool {
-    // A download in either direction takes many messages.
+    // A peer at another height isn't flooding, because a download in either direction takes many
+    // messages.
     if peer.message_rate < FLOOD_RATE || node.height.abs_diff(peer.height) >= LAG_BLOCKS {
         return false;
     }

@@ -158,27 +158,30 @@ impl Sequence {
     /// fault and no mark on either node since, and it has neither changed its receiver nor drawn a
     /// new answer.
     pub fn repeats(&self) -> Vec<bool> {
-        // A conversation has folded its own repeats.
+        // A conversation has no repeats to hide, because they are already folded into one row.
         if self.ends.is_some() {
             return vec![false; self.rows.len()];
         }
 
+        // A message that drew a new answer is new too. Walk backward, so that this carries on to
+        // the message that it answered in turn. An answer is known by its sender and its time: it
+        // leaves at the moment when the message arrives.
         let mut repeats = self.seen_before();
-        // Backwards, because the message that explains a new answer is then new itself, and needs
-        // its own cause.
-        let mut answers = SmallSet::new();
+        let mut new_answers = SmallSet::new();
         for (row, is_repeat) in self.rows.iter().zip(&mut repeats).rev() {
             let Some(message) = row.entry.message() else { continue };
             let is_answered = |part: &SequenceMessage| {
-                part.arrivals.iter().any(|(node, at)| answers.contains(&(node, *at)))
+                part.arrivals.iter().any(|(node, at)| new_answers.contains(&(node, *at)))
             };
             if message.parts().any(|part| part.has_effect || is_answered(part)) {
                 *is_repeat = false;
             }
-            if let (SequenceEntry::Message(SequenceMessage { from, sent: Some(sent), .. }), false) =
-                (&row.entry, *is_repeat)
+
+            if !*is_repeat
+                && let SequenceEntry::Message(SequenceMessage { from, sent: Some(sent), .. }) =
+                    &row.entry
             {
-                answers.insert((from, *sent));
+                new_answers.insert((from, *sent));
             }
         }
         repeats
@@ -187,9 +190,12 @@ impl Sequence {
     /// Returns, for each row, whether the same message or timer has already appeared since the last
     /// fault and the last marks on its nodes.
     fn seen_before(&self) -> Vec<bool> {
-        let mut seen = SmallMap::new();
-        let mut timers = SmallMap::new();
-        let mut marked = SmallMap::new();
+        // These hold the position of the latest row of each sort. As an `Option`, a position is
+        // greater than `None`, so `previous > barrier` means that there is a previous row, after
+        // any barrier.
+        let mut last_messages = SmallMap::new();
+        let mut last_timers = SmallMap::new();
+        let mut last_marks = SmallMap::new();
         let mut last_fault = None;
         let mut new_messages = SmallSet::new();
 
@@ -197,17 +203,18 @@ impl Sequence {
         for (position, row) in self.rows.iter().enumerate() {
             match &row.entry {
                 SequenceEntry::Message(message) | SequenceEntry::Arrival(message) => {
+                    // A broadcast is known only if all its parts are.
                     let mut is_known = true;
                     for SequenceMessage { from, to, kind, data, loss, .. } in message.parts() {
-                        let last_mark = marked
-                            .get(from)
-                            .max(to.as_ref().and_then(|to| marked.get(to)))
-                            .copied();
-                        is_known &= seen.insert((from, to, kind, data, loss), position)
-                            > last_fault.max(last_mark);
+                        let sender_mark = last_marks.get(from).copied();
+                        let receiver_mark = to.as_ref().and_then(|to| last_marks.get(to)).copied();
+                        let barrier = last_fault.max(sender_mark).max(receiver_mark);
+                        let previous = last_messages.insert((from, to, kind, data, loss), position);
+                        is_known &= previous > barrier;
                     }
 
-                    // A message that is shown must be seen to arrive.
+                    // If a message is new, so is its first arrival, or it would never seem to
+                    // arrive.
                     let identity = (&message.from, &message.kind, &message.data, message.sent);
                     if matches!(row.entry, SequenceEntry::Arrival(_)) {
                         is_known &= message.arrivals.len() > 1 || !new_messages.contains(&identity);
@@ -217,13 +224,16 @@ impl Sequence {
                     result[position] = is_known;
                 }
                 SequenceEntry::Mark { node, mark: Mark::Timer(name) } => {
-                    let is_known = timers.insert((node, name), position)
-                        > last_fault.max(marked.get(node).copied());
-                    result[position] = is_known && !self.is_followed_by_effect(position, node);
+                    let barrier = last_fault.max(last_marks.get(node).copied());
+                    let previous = last_timers.insert((node, name), position);
+                    result[position] =
+                        previous > barrier && !self.is_followed_by_effect(position, node);
                 }
-                SequenceEntry::Mark { node, .. } => _ = marked.insert(node, position),
+                SequenceEntry::Mark { node, .. } => {
+                    last_marks.insert(node, position);
+                }
                 SequenceEntry::Fault(_) | SequenceEntry::Failure(_) | SequenceEntry::Gap(_) => {
-                    last_fault = Some(position)
+                    last_fault = Some(position);
                 }
             }
         }
@@ -267,14 +277,10 @@ impl SequenceEntry {
                 (message.kind.clone(), message.data.clone())
             }
             Self::Message(message) => (message.kind.clone(), message.brief_data()),
-            Self::Arrival(message) => (
-                format!(
-                    "{}: {}",
-                    if message.arrivals.len() > 1 { "again" } else { "late" },
-                    message.kind
-                ),
-                message.brief_data(),
-            ),
+            Self::Arrival(message) => {
+                let how = if message.arrivals.len() > 1 { "again" } else { "late" };
+                (format!("{how}: {}", message.kind), message.brief_data())
+            }
             Self::Mark { mark, .. } => (mark.label(), String::new()),
             Self::Fault(text) | Self::Gap(text) => (text.clone(), String::new()),
             Self::Failure(failure) => (failure.text.clone(), String::new()),
@@ -287,8 +293,11 @@ impl Mark {
     pub(in crate::state) fn apply(&self, all: &mut Option<NodeValues>) {
         match self {
             Self::Values { values, before_restart } => {
-                let kept = all.take().filter(|_| before_restart.is_none()).unwrap_or_default();
-                all.insert(kept).extend(values.iter().cloned());
+                // A node starts without values.
+                if before_restart.is_some() {
+                    *all = None;
+                }
+                all.get_or_insert_default().extend(values.iter().cloned());
             }
             Self::Down(_) => *all = None,
             Self::Report(_)
@@ -383,14 +392,19 @@ impl SequenceMessage {
     /// Formats the message's data compactly, with short ids: `term=2 granted=true`.
     fn brief_data(&self) -> String {
         let data = with_short_ids(&self.data);
+        if data == "null" {
+            return String::new();
+        }
+
+        // An object loses its outer braces. The closing one is missing if the data is truncated.
         let fields = data.strip_prefix('{').map(|rest| rest.strip_suffix('}').unwrap_or(rest));
-        let separator = |character, depth| match character {
+        let is_object = fields.is_some();
+        punctuated(fields.unwrap_or(&data), |character, depth| match character {
             '"' => Some(""),
-            ':' if depth == 0 && fields.is_some() => Some("="),
-            ',' if depth == 0 && fields.is_some() => Some(" "),
+            ':' if is_object && depth == 0 => Some("="),
+            ',' if is_object && depth == 0 => Some(" "),
             _ => None,
-        };
-        if data == "null" { String::new() } else { punctuated(fields.unwrap_or(&data), separator) }
+        })
     }
 
     /// Returns the message's JSON data with spaces after colons and commas, so that it can be
@@ -483,7 +497,8 @@ fn punctuated(json: &str, replacement: impl Fn(char, usize) -> Option<&'static s
     let mut is_escaped = false;
 
     for character in json.chars() {
-        let is_text = is_escaped || is_in_string && character != '"';
+        // Text is whatever a string contains, without its quotes.
+        let is_text = is_escaped || (is_in_string && character != '"');
         is_escaped = is_text && !is_escaped && character == '\\';
         match character {
             _ if is_text => {}

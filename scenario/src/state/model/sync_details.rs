@@ -85,6 +85,8 @@ impl Senders {
         self.extend_down_to(height);
         let Some(offset) = height.checked_sub(self.first) else { return };
         let Some(number) = self.number_of(name) else { return };
+
+        // Merge neighboring cells until the block fits.
         while self.cell(offset) >= CELLS {
             self.shift += 1;
             self.cells = self
@@ -127,6 +129,7 @@ impl Senders {
         offset.checked_shr(self.shift).unwrap_or(0)
     }
 
+    /// Returns the number that stands for a peer in a cell, or `None` if there are too many peers.
     fn number_of(&mut self, name: &str) -> Option<u8> {
         let position =
             self.names.iter().position(|known| known == name).unwrap_or(self.names.len());

@@ -50,7 +50,7 @@ type BlockEntry = (BlockId, u64, Record);
 /// the nodes.
 #[derive(Default)]
 pub struct CurrentEvents {
-    lines: HashMap<Key, (u64, Record)>,
+    latest: HashMap<Key, (u64, Record)>,
     /// The records of recent blocks, keyed by node index and by whether they list the blocks'
     /// transfers.
     blocks: HashMap<(u32, bool), VecDeque<BlockEntry>>,
@@ -78,7 +78,7 @@ impl CurrentEvents {
     fn add_event(&mut self, node: u32, event: &Event, line: &Record) {
         match event {
             Event::Started { .. } => {
-                self.lines.retain(|key, _| key.node() != Some(node));
+                self.latest.retain(|key, _| key.node() != Some(node));
                 self.blocks.retain(|(of, _), _| *of != node);
             }
             Event::Disconnected { connection, .. } => {
@@ -92,7 +92,7 @@ impl CurrentEvents {
             Event::Transfers { id, .. } => self.add_block((node, true), *id, line),
             Event::Payment { id, status, is_kept, .. } => {
                 let is_reversed = matches!(status, PaymentStatus::Reversed { .. });
-                let is_rare = is_reversed || *is_kept && status.is_open();
+                let is_rare = is_reversed || (*is_kept && status.is_open());
                 self.add_payment(node, *id, is_rare, line);
             }
             _ => {}
@@ -158,11 +158,11 @@ impl CurrentEvents {
     }
 
     fn replace(&mut self, key: Key, line: &Record) {
-        self.lines.insert(key, (self.count, line.clone()));
+        self.latest.insert(key, (self.count, line.clone()));
     }
 
     fn remove(&mut self, node: u32, subject: Subject) {
-        self.lines.retain(
+        self.latest.retain(
             |key, _| !matches!(key, Key::Event(of, about, _) if *of == node && *about == subject),
         );
     }
@@ -182,7 +182,8 @@ impl CurrentEvents {
             payments.retain(|(of, known, ..)| (*of, *known) != (node, id));
         }
 
-        let payments = &mut self.payments[usize::from(!is_rare)];
+        let [rare, frequent] = &mut self.payments;
+        let payments = if is_rare { rare } else { frequent };
         payments.push_back((node, id, self.count, line.clone()));
         if payments.len() > PAYMENTS {
             payments.pop_front();
@@ -194,7 +195,7 @@ impl CurrentEvents {
         let blocks = self.blocks.values().flatten().map(|(_, number, line)| (*number, line));
         let payments = self.payments.iter().flatten().map(|(.., number, line)| (*number, line));
         let mut lines: Vec<_> = self
-            .lines
+            .latest
             .values()
             .map(|(number, line)| (*number, line))
             .chain(blocks)

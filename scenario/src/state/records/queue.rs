@@ -58,6 +58,7 @@ impl<T> Queue<T> {
         state.items.push(item);
         let count = state.items.len();
         drop(state);
+        // The consumer waits either for the first item or for a batch.
         if count == 1 || count == self.batch() {
             self.filled.notify_one();
         }
@@ -72,7 +73,8 @@ impl<T> Queue<T> {
     /// Moves all queued items into `buffer`, replacing its content, and returns how many were
     /// dropped since the last call.
     pub fn drain(&self, buffer: &mut Vec<T>) -> u64 {
-        // Releases the memory of a burst step by step.
+        // Shrink a mostly unused buffer by half, so that the memory of a burst is released step by
+        // step.
         let used = buffer.len();
         buffer.clear();
         if buffer.capacity() > BUFFER_CAPACITY && used < buffer.capacity() / 8 {

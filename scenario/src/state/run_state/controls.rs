@@ -137,11 +137,12 @@ impl RunState {
     fn add_captured(&mut self, captured: &Captured) {
         let Captured { node, peer, is_first, is_on_stage, entries, error } = captured;
         let conversations = &mut self.base.conversations;
-        let is_it = |known: &Arc<Conversation>| known.node == *node && known.peer == *peer;
+        let is_same = |known: &Arc<Conversation>| known.node == *node && known.peer == *peer;
 
-        if *is_first || !conversations.iter().any(is_it) {
-            // The user looks at one conversation at a time.
-            conversations.retain(|known| !is_it(known) && (known.is_on_stage || *is_on_stage));
+        if *is_first || !conversations.iter().any(is_same) {
+            // Drop the user's previous conversation, because the user looks at one at a time. Those
+            // on the stage stay, and a new one on the stage displaces none.
+            conversations.retain(|known| !is_same(known) && (known.is_on_stage || *is_on_stage));
             let new = Conversation {
                 node: *node,
                 peer: peer.clone(),
@@ -152,7 +153,7 @@ impl RunState {
         }
 
         let Some(conversation) =
-            conversations.iter_mut().find(|known| is_it(known)).map(Arc::make_mut)
+            conversations.iter_mut().find(|known| is_same(known)).map(Arc::make_mut)
         else {
             return;
         };
@@ -162,7 +163,8 @@ impl RunState {
     }
 
     fn set_down(&mut self, now: Time, index: u32, reason: &str) {
-        // A watcher also notices the end of a node that has already reported it.
+        // Ignore a second report of the same end: a watcher also notices the end of a node that has
+        // already reported it.
         if self.base.kind == RunKind::Watch
             && let Some(node) = self.fold.nodes.get(&index)
             && node.lifecycle.is_down()
@@ -200,7 +202,8 @@ impl RunState {
         let ending = end.what.ending();
 
         self.fold.advance(at);
-        // Its last lines have just been read from its log file.
+        // Sort the log, because the node's last lines have just been read from its file and are out
+        // of order.
         self.fold.log.sort();
         self.fold.stop(at, index, ending.as_deref().unwrap_or("no answer"));
         let Some(node) = self.fold.node_mut(index) else { return };

@@ -19,7 +19,7 @@ use crate::state::topics::log::{LogEntry, is_users_payment};
 use crate::state::topics::time::RunTime;
 use crate::state::wording::{self, Echoes, RecentEvents, Routine, WordingContext, feed, incidents};
 use networks::Networks;
-use rumormill_node::proto::{Event, NodeEvent, Time};
+use rumormill_node::proto::{ConnectionId, Event, NodeEvent, Time};
 use serde_json::value::RawValue;
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -111,7 +111,7 @@ impl RunState {
         self.fold.identify(at, index, event, self.base.controls.joining);
 
         let Some(node) = self.fold.node_mut(index) else { return };
-        // The tasks of a killed node can still emit events.
+        // The tasks of a killed node can still emit events. Those are logged, but change nothing.
         let is_leftover = node.lifecycle.is_down()
             && !matches!(event, Event::Started { .. } | Event::Listening { .. });
         let novelty = self.fold.novelty(index);
@@ -160,29 +160,24 @@ impl RunState {
             return;
         }
 
-        let mut text = wording::describe_repeatable(event, &self.fold.names).unwrap_or_else(|| {
-            wording::describe(event, &self.fold.names, &|connection| match node
-                .connections
-                .get(connection)
-            {
-                Some(open) => open.name().to_owned(),
-                None => format!("connection {}", connection.0),
-            })
-        });
-        text.extend(self.routine.summary(index, event));
-        let generated = if wording_context(self.host(), &self.fold).is_cluster {
-            MAX_PAYMENT
-        } else {
-            MAX_SAMPLE_PAYMENT
+        let names = &self.fold.names;
+        let connection_name = |connection: ConnectionId| match node.connections.get(connection) {
+            Some(open) => open.name().to_owned(),
+            None => format!("connection {}", connection.0),
         };
-        let is_users_payment = is_users_payment(event, generated);
+        let mut text = wording::describe_repeatable(event, names)
+            .unwrap_or_else(|| wording::describe(event, names, &connection_name));
+        text.extend(self.routine.summary(index, event));
+
+        let is_cluster = wording_context(self.host(), &self.fold).is_cluster;
+        let max_generated = if is_cluster { MAX_PAYMENT } else { MAX_SAMPLE_PAYMENT };
         self.fold.log.add(LogEntry {
             at,
             level,
             node: Some(index),
             target: target.to_owned(),
             text,
-            is_users_payment,
+            is_users_payment: is_users_payment(event, max_generated),
             before_start: None,
         });
     }
@@ -203,6 +198,7 @@ impl RunState {
         }
     }
 
+    /// Notes an incident in the feed, and adds it to the node's journal or the recent events.
     fn add_incident(&mut self, index: u32, incident: Incident) {
         let is_news = self.fold.novelty(index) == Novelty::Live
             && !self.echoes.is_echo(&self.fold.names, index, &incident.what);
@@ -247,6 +243,8 @@ impl RunState {
         self.snapshot_without(0, now)
     }
 
+    /// Takes a snapshot that leaves out the first `hidden_expectations` expectations. If there are
+    /// any, it also leaves out the failures that don't come from the protocol.
     fn snapshot_without(&mut self, hidden_expectations: usize, now: Time) -> Arc<Snapshot> {
         let at = self.fold.run_time(now);
         self.fold.advance(at);
@@ -263,12 +261,12 @@ impl RunState {
             snapshot.failures.retain(|failure| failure.is_of_protocol());
         }
         self.fold.fill(&mut snapshot, at);
-        // The protocol of a class is not what its teacher watches.
+        // A class gets no sequence diagram, because its teacher doesn't watch its protocol.
         if self.host().kind != HostKind::Class {
             snapshot.sequence = self.fold.sequence.snapshot(&snapshot.failures, &self.fold.names);
         }
 
-        // The path at a single node is only the part that it sees.
+        // A single node shows only the part of a path that it has seen, so the miner isn't added.
         let with_miners = !self.is_single();
         let relays = self.fold.relays.output(&self.fold.names, with_miners);
         snapshot.relays = feed::with_reorgs(relays, &snapshot.reorgs, &self.fold.names);
@@ -342,6 +340,7 @@ fn wording_context(host: Host, fold: &Fold) -> WordingContext<'_> {
     }
 }
 
+/// Returns the stage to show, or `None` if it has no panels.
 fn opened(stage: &Stage) -> Option<Arc<Stage>> {
     (!stage.panels.is_empty()).then(|| Arc::new(stage.clone()))
 }

@@ -308,7 +308,7 @@ fn disconnect_from_a_killed_node_is_listed() {
     run.connect(1_000, 0, 1, 4);
     run.apply(2_000, RunEvent::Down { node: 1, reason: "killed manually".to_owned() });
     run.disconnect(2_100, 0, 1, 4);
-    // Late events of its tasks are ignored.
+    // Late events from the killed node's tasks are ignored.
     run.connect_end(2_200, 1, id(0), 8, Direction::Inbound);
     run.event(2_300, 1, Event::Stopped);
     let snapshot = run.snapshot(3_000);

@@ -113,6 +113,8 @@ impl Fold {
         }
     }
 
+    /// Ends the replay of a watched node's past events, and restores its history if it has sent a
+    /// usable one.
     pub(crate) fn finish_attaching(
         &mut self,
         now: Time,
@@ -164,7 +166,8 @@ impl Fold {
         self.names.has_streams |= history.has_streams;
         self.rename(ids);
 
-        // The messages of several nodes are traced from node to node, which needs their events.
+        // Take these over only for a single node. With several, a message is traced from node to
+        // node, which needs their events.
         if is_single {
             self.relays = history.relays;
             self.payments.restore(history.payments, index);
@@ -172,6 +175,7 @@ impl Fold {
         }
     }
 
+    /// Rebuilds the run's traffic samples from those of its nodes, aligned at the latest second.
     fn sum_past_traffic(&mut self) {
         let longest =
             self.nodes.values().map(|node| node.traffic.samples().len()).max().unwrap_or(0);

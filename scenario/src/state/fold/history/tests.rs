@@ -285,7 +285,7 @@ fn leaves(value: &Value, path: &str, visit: &mut dyn FnMut(&str, &Value)) {
             ends.for_each(|(position, item)| leaves(item, &format!("{path}/{position}"), visit));
         }
         Value::Object(fields) => {
-            // A map by id is a list too.
+            // A map keyed by ids is treated like a list: only its first and last entries count.
             let is_list = fields.keys().all(|name| name.len() == 64);
             for (position, (name, field)) in fields.iter().enumerate() {
                 if !is_list || [0, fields.len() - 1].contains(&position) {

@@ -80,7 +80,7 @@ fn begins_with_list(fields: &[Field]) -> bool {
 
 /// The first block or single payment that the fields name.
 fn subject(fields: &[Field]) -> Option<Subject> {
-    // The length of the list that the field is in.
+    // While the fields are inside a list, this is its length.
     let mut listed = None;
     for field in fields {
         if field.depth == 0 {

@@ -109,20 +109,24 @@ impl Conversation {
     /// the node.
     pub(in crate::state) fn trim(&mut self) {
         let mut excess = self.lines.len().saturating_sub(CONVERSATION_LINES);
+        // The number of lines that each connection has had so far.
         let mut lengths: SmallMap<ConnectionId, usize> = SmallMap::new();
-        // The starts of many short connections must leave room for the present.
-        let mut protected = CONVERSATION_LINES / 2;
+        // The starts of connections may fill only half of the limit, so that many short connections
+        // leave room for the latest lines.
+        let mut room_for_starts = CONVERSATION_LINES / 2;
 
         self.lines.retain(|line| {
             let length = lengths.get_or_default(line.entry.connection);
             *length = if line.begins_connection() { 1 } else { *length + 1 };
-            if *length <= FIRST_ENTRIES && protected > 0 {
-                protected -= 1;
+            if *length <= FIRST_ENTRIES && room_for_starts > 0 {
+                room_for_starts -= 1;
                 return true;
             }
-            let is_kept = excess == 0;
-            excess = excess.saturating_sub(1);
-            is_kept
+            if excess > 0 {
+                excess -= 1;
+                return false;
+            }
+            true
         });
     }
 

@@ -1,4 +1,8 @@
 //! Arranges a conversation as a sequence diagram: hides some kinds, folds runs, and marks gaps.
+//!
+//! A *run* is a series of similar lines that share one row, such as the blocks of a download. The
+//! runs of requests, deliveries and verdicts interleave, so a line can join a run a few rows up. It
+//! never moves past a *barrier*, which is a gap or a row that takes no further lines.
 
 use super::texts::{blocks, describe};
 use super::{Conversation, ConversationLine, Glossary};
@@ -39,10 +43,12 @@ impl ConversationFilter {
     }
 }
 
+/// A row of the diagram before it is put into words.
 enum Draft<'a> {
     /// A run of one or more similar lines, which are folded into one row.
     Run {
         lines: Vec<&'a Arc<ConversationLine>>,
+        /// Whether the row takes no further lines, and none may move up past it.
         is_barrier: bool,
     },
     Gap {
@@ -111,9 +117,11 @@ impl Conversation {
         }
     }
 
+    /// Sorts the visible lines into runs, with gaps where frames are missing.
     fn drafts(&self, filter: &ConversationFilter) -> Vec<Draft<'_>> {
         let mut drafts = Vec::new();
         for (position, (line, missing)) in self.with_gaps().enumerate() {
+            // Without an earlier line of its connection, all frames before this one are missing.
             let messages = missing.or(line.frame().map(|frame| frame.index)).unwrap_or(0);
             if messages > 0 {
                 add_gap(&mut drafts, line, messages);
@@ -168,6 +176,7 @@ fn add_gap<'a>(drafts: &mut Vec<Draft<'a>>, next: &'a ConversationLine, messages
     drafts.insert(position, Draft::Gap { before, messages });
 }
 
+/// Returns the run among the latest rows that `line` can join, if any.
 fn find_run<'a, 'b>(
     drafts: &'b mut [Draft<'a>],
     line: &ConversationLine,
@@ -200,6 +209,7 @@ fn is_alike(one: &ConversationLine, other: &ConversationLine) -> bool {
     }
 }
 
+/// Puts a run of lines, which must not be empty, into words.
 fn row(
     glossary: &Glossary<'_>,
     [node, peer]: &[String; 2],

@@ -64,7 +64,7 @@ impl<'a> Glossary<'a> {
         let mut heights: SmallMap<_, _> =
             conversation.lines.iter().flat_map(|line| line.gist.heights.iter().copied()).collect();
         heights.extend(snapshot.chain.iter().map(|block| (block.hashes.0, block.height)));
-        // That is the id of all blocks in old recordings.
+        // Old recordings give every block the id zero, which therefore identifies none.
         heights.remove(&BlockId::default());
 
         let mut seen = BTreeSet::new();
@@ -116,8 +116,8 @@ impl<'a> Glossary<'a> {
 
     fn value(&self, field: &Field) -> String {
         match &field.value {
-            // The length of a frame doesn't include these four bytes, but its size in the diagram
-            // does.
+            // The first field is the frame's length. It says "follow" because it leaves out its own
+            // four bytes, which the size in the diagram includes.
             Value::Number(length) if field.bytes.start == 0 => format!("{length} bytes follow"),
             Value::Number(number) => match u64::try_from(*number) {
                 Ok(amount) if AMOUNTS.contains(&&*field.name) => coins(amount),
