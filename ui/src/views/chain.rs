@@ -114,7 +114,7 @@ impl View for Chain {
 
     fn has_panel(&self, ui: &UiState, panel: Panel) -> bool {
         match panel {
-            // A single node has one tip.
+            // A single node has only one tip, which needs no list.
             TIPS => !ui.is_single(),
             REORGS => !ui.snapshot.reorgs.is_empty(),
             _ => panel == BLOCKS,
@@ -179,22 +179,25 @@ impl View for Chain {
         let height = |panel, count| {
             if self.has_panel(ctx.ui, panel) { rows(count, size.border_rows() + 1) } else { 0 }
         };
-        if size == Size::Full {
-            let list =
-                if ctx.ui.is_single() { LIST_COLUMNS } else { LIST_COLUMNS + TIP_OF_COLUMNS };
-            let side =
-                area.width.saturating_sub(list).max(layout::share(area.width, 40)).min(MAX_SIDE);
-            let (blocks, side) = layout::left(area, area.width - side);
-            let (tips, rest) = layout::top(side, height(TIPS, TIP_ROWS));
-            let (preview, reorgs) =
-                layout::bottom(rest, height(REORGS, REORG_ROWS.max(usize::from(rest.height) / 4)));
-            return vec![(BLOCKS, blocks), (TIPS, tips), (PREVIEW, preview), (REORGS, reorgs)];
+
+        // On a small screen, the lists are one below the other, and there is no preview.
+        if size != Size::Full {
+            let reorg_rows = if area.height < 15 { 0 } else { height(REORGS, 2) };
+            let (rest, reorgs) = layout::bottom(area, reorg_rows);
+            let (blocks, tips) = layout::bottom(rest, height(TIPS, TIP_ROWS).min(rest.height / 4));
+            return vec![(BLOCKS, blocks), (TIPS, tips), (REORGS, reorgs)];
         }
 
-        let (rest, reorgs) =
-            layout::bottom(area, if area.height < 15 { 0 } else { height(REORGS, 2) });
-        let (blocks, tips) = layout::bottom(rest, height(TIPS, TIP_ROWS).min(rest.height / 4));
-        vec![(BLOCKS, blocks), (TIPS, tips), (REORGS, reorgs)]
+        let list_columns =
+            if ctx.ui.is_single() { LIST_COLUMNS } else { LIST_COLUMNS + TIP_OF_COLUMNS };
+        let spare_columns = area.width.saturating_sub(list_columns);
+        let side_columns = spare_columns.max(layout::share(area.width, 40)).min(MAX_SIDE);
+        let (blocks, side) = layout::left(area, area.width - side_columns);
+
+        let (tips, rest) = layout::top(side, height(TIPS, TIP_ROWS));
+        let listed_reorgs = REORG_ROWS.max(usize::from(rest.height) / 4);
+        let (preview, reorgs) = layout::bottom(rest, height(REORGS, listed_reorgs));
+        vec![(BLOCKS, blocks), (TIPS, tips), (PREVIEW, preview), (REORGS, reorgs)]
     }
 
     fn draw_panel(&mut self, ctx: &mut RenderContext<'_>, area: Rect, panel: Panel) {

@@ -3,7 +3,7 @@
 use super::View;
 use super::conversation;
 use super::logs::{is_watched_and_down, open_last_lines};
-use super::stack::{Stack, beside};
+use super::stack::{Stack, beside, side_by_side};
 use crate::canvas::layout::{self, Size};
 use crate::input::edit_keys;
 use crate::input::fault_keys;
@@ -40,8 +40,12 @@ const CHAIN: Panel = 5;
 /// The height of a list with one item, including its frame.
 const MIN_LIST: u16 = 3;
 
-/// The rows that the table of watched nodes leaves for their events, on small and on large screens.
-const MIN_WATCHED_EVENTS: (u16, u16) = (5, 10);
+/// The rows that the other panels leave for the events of watched nodes, on a large screen.
+const MIN_WATCHED_EVENTS: u16 = 10;
+/// The rows that the other panels leave for the events of watched nodes, on a small screen.
+const MIN_WATCHED_EVENTS_COMPACT: u16 = 5;
+/// The minimum width at which the events of watched nodes share their rows with another panel.
+const WIDE_WATCH_PAGE: u16 = 100;
 /// The minimum height below the table of watched nodes at which the chain's cards get their full
 /// height.
 const ROOM_FOR_BRANCHES: u16 = 24;
@@ -99,18 +103,24 @@ impl Default for Cluster {
 /// screen and on the room for the nodes.
 fn full_areas(ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)> {
     let (upper, chain) = layout::bottom(area, cards::height(ctx, area));
-    let topology_rows = upper.height - (upper.height * 3 / 10).clamp(5, 12).min(upper.height);
     let (left, right) = layout::left(upper, layout::share(area.width, 46));
-    let (topology, relays) = layout::top(left, topology_rows);
-    let most = layout::share(right.height, 60).min(right.height.saturating_sub(9));
-    let (nodes, rest) =
-        layout::top(right, Nodes::height(ctx.expected_nodes(), Size::Full).min(most));
-    let lower = if ctx.ui.host.kind == HostKind::Class {
+
+    let relay_rows = (upper.height * 3 / 10).clamp(5, 12).min(upper.height);
+    let (topology, relays) = layout::top(left, upper.height - relay_rows);
+
+    let max_table_rows = layout::share(right.height, 60).min(right.height.saturating_sub(9));
+    let table_rows = Nodes::height(ctx.expected_nodes(), Size::Full).min(max_table_rows);
+    let (nodes, rest) = layout::top(right, table_rows);
+
+    // In a class, the bandwidth panel shows the ranking, which needs more rows.
+    let bandwidth_rows = if ctx.ui.host.kind == HostKind::Class {
         layout::share(rest.height, 60)
     } else {
         (rest.height / 2).clamp(4, 12)
     };
-    let (events, bandwidth) = layout::bottom(rest, lower.min(rest.height.saturating_sub(MIN_LIST)));
+    let (events, bandwidth) =
+        layout::bottom(rest, bandwidth_rows.min(rest.height.saturating_sub(MIN_LIST)));
+
     vec![
         (TOPOLOGY, topology),
         (NODES, nodes),
@@ -124,15 +134,23 @@ fn full_areas(ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)> {
 /// Lays out the Cluster view for a small screen, with one list below the other. The topology is
 /// beside the nodes or above them, if there is room for it.
 fn compact_areas(ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)> {
-    // The table gets what the other panels can spare, if that is enough for all nodes.
-    let table = Nodes::height(ctx.expected_nodes(), Size::Compact);
-    let spare = area.height.saturating_sub(cards::height(ctx, area) + 2 * MIN_LIST);
-    let rows = layout::share(area.height, 48).max(if table <= spare { table } else { 0 });
-    let Stack { top, relays, events, bandwidth, chain } = Stack::new(ctx, area, rows);
-    let (topology, nodes) = match top.width.saturating_sub(TABLE_COLUMNS + 1) {
-        columns @ MIN_TOPOLOGY.. if top.height >= 7 => beside(top, columns),
-        _ => layout::top(top, if top.height >= 14 { top.height * 3 / 5 } else { 0 }),
+    // The top grows into what the other panels can spare, if that is enough to list all nodes.
+    let table_rows = Nodes::height(ctx.expected_nodes(), Size::Compact);
+    let spare_rows = area.height.saturating_sub(cards::height(ctx, area) + 2 * MIN_LIST);
+    let mut top_rows = layout::share(area.height, 48);
+    if table_rows <= spare_rows {
+        top_rows = top_rows.max(table_rows);
+    }
+    let Stack { top, relays, events, bandwidth, chain } = Stack::new(ctx, area, top_rows);
+
+    let spare_columns = top.width.saturating_sub(TABLE_COLUMNS + 1);
+    let (topology, nodes) = if spare_columns >= MIN_TOPOLOGY && top.height >= 7 {
+        beside(top, spare_columns)
+    } else {
+        let topology_rows = if top.height >= 14 { top.height * 3 / 5 } else { 0 };
+        layout::top(top, topology_rows)
     };
+
     vec![
         (TOPOLOGY, topology),
         (NODES, nodes),
@@ -224,49 +242,108 @@ fn protocol_areas(ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)> {
 /// most room, because an operator asks what has happened.
 fn watch_areas(ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)> {
     let size = Size::of(ctx.buf.area);
-    let min_events = if size == Size::Full { MIN_WATCHED_EVENTS.1 } else { MIN_WATCHED_EVENTS.0 };
+    let is_wide = area.width >= WIDE_WATCH_PAGE;
     let matrix = matrix_columns(ctx);
-    let table =
-        Nodes::height(ctx.expected_nodes(), size) + matrix.map_or(0, |_| matrix::LEGEND_ROWS);
-    let (nodes, rest) = layout::top(area, table.min(area.height.saturating_sub(min_events)));
+    let legend_rows = if matrix.is_some() { matrix::LEGEND_ROWS } else { 0 };
+    let bands = WatchBands::new(ctx, area, Nodes::height(ctx.expected_nodes(), size) + legend_rows);
 
-    // The other panels appear as far as the events have rows to spare.
-    let if_room = |rest: Rect, rows: u16| if rest.height >= min_events + rows { rows } else { 0 };
-    let cards = cards::height(ctx, area);
-    let cards = if rest.height < ROOM_FOR_BRANCHES { cards.min(LOW_CARDS) } else { cards };
-    let (rest, chain) = layout::bottom(rest, if_room(rest, cards));
-    let (upper, lower) = layout::bottom(rest, if_room(rest, (rest.height / 3).clamp(4, 12)));
+    // On a wide page, the messages line up with the topology above them.
+    let topology_columns = layout::share(area.width, 46);
+    let relay_columns = if is_wide { topology_columns } else { layout::share(area.width, 62) };
+    let (relays, mut bandwidth) = side_by_side(size, bands.traffic, relay_columns);
 
-    let side_by_side = |area, columns| {
-        if size == Size::Full { layout::left(area, columns) } else { beside(area, columns) }
+    // The network is a matrix beside the table, or else a graph beside the events.
+    let mut events = bands.events;
+    let network = if let Some(columns) = matrix {
+        table_and_matrix(ctx, bands.table, columns)
+    } else {
+        let topology;
+        (topology, events) = if is_wide {
+            side_by_side(size, events, topology_columns)
+        } else {
+            layout::left(events, 0)
+        };
+        [(NODES, bands.table), (TOPOLOGY, topology)]
     };
-    let columns = layout::share(area.width, 46);
-    let (relays, mut bandwidth) = side_by_side(
-        lower,
-        if area.width >= 100 { columns } else { layout::share(area.width, 62) },
-    );
 
-    let (network, events) = match matrix {
-        // Many nodes leave no rows for the bandwidth, so it takes some columns of the events.
-        Some(columns) if lower.is_empty() && area.width >= 100 => {
-            let events;
-            (events, bandwidth) = side_by_side(upper, layout::share(area.width, 66));
-            (table_and_matrix(ctx, nodes, columns), events)
+    // If many nodes leave no rows for the bandwidth, it takes some columns from the events.
+    if matrix.is_some() && bands.traffic.is_empty() && is_wide {
+        (events, bandwidth) = side_by_side(size, events, layout::share(area.width, 66));
+    }
+
+    let others = [(EVENTS, events), (RELAYS, relays), (BANDWIDTH, bandwidth), (CHAIN, bands.chain)];
+    network.into_iter().chain(others).collect()
+}
+
+/// The horizontal bands of the page for watched nodes, from top to bottom.
+struct WatchBands {
+    table: Rect,
+    events: Rect,
+    /// The band for the messages and the bandwidth. It is empty if the events need its rows.
+    traffic: Rect,
+    /// The band for the chain's cards. It is empty if the events need its rows.
+    chain: Rect,
+}
+
+impl WatchBands {
+    /// Divides the page. The events keep their minimum height, and the rest goes first to the
+    /// table, which wants `table_rows`, then to the chain, and then to the traffic.
+    fn new(ctx: &RenderContext<'_>, page: Rect, table_rows: u16) -> Self {
+        let is_large = Size::of(ctx.buf.area) == Size::Full;
+        let min_events = if is_large { MIN_WATCHED_EVENTS } else { MIN_WATCHED_EVENTS_COMPACT };
+        let split_off_if_room = |area: Rect, rows: u16| {
+            let has_room = area.height >= min_events + rows;
+            layout::bottom(area, if has_room { rows } else { 0 })
+        };
+
+        let (table, rest) =
+            layout::top(page, table_rows.min(page.height.saturating_sub(min_events)));
+
+        let mut card_rows = cards::height(ctx, page);
+        if rest.height < ROOM_FOR_BRANCHES {
+            card_rows = card_rows.min(LOW_CARDS);
         }
-        Some(columns) => (table_and_matrix(ctx, nodes, columns), upper),
-        None => {
-            let (topology, events) = if area.width >= 100 {
-                side_by_side(upper, columns)
-            } else {
-                layout::left(upper, 0)
-            };
-            ([(NODES, nodes), (TOPOLOGY, topology)], events)
+        let (rest, chain) = split_off_if_room(rest, card_rows);
+
+        let (events, traffic) = split_off_if_room(rest, (rest.height / 3).clamp(4, 12));
+        Self { table, events, traffic, chain }
+    }
+}
+
+/// Enlarges a panel, or returns to the table of nodes if it is enlarged already.
+fn toggle_enlarged(ui: &mut UiState, panel: Panel) {
+    let was_enlarged = ui.here().enlarged && ui.focus() == panel;
+    ui.here_mut().enlarged = !was_enlarged;
+    ui.set_focus(if was_enlarged { NODES } else { panel });
+}
+
+impl Cluster {
+    /// Opens what is selected in the panel with the focus.
+    fn open_selection(&mut self, ui: &mut UiState) -> Outcome {
+        match ui.focus() {
+            RELAYS | CHAIN if is_of_protocol(ui) => {
+                let message = self
+                    .diagram
+                    .selected(ui.sequence())
+                    .map(|(sequence, position)| &*sequence.rows[position]);
+                let row = if ui.focus() == RELAYS { message } else { self.reports.selected(ui) };
+                match row {
+                    Some(row) => Outcome::Open(Screen::DiagramAt(Box::new(row.clone()))),
+                    None => Outcome::open_view(ViewId::Messages),
+                }
+            }
+            RELAYS => Outcome::open_relay(self.relays.selected(ui), &ui.snapshot),
+            EVENTS => self.events.open(ui),
+            CHAIN => Outcome::open_view(ViewId::Chain),
+
+            // The other panels select a node, or one of its links.
+            _ if let Some(other) = ui.here().link_to => {
+                conversation::open(ObservedLink::between(&ui.snapshot, ui.node, other))
+            }
+            _ if ui.selected_node().is_some_and(is_watched_and_down) => open_last_lines(ui),
+            _ => Outcome::open_view(ViewId::Node),
         }
-    };
-    network
-        .into_iter()
-        .chain([(EVENTS, events), (RELAYS, relays), (BANDWIDTH, bandwidth), (CHAIN, chain)])
-        .collect()
+    }
 }
 
 impl View for Cluster {
@@ -310,47 +387,13 @@ impl View for Cluster {
 
     fn perform(&mut self, action: Action, ui: &mut UiState) -> Outcome {
         match action {
-            Action::Enter if is_of_protocol(ui) && matches!(ui.focus(), RELAYS | CHAIN) => {
-                let message = self
-                    .diagram
-                    .selected(ui.sequence())
-                    .map(|(sequence, position)| &*sequence.rows[position]);
-                let row = if ui.focus() == RELAYS { message } else { self.reports.selected(ui) };
-                return match row {
-                    Some(row) => Outcome::Open(Screen::DiagramAt(Box::new(row.clone()))),
-                    None => Outcome::open_view(ViewId::Messages),
-                };
-            }
-            Action::Enter if ui.focus() == RELAYS => {
-                return Outcome::open_relay(self.relays.selected(ui), &ui.snapshot);
-            }
-            Action::Enter if ui.focus() == EVENTS => return self.events.open(ui),
-            Action::Enter
-                if ui.focus() != CHAIN
-                    && let Some(other) = ui.here().link_to =>
-            {
-                return conversation::open(ObservedLink::between(&ui.snapshot, ui.node, other));
-            }
-            Action::Enter
-                if ui.focus() != CHAIN && ui.selected_node().is_some_and(is_watched_and_down) =>
-            {
-                return open_last_lines(ui);
-            }
-            Action::Enter => {
-                return Outcome::open_view(if ui.focus() == CHAIN {
-                    ViewId::Chain
-                } else {
-                    ViewId::Node
-                });
-            }
-            Action::Topology | Action::Ranking => {
-                let panel = if action == Action::Topology { TOPOLOGY } else { BANDWIDTH };
-                ui.here_mut().enlarged = !(ui.here().enlarged && ui.focus() == panel);
-                ui.set_focus(if ui.here().enlarged { panel } else { NODES });
-            }
+            Action::Enter => return self.open_selection(ui),
+            Action::Topology => toggle_enlarged(ui, TOPOLOGY),
+            Action::Ranking => toggle_enlarged(ui, BANDWIDTH),
             Action::Metric => {
-                // Only a graph has room for labels.
-                if self.shared_rows.take().is_some() {
+                // The matrix has no room for the metric's labels, so switch to the enlarged graph.
+                if self.shared_rows.is_some() {
+                    self.shared_rows = None;
                     ui.here_mut().enlarged = true;
                     ui.set_focus(TOPOLOGY);
                 }
@@ -359,15 +402,13 @@ impl View for Cluster {
             Action::Back if ui.here().link_to.is_some() => ui.here_mut().link_to = None,
             Action::Back if !ui.here().marked.is_empty() => ui.location.clear_marks(),
             Action::Back => return Outcome::Back,
-            Action::NextLink
-                if ui.here().link_to.is_none() && ui.snapshot.linked_nodes(ui.node).is_empty() =>
-            {
-                return Outcome::Rejected(format!(
-                    "{} has no links",
-                    ui.snapshot.node_name(ui.node)
-                ));
+            Action::NextLink => {
+                if ui.here().link_to.is_none() && ui.snapshot.linked_nodes(ui.node).is_empty() {
+                    let name = ui.snapshot.node_name(ui.node);
+                    return Outcome::Rejected(format!("{name} has no links"));
+                }
+                ui.next_link();
             }
-            Action::NextLink => ui.next_link(),
             Action::Mark => ui.toggle_mark(),
             Action::AddNode
             | Action::RemoveNode

@@ -2,7 +2,7 @@
 //! message.
 
 use super::View;
-use super::stack::beside;
+use super::stack::side_by_side;
 use crate::canvas::layout::{self, Size};
 use crate::input::outcome::Outcome;
 use crate::input::popup::PopUp;
@@ -79,7 +79,7 @@ impl View for ConversationPage {
         match action {
             Action::NextKind => return Outcome::Prompt(self.rows.ask()),
             Action::Enter if ui.focus() == DIAGRAM => {
-                // It stays selected while newer rows arrive.
+                // Pin the selection to this row, so that it stays while newer rows arrive.
                 self.rows.diagram.step(0, sequence.as_deref());
                 if !self.rows.unfold() {
                     ui.set_focus(FIELDS);
@@ -117,9 +117,9 @@ impl View for ConversationPage {
 
     fn areas(&self, ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)> {
         let size = Size::of(ctx.buf.area);
-        let split = if size == Size::Full { layout::left } else { beside };
+
         if area.width >= ROOM_FOR_SIDE {
-            let (diagram, side) = split(area, area.width - SIDE);
+            let (diagram, side) = side_by_side(size, area, area.width - SIDE);
             let (fields, bytes) = layout::top(side, layout::share(side.height, FIELDS_SHARE));
             return vec![(DIAGRAM, diagram), (FIELDS, fields), (BYTES, bytes)];
         }
@@ -129,13 +129,13 @@ impl View for ConversationPage {
         }
 
         let (diagram, lower) = layout::top(area, layout::share(area.height, DIAGRAM_SHARE));
-        let (fields, bytes) = split(lower, lower.width.saturating_sub(BYTES_WIDTH));
+        let (fields, bytes) = side_by_side(size, lower, lower.width.saturating_sub(BYTES_WIDTH));
         vec![(DIAGRAM, diagram), (FIELDS, fields), (BYTES, bytes)]
     }
 
     fn draw_panel(&mut self, ctx: &mut RenderContext<'_>, area: Rect, panel: Panel) {
         let Some(link) = ctx.ui.observed_link() else { return };
-        // An enlarged panel is drawn without the diagram.
+        // Update the rows for every panel, because an enlarged one is drawn without the diagram.
         self.rows.update(ctx.snapshot, link);
         match panel {
             FIELDS => {

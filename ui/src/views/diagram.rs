@@ -2,7 +2,7 @@
 //! full, and the values at its moment.
 
 use super::View;
-use super::stack::beside;
+use super::stack::side_by_side;
 use crate::canvas::layout::{self, Size};
 use crate::input::outcome::Outcome;
 use crate::input::popup::PopUp;
@@ -65,7 +65,7 @@ impl View for DiagramPage {
                 return Outcome::Prompt(self.diagram.ask(ui.sequence(), action == Action::Columns));
             }
             Action::Enter if ui.focus() == DIAGRAM => {
-                // It stays open while newer rows arrive.
+                // Pin the selection to this row, so that it stays open while newer rows arrive.
                 self.diagram.step(0, ui.sequence());
                 ui.set_focus(DETAILS);
             }
@@ -97,20 +97,20 @@ impl View for DiagramPage {
     /// and most of the rows.
     fn areas(&self, ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)> {
         let size = Size::of(ctx.buf.area);
-        let table = list::rows(ctx.ui.planned, 1)
-            .max(MIN_DETAILS)
-            .saturating_add(size.border_rows())
-            .min(area.height / 3);
-        let (upper, lower) = layout::bottom(area, table);
+        let value_rows = list::rows(ctx.ui.planned, 1).max(MIN_DETAILS);
+        let lower_rows = value_rows.saturating_add(size.border_rows()).min(area.height / 3);
+        let (upper, lower) = layout::bottom(area, lower_rows);
         if ctx.ui.focus() == DETAILS {
             let (diagram, details) = layout::top(upper, upper.height / 3);
             return vec![(DIAGRAM, diagram), (DETAILS, details), (VALUES, lower)];
         }
+
+        // The values get the width that they need, from a half to two thirds of the page.
         let needed = ctx.snapshot.sequence.as_ref().map_or(0, details::values_width);
-        let rest = lower.width
-            - needed.clamp(lower.width / 2, layout::share(lower.width, 66).max(lower.width / 2));
-        let (details, values) =
-            if size == Size::Full { layout::left(lower, rest) } else { beside(lower, rest) };
+        let min_columns = lower.width / 2;
+        let max_columns = layout::share(lower.width, 66).max(min_columns);
+        let value_columns = needed.clamp(min_columns, max_columns);
+        let (details, values) = side_by_side(size, lower, lower.width - value_columns);
         vec![(DIAGRAM, upper), (DETAILS, details), (VALUES, values)]
     }
 

@@ -76,7 +76,7 @@ impl View for Faults {
             Action::Enter if ui.host.can(Capability::Faults) => {
                 return self.perform(Action::UndoSelected, ui);
             }
-            // The user must see which fault is selected.
+            // Undo nothing until the user can see which fault is selected.
             Action::UndoSelected if ui.focus() != FAULTS => {
                 ui.set_focus(FAULTS);
                 return Outcome::Rejected(
@@ -111,7 +111,10 @@ impl View for Faults {
     }
 
     fn explained(&self, ctx: &RenderContext<'_>) -> Option<(String, &'static str)> {
-        let kind = self.selected(ctx.ui).filter(|_| ctx.ui.focus() == FAULTS)?.kind.into_str();
+        if ctx.ui.focus() != FAULTS {
+            return None;
+        }
+        let kind = self.selected(ctx.ui)?.kind.into_str();
         Some((kind.to_owned(), kind))
     }
 
@@ -120,27 +123,31 @@ impl View for Faults {
             return vec![(FAULTS, area)];
         }
 
-        let size = Size::of(ctx.buf.area);
-        let expectations = ctx.snapshot.expectations.len();
+        let count = ctx.snapshot.expectations.len();
         let if_present = |panel, length| if self.has_panel(ctx.ui, panel) { length } else { 0 };
-        let [faults, timeline, expectations, links] = if size == Size::Full {
-            // The lines for presets need the whole width.
+        let [faults, timeline, expectations, links] = if Size::of(ctx.buf.area) == Size::Full {
+            // The faults get the whole width, which their lines for presets need.
             let (faults, rest) = layout::top(area, (area.height / 4).max(5));
-            let (timeline, right) =
-                layout::left(rest, if_present(TIMELINE, layout::share(rest.width, 46)));
+            let timeline_columns = if_present(TIMELINE, layout::share(rest.width, 46));
+            let (timeline, right) = layout::left(rest, timeline_columns);
+
             // An expectation and its measured value take a row each.
-            let room = right.height.saturating_sub(MIN_LINKS).max(right.height / 2);
-            let (expectations, links) = layout::top(
-                right,
-                if_present(EXPECTATIONS, rows(expectations * 2 + 1, 2).min(room)),
-            );
+            let max_rows = right.height.saturating_sub(MIN_LINKS).max(right.height / 2);
+            let expectation_rows = rows(count * 2 + 1, 2).min(max_rows);
+            let (expectations, links) =
+                layout::top(right, if_present(EXPECTATIONS, expectation_rows));
             [faults, timeline, expectations, links]
         } else {
             let (faults, rest) = layout::top(area, (area.height / 5).max(2));
-            let half = rest.height / 2;
-            let with_values = Some(rows(expectations * 2, 1)).filter(|rows| *rows <= half);
-            let needed = with_values.unwrap_or(rows(expectations, 1)).min(half).max(2);
-            let (expectations, rest) = layout::top(rest, if_present(EXPECTATIONS, needed));
+
+            // The measured values get rows of their own only if they all fit.
+            let max_rows = rest.height / 2;
+            let with_values = rows(count * 2, 1);
+            let wanted = if with_values <= max_rows { with_values } else { rows(count, 1) };
+            let expectation_rows = wanted.min(max_rows).max(2);
+            let (expectations, rest) =
+                layout::top(rest, if_present(EXPECTATIONS, expectation_rows));
+
             let (timeline, links) =
                 layout::top(rest, if_present(TIMELINE, rest.height.div_ceil(2)));
             [faults, timeline, expectations, links]

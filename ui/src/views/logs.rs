@@ -54,7 +54,7 @@ pub(crate) struct Logs {
     lines_below: usize,
     /// The number of log lines that were visible in the last frame. Long ones take several screen
     /// rows.
-    rows: usize,
+    visible_lines: usize,
     /// Whether the log scrolls to new lines as they arrive.
     following: bool,
     /// The scroll anchor from the last frame: the number of the last visible line, and how many
@@ -88,7 +88,7 @@ impl Default for Logs {
             hides_routine: true,
             filter: String::new(),
             lines_below: 0,
-            rows: 0,
+            visible_lines: 0,
             following: true,
             anchor: None,
             moment: None,
@@ -129,6 +129,7 @@ impl Logs {
     /// Returns the log lines that pass the filters, with repeats merged into one row.
     fn matching<'a>(&self, lines: &'a [Arc<LogLine>], ui: &UiState) -> Vec<Row<'a>> {
         let mut rows: Vec<Row<'a>> = Vec::new();
+        // The position of the latest row for each node and text.
         let mut positions: SmallMap<(Option<u32>, &str), usize> = SmallMap::new();
         for line in lines.iter().filter(|line| self.matches(line, ui)) {
             let position = positions.get_or_insert_with((line.node, &line.text), || rows.len());
@@ -192,25 +193,70 @@ impl Logs {
 
     /// Keeps the visible lines in place when new ones arrive.
     fn hold_position(&mut self, matching: &[Row<'_>]) {
-        if !self.following
-            && let Some((number, were_below)) = self.anchor.take()
-        {
-            // Old lines are dropped, so the total does not show how many are new.
-            let are_below =
-                matching.iter().rev().take_while(|row| row.first.number > number).count();
-            self.lines_below =
-                self.lines_below.saturating_add(are_below).saturating_sub(were_below);
+        if self.following {
+            return;
+        }
+        let Some((number, were_below)) = self.anchor.take() else { return };
+
+        // Count the rows after the anchor. The total doesn't show how many are new, because old
+        // lines are dropped.
+        let are_below = matching.iter().rev().take_while(|row| row.first.number > number).count();
+        self.lines_below = self.lines_below.saturating_add(are_below).saturating_sub(were_below);
+    }
+
+    /// Draws the column titles, the visible rows and the scrollbar, and remembers what was visible.
+    /// `matching` must not be empty.
+    fn draw_rows(
+        &mut self,
+        ctx: &mut RenderContext<'_>,
+        area: Rect,
+        matching: &[Row<'_>],
+        marked: Option<usize>,
+    ) {
+        let names = name_width(ctx.ui);
+        let node_title = if names > 0 { "node" } else { "" };
+        let titles = format!("     time level {node_title:<names$}{:<TARGET$}times text", "topic");
+        let inside = ctx.column_titles(area, matching.len(), &titles, "");
+        let (mut list, scrollbar) = layout::left(inside, inside.width.saturating_sub(1));
+        let height = usize::from(list.height);
+        let text_width = usize::from(list.width).saturating_sub(text_column(names));
+
+        // The log can scroll up until its first line is at the top.
+        let max_lines_below =
+            matching.len() - count_fitting(&mut matching.iter(), text_width, height);
+        self.lines_below = self.lines_below.min(max_lines_below);
+
+        // The scroll position gives the last visible line. The screen is filled upward from there.
+        let end = matching.len() - self.lines_below;
+        self.visible_lines = count_fitting(&mut matching[..end].iter().rev(), text_width, height);
+        let first = end - self.visible_lines;
+        self.anchor = matching[..end].last().map(|row| (row.first.number, self.lines_below));
+
+        ctx.mark_cut(&(first..end), matching.len());
+        for (position, line) in matching[..end].iter().enumerate().skip(first) {
+            let texts = wrap(&line.first.text, text_width);
+            let (at, below) = layout::top(list, texts.len() as u16);
+            draw_line(ctx, at, line, &texts, names);
+            ctx.finish_row(at, marked == Some(position), Hit::Row(position));
+            list = below;
+        }
+
+        if max_lines_below > 0 {
+            let state = ScrollbarState::new(max_lines_below + 1)
+                .position(first)
+                .viewport_content_length(self.visible_lines);
+            draw_scrollbar(ctx, scrollbar, state);
         }
     }
 }
 
 impl View for Logs {
     fn opened(&mut self, ui: &mut UiState) {
-        let Self { level, hides_routine, rows, .. } = *self;
+        let Self { level, hides_routine, visible_lines, .. } = *self;
         *self = Self {
             level,
             hides_routine,
-            rows,
+            visible_lines,
             filter: std::mem::take(&mut self.filter),
             ..Self::default()
         };
@@ -268,7 +314,7 @@ impl View for Logs {
         let matching = self.matching(&ui.snapshot.logs, ui).into_iter().rev();
         let mut lines: Vec<String> = matching
             .skip(self.lines_below)
-            .take(self.rows)
+            .take(self.visible_lines)
             .map(|row| copied_text(&row, ui))
             .collect();
         lines.reverse();
@@ -288,10 +334,11 @@ impl View for Logs {
         if let Some(marked) = marked
             && self.seeks_moment
         {
-            // Most of the screen is for what led up to the marked line.
+            // Put the marked line low on the screen, so that most of it shows what led up to it.
             let lines_after = matching.len() - 1 - marked;
             self.lines_below = lines_after.saturating_sub(usize::from(inside.height) / 4);
         }
+
         if matching.is_empty() {
             let text = if ctx.snapshot.logs.is_empty() {
                 "no log lines yet"
@@ -300,39 +347,7 @@ impl View for Logs {
             };
             return ctx.placeholder(inside, text);
         }
-
-        let names = name_width(ctx.ui);
-        let node_title = if names > 0 { "node" } else { "" };
-        let titles = format!("     time level {node_title:<names$}{:<TARGET$}times text", "topic");
-        let inside = ctx.column_titles(inside, matching.len(), &titles, "");
-        let (mut list, scrollbar) = layout::left(inside, inside.width.saturating_sub(1));
-        let height = usize::from(list.height);
-        let text_width = usize::from(list.width).saturating_sub(text_column(names));
-
-        // The log can scroll up until its first line is at the top.
-        let max_lines_below =
-            matching.len() - count_fitting(&mut matching.iter(), text_width, height);
-        self.lines_below = self.lines_below.min(max_lines_below);
-        let end = matching.len() - self.lines_below;
-        self.rows = count_fitting(&mut matching[..end].iter().rev(), text_width, height);
-        let first = end - self.rows;
-        self.anchor = matching[..end].last().map(|row| (row.first.number, self.lines_below));
-
-        ctx.mark_cut(&(first..end), matching.len());
-        for (position, line) in matching[..end].iter().enumerate().skip(first) {
-            let texts = wrap(&line.first.text, text_width);
-            let (at, below) = layout::top(list, texts.len() as u16);
-            draw_line(ctx, at, line, &texts, names);
-            ctx.finish_row(at, marked == Some(position), Hit::Row(position));
-            list = below;
-        }
-
-        if max_lines_below > 0 {
-            let state = ScrollbarState::new(max_lines_below + 1)
-                .position(first)
-                .viewport_content_length(self.rows);
-            draw_scrollbar(ctx, scrollbar, state);
-        }
+        self.draw_rows(ctx, inside, &matching, marked);
     }
 }
 
@@ -423,7 +438,8 @@ fn draw_line(ctx: &mut RenderContext<'_>, area: Rect, row: &Row<'_>, texts: &[&s
     if row.count > 1 {
         writer.right(TIMES - 1, &format!("{}{times}", row.count), theme.accent);
 
-        // Wrapping it would move the rows below.
+        // The time of the last repeat is shown only if it fits, because wrapping it would move the
+        // rows below.
         let until = format!("  until {}", ctx.ui.log_time(row.last));
         let end = text_column(names) + texts.last().map_or(0, |text| width(text));
         if row.last.at > line.at && end + width(&until) <= usize::from(area.width) {

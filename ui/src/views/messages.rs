@@ -124,17 +124,18 @@ impl View for Messages {
                 vec![(CONTEXT, list), (ctx.ui.focus(), details)]
             };
         }
+
+        // On a narrow page, the statistics are below the list, and there is no chart.
         if Size::of(ctx.buf.area) != Size::Full || area.width < ROOM_FOR_SIDE {
-            let (list, kinds) =
-                layout::bottom(area, if area.height < 14 { 3 } else { area.height * 2 / 5 });
+            let kind_rows = if area.height < 14 { 3 } else { area.height * 2 / 5 };
+            let (list, kinds) = layout::bottom(area, kind_rows);
             return vec![(LIST, list), (KINDS, kinds)];
         }
-        let (list, side) =
-            layout::left(area, layout::share(area.width, 62).min(area.width.saturating_sub(46)));
-        let (kinds, chart) = layout::top(
-            side,
-            if side.height >= KIND_ROWS + MIN_CHART { KIND_ROWS } else { side.height },
-        );
+
+        let list_columns = layout::share(area.width, 62).min(area.width.saturating_sub(46));
+        let (list, side) = layout::left(area, list_columns);
+        let has_chart = side.height >= KIND_ROWS + MIN_CHART;
+        let (kinds, chart) = layout::top(side, if has_chart { KIND_ROWS } else { side.height });
         vec![(LIST, list), (KINDS, kinds), (TRAFFIC, chart)]
     }
 

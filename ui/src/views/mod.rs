@@ -114,7 +114,8 @@ pub(crate) trait View: CopyView {
         } else {
             self.areas(ctx, area)
         };
-        // Keys must not apply to a panel that is not shown.
+        // If the layout has no room for the focused panel, enlarge it, because keys must not apply
+        // to a panel that is not shown.
         if areas.iter().all(|(panel, area)| *panel != focus || area.is_empty()) {
             areas = self.enlarged_areas(ctx, area);
         }

@@ -60,6 +60,38 @@ fn has_long_download(node: &Node) -> bool {
         && node.sync.target.saturating_sub(node.sync.start) > HISTORY_BLOCKS
 }
 
+fn draw_status(ctx: &mut RenderContext<'_>, line: Rect, node: &Node) {
+    let mut details = header::address_details(node);
+    details.extend([&node.adversary, &node.group].into_iter().flatten().cloned());
+    let position = [(ctx.node_position(node), ctx.theme.label)];
+    let status = ctx.ui.summary.assessment.status_of(ctx.snapshot, node);
+    header::title_line(ctx, line, &node.name, &details, &status, &position);
+}
+
+/// Draws the names and values that the node's custom protocols report.
+fn draw_values(ctx: &mut RenderContext<'_>, line: Rect, node: &Node) {
+    let theme = ctx.theme;
+    let names = values::names(ctx.snapshot);
+    let mut writer = ctx.line(line);
+    for name in names {
+        let Some(value) = node.values.get(name) else { continue };
+        writer.skip(1).put(name, theme.label);
+        writer.skip(1).put(&value.to_string(), theme.title).skip(2);
+    }
+}
+
+/// Returns the height that the peer table wants. A single node without peers shows hints on how to
+/// join it there, which may need more.
+fn peer_table_rows(ctx: &RenderContext<'_>, page: Rect, size: Size) -> u16 {
+    let table_rows = rows(ctx.ui.peer_room.rows(), size.border_rows() + 1);
+    let Some(node) = ctx.ui.single_node().filter(|node| node.peers.is_empty()) else {
+        return table_rows;
+    };
+
+    let inside = if size == Size::Full { layout::inset(page) } else { page };
+    table_rows.max(rows(join_hints::height(ctx, inside, node), size.border_rows()))
+}
+
 fn draw_download(ctx: &mut RenderContext<'_>, area: Rect, node: &Node) {
     let speed = node.sync.speed().map(|speed| format!("{} blocks/s", format::decimal(speed)));
     let note = ctx.join([speed, node.sync.eta.map(format::time_left)]);
@@ -175,26 +207,13 @@ impl View for NodePage {
     /// Draws a status line for the node if it is one of several, since the header is then about all
     /// nodes, and a line with the values of its protocols. Returns the remaining area.
     fn draw_head(&mut self, ctx: &mut RenderContext<'_>, area: Rect) -> Rect {
-        let (theme, Some(node)) = (ctx.theme, ctx.ui.selected_node()) else { return area };
+        let Some(node) = ctx.ui.selected_node() else { return area };
+
         let (line, rest) = layout::top(area, u16::from(!ctx.ui.is_single()));
-        let mut details = header::address_details(node);
-        details.extend([&node.adversary, &node.group].into_iter().flatten().cloned());
-        let position = [(ctx.node_position(node), theme.label)];
-        let status = ctx.ui.summary.assessment.status_of(ctx.snapshot, node);
-        header::title_line(ctx, line, &node.name, &details, &status, &position);
+        draw_status(ctx, line, node);
+
         let (line, rest) = layout::top(rest, u16::from(!node.values.is_empty()));
-        let names = values::names(ctx.snapshot);
-        let mut writer = ctx.line(line);
-        for (name, value) in
-            names.into_iter().filter_map(|name| Some((name, node.values.get(name)?)))
-        {
-            writer
-                .skip(1)
-                .put(name, theme.label)
-                .skip(1)
-                .put(&value.to_string(), theme.title)
-                .skip(2);
-        }
+        draw_values(ctx, line, node);
         rest
     }
 
@@ -207,51 +226,49 @@ impl View for NodePage {
     /// room for them more than the map, and on a small screen more than the cards.
     fn areas(&self, ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)> {
         let is_chatting = ctx.rumor_line.is_some();
-        let is_downloading = !is_chatting
+        let shows_download = !is_chatting
             && ctx.ui.selected_node().is_some_and(|node| {
                 has_long_download(node) && downloads::Map::of(ctx, node).is_some()
             });
-        let [large, low] = if is_downloading { [DOWNLOAD, RELAYS] } else { [RELAYS, CHAIN] };
+        let [main_panel, bottom_panel] =
+            if shows_download { [DOWNLOAD, RELAYS] } else { [RELAYS, CHAIN] };
         let size = Size::of(ctx.buf.area);
-        let mut table = rows(ctx.ui.peer_room.rows(), size.border_rows() + 1);
-        if let Some(node) = ctx.ui.single_node().filter(|node| node.peers.is_empty()) {
-            let inside = if size == Size::Full { layout::inset(area) } else { area };
-            table = table.max(rows(join_hints::height(ctx, inside, node), size.border_rows()));
-        }
+        let table_rows = peer_table_rows(ctx, area, size);
+
         if size != Size::Full {
-            let mut stack = Stack::new(ctx, area, table);
+            let mut stack = Stack::new(ctx, area, table_rows);
             if is_chatting {
                 stack.give_chain_to_relays();
             }
             let Stack { top, relays, events, bandwidth, chain } = stack;
             return vec![
                 (PEERS, top),
-                (large, relays),
+                (main_panel, relays),
                 (EVENTS, events),
                 (BANDWIDTH, bandwidth),
-                (low, chain),
+                (bottom_panel, chain),
             ];
         }
-        let (rest, chain) = layout::bottom(area, cards::height(ctx, area));
-        let (peers, middle) = layout::top(rest, table.min(rest.height.saturating_sub(MIN_MIDDLE)));
-        let (relays, side) =
-            layout::left(middle, middle.width - layout::share(middle.width, 40).min(80));
-        let (side, mining) = layout::bottom(
-            side,
-            if side.height >= ROOM_FOR_MINING + mining::ROWS && self.has_panel(ctx.ui, MINING) {
-                mining::ROWS
-            } else {
-                0
-            },
-        );
-        // With an even number of rows, both directions have the same room.
+
+        let (rest, bottom) = layout::bottom(area, cards::height(ctx, area));
+        let (peers, middle) =
+            layout::top(rest, table_rows.min(rest.height.saturating_sub(MIN_MIDDLE)));
+        let side_columns = layout::share(middle.width, 40).min(80);
+        let (main, side) = layout::left(middle, middle.width - side_columns);
+
+        let shows_mining =
+            side.height >= ROOM_FOR_MINING + mining::ROWS && self.has_panel(ctx.ui, MINING);
+        let (side, mining) = layout::bottom(side, if shows_mining { mining::ROWS } else { 0 });
+
+        // The chart gets about half, rounded to an even number, so both directions have the same
+        // room.
         let (bandwidth, events) = layout::top(side, (side.height + 2) / 4 * 2);
         vec![
             (PEERS, peers),
-            (large, relays),
+            (main_panel, main),
             (EVENTS, events),
             (BANDWIDTH, bandwidth),
-            (low, chain),
+            (bottom_panel, bottom),
             (MINING, mining),
         ]
     }

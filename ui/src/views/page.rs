@@ -33,7 +33,8 @@ impl Page {
         self.visit = ui.here().number;
         if let Some(position) = self.earlier.iter().position(|(visit, _)| *visit == self.visit) {
             let (_, mut view) = self.earlier.swap_remove(position);
-            // Columns and their order are a preference, whichever visit has chosen them.
+            // Carry over the latest columns and sort order. They are a preference, whichever visit
+            // chose them.
             if let Some((restored, latest)) = view.table(ui).zip(self.view.table(ui)) {
                 restored.arrange_like(latest);
             }

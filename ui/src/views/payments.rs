@@ -48,14 +48,12 @@ impl View for PaymentsPage {
             Action::Back => return Outcome::Back,
             _ => return Outcome::Nothing,
         };
-        let selected = self
-            .payments
-            .selected(ui)
-            .filter(|_| ui.focus() != BALANCES)
-            .ok_or_else(|| "select a payment first".to_owned());
-        selected
-            .and_then(|payment| replace(&ui.snapshot, payment))
-            .unwrap_or_else(Outcome::Rejected)
+        match self.payments.selected(ui) {
+            Some(payment) if ui.focus() != BALANCES => {
+                replace(&ui.snapshot, payment).unwrap_or_else(Outcome::Rejected)
+            }
+            _ => Outcome::Rejected("select a payment first".to_owned()),
+        }
     }
 
     fn select(&mut self, ui: &mut UiState, row: usize) {

@@ -49,6 +49,7 @@ fn ban(ui: &UiState, node: &Node, row: PeerRow<'_>) -> Outcome {
     if row.ban(node).is_some() {
         return Outcome::Rejected(format!("{} is already banned", row.name()));
     }
+    // A peer's key is its address until its id is known.
     if row.address() == Some(row.key()) {
         return Outcome::Rejected(format!(
             "{} has never answered, so its id is unknown",
@@ -71,7 +72,7 @@ fn ban(ui: &UiState, node: &Node, row: PeerRow<'_>) -> Outcome {
             "An automatic ban lasts 10 min at first, then 1 day, then 7 days"
         }
         HostKind::Node => "An automatic ban lasts 10 s at first, then 1 min, then 10 min",
-        // Only a node's own dashboard knows its profile.
+        // Only a node's own dashboard knows whether it is public, and thus how long its bans last.
         _ => "An automatic ban is short at first, and gets longer each time",
     };
     Outcome::Prompt(popup)

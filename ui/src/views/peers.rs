@@ -132,28 +132,28 @@ impl View for Peers {
         let border = Size::of(ctx.buf.area).border_rows();
         let min_details = rows(MIN_DETAILS, border).min(area.height / 2);
         let max_book = rows(address_book_rows(ctx.ui), border);
-        let (table, rest) = layout::top(
-            area,
-            rows(ctx.ui.peer_room.rows(), border + 1).min(area.height - min_details),
-        );
+        let has_book = self.has_panel(ctx.ui, ADDRESS_BOOK);
+
+        let table_rows = rows(ctx.ui.peer_room.rows(), border + 1).min(area.height - min_details);
+        let (table, rest) = layout::top(area, table_rows);
         if !self.has_panel(ctx.ui, DETAILS) {
-            let has_book = self.has_panel(ctx.ui, ADDRESS_BOOK);
-            let (table, address_book) =
-                layout::bottom(area, if has_book { max_book.min(rest.height) } else { 0 });
+            // The table also gets whatever the address book doesn't need.
+            let book_rows = if has_book { max_book.min(rest.height) } else { 0 };
+            let (table, address_book) = layout::bottom(area, book_rows);
             return vec![(TABLE, table), (ADDRESS_BOOK, address_book)];
         }
 
-        // The two share what is left beyond their least sizes.
+        // The details and the address book share the rows beyond their minimum heights, two to one.
         let spare = rest.height.checked_sub(min_details + rows(MIN_ADDRESS_BOOK, border));
         let max_details = rows(PeerDetails::most_rows(area.width), border);
-        let details = match spare {
-            Some(spare) if self.has_panel(ctx.ui, ADDRESS_BOOK) => {
-                (min_details + spare * 2 / 3).min(max_details)
-            }
+        let detail_rows = match spare {
+            Some(spare) if has_book => (min_details + spare * 2 / 3).min(max_details),
             _ => rest.height,
         };
-        let (details, address_book) =
-            layout::top(rest, details.max(rest.height.saturating_sub(max_book)));
+
+        // The details also get whatever the address book doesn't need.
+        let detail_rows = detail_rows.max(rest.height.saturating_sub(max_book));
+        let (details, address_book) = layout::top(rest, detail_rows);
         vec![(TABLE, table), (DETAILS, details), (ADDRESS_BOOK, address_book)]
     }
 

@@ -1,6 +1,6 @@
 //! The arrangement that the first views of a node and of a cluster have on small screens.
 
-use crate::canvas::layout;
+use crate::canvas::layout::{self, Size};
 use crate::panels::cards;
 use crate::state::RenderContext;
 use ratatui::layout::Rect;
@@ -25,8 +25,9 @@ impl Stack {
         let top_rows = top_rows.min(page.height.saturating_sub(2 * MIN_PANEL)).max(MIN_PANEL + 1);
         let (top, rest) = layout::top(page, top_rows);
         let cards = cards::height(ctx, page);
-        let (rest, chain) =
-            layout::bottom(rest, if rest.height >= cards + 2 * MIN_PANEL { cards } else { 0 });
+        let has_cards = rest.height >= cards + 2 * MIN_PANEL;
+        let (rest, chain) = layout::bottom(rest, if has_cards { cards } else { 0 });
+
         let lower = if rest.height >= 2 * MIN_PANEL {
             (rest.height / 2).min(MIN_PANEL + page.height / 8)
         } else {
@@ -44,6 +45,12 @@ impl Stack {
         self.events.y += rows;
         self.bandwidth.y += rows;
     }
+}
+
+/// Splits an area for two panels side by side, the left one `columns` wide. They have frames on a
+/// large screen, and a gap between them otherwise.
+pub(super) fn side_by_side(size: Size, area: Rect, columns: u16) -> (Rect, Rect) {
+    if size == Size::Full { layout::left(area, columns) } else { beside(area, columns) }
 }
 
 /// Splits an area for two frameless panels side by side: the left `columns`, and the rest after a

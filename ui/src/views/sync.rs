@@ -128,7 +128,8 @@ impl View for SyncPage {
             return rest;
         }
         let Some(node) = ctx.ui.selected_node() else { return area };
-        // The header has the state of a single node.
+        // A single node needs no line for its state, which is in the header, except on a tiny
+        // screen.
         let (state, rest) = layout::top(area, u16::from(is_tiny || ctx.snapshot.nodes.len() > 1));
         draw_state(ctx, state, node);
         if is_tiny || ctx.ui.here().enlarged {
@@ -142,32 +143,7 @@ impl View for SyncPage {
     }
 
     fn areas(&self, ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)> {
-        let size = Size::of(ctx.buf.area);
-        let table_rows = |count: usize| rows(count.max(1), size.border_rows() + 1);
-        let has_lagged = lag::has_lagged(ctx.ui);
-        if !ctx.ui.here().one_node {
-            let (nodes, rest) = layout::top(area, table_rows(ctx.expected_nodes()));
-            if rest.height < MIN_CHART {
-                return vec![(LIST, area)];
-            }
-            if !has_lagged {
-                return vec![(LIST, nodes), (BLOCKS, rest)];
-            }
-
-            let has_blocks = rest.height >= MIN_BLOCKS + MAX_CHART;
-            let (blocks, lag) =
-                layout::bottom(rest, if has_blocks { MAX_CHART } else { rest.height });
-            return vec![(LIST, nodes), (BLOCKS, blocks), (LAG, lag)];
-        }
-
-        let beside_table = area.height.saturating_sub(table_rows(ctx.ui.peer_room.rows() + 1));
-        let chart_rows = beside_table.min(area.height / 3).clamp(MIN_CHART, MAX_CHART);
-        let has_chart = has_lagged && area.height >= MIN_BLOCKS + MIN_CHART;
-        let (middle, lag) = layout::bottom(area, if has_chart { chart_rows } else { 0 });
-        let (blocks, sources) = layout::left(middle, layout::share(middle.width, 52));
-        // Without frames, a gap keeps the two apart.
-        let sources = layout::left(sources, u16::from(size != Size::Full)).1;
-        vec![(BLOCKS, blocks), (LIST, sources), (LAG, lag)]
+        if ctx.ui.here().one_node { one_node_areas(ctx, area) } else { all_nodes_areas(ctx, area) }
     }
 
     fn draw_panel(&mut self, ctx: &mut RenderContext<'_>, area: Rect, panel: Panel) {
@@ -201,42 +177,50 @@ fn furthest_behind(snapshot: &Snapshot) -> Option<u32> {
     behind.min_by_key(|node| Reverse(node.missing_blocks())).map(|node| node.index)
 }
 
+/// Returns the height of a table with `count` rows, including its frame and titles.
+fn table_rows(count: usize, size: Size) -> u16 {
+    rows(count.max(1), size.border_rows() + 1)
+}
+
+/// Lays out the progress of all nodes, above the blocks and the lag chart as far as they fit.
+fn all_nodes_areas(ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)> {
+    let size = Size::of(ctx.buf.area);
+    let (nodes, rest) = layout::top(area, table_rows(ctx.expected_nodes(), size));
+    if rest.height < MIN_CHART {
+        return vec![(LIST, area)];
+    }
+    if !lag::has_lagged(ctx.ui) {
+        return vec![(LIST, nodes), (BLOCKS, rest)];
+    }
+
+    let has_blocks = rest.height >= MIN_BLOCKS + MAX_CHART;
+    let (blocks, lag) = layout::bottom(rest, if has_blocks { MAX_CHART } else { rest.height });
+    vec![(LIST, nodes), (BLOCKS, blocks), (LAG, lag)]
+}
+
+/// Lays out one node's blocks beside their sources, above its lag chart.
+fn one_node_areas(ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)> {
+    let size = Size::of(ctx.buf.area);
+    let spare_rows = area.height.saturating_sub(table_rows(ctx.ui.peer_room.rows() + 1, size));
+    let chart_rows = spare_rows.min(area.height / 3).clamp(MIN_CHART, MAX_CHART);
+    let has_chart = lag::has_lagged(ctx.ui) && area.height >= MIN_BLOCKS + MIN_CHART;
+    let (middle, lag) = layout::bottom(area, if has_chart { chart_rows } else { 0 });
+
+    let (blocks, sources) = layout::left(middle, layout::share(middle.width, 52));
+    // Without frames, a gap keeps the blocks and their sources apart.
+    let (_gap, sources) = layout::left(sources, u16::from(size != Size::Full));
+    vec![(BLOCKS, blocks), (LIST, sources), (LAG, lag)]
+}
+
 /// Draws a line that summarizes the sync state of all nodes: how many are in each condition, or
 /// whether they have forked.
 fn draw_summary(ctx: &mut RenderContext<'_>, area: Rect) {
     let theme = ctx.theme;
-    let glyphs = ctx.glyphs;
-    let nodes = &ctx.snapshot.nodes;
     let counts = ctx.ui.summary.assessment.counts();
     if counts.iter().all(|(condition, _)| condition.severity().is_none()) {
-        let branches: SmallSet<u8> = nodes.iter().filter_map(|node| node.branch).collect();
-        let (symbol, style, text, more) = match ctx.snapshot.fork() {
-            Some(fork) => {
-                let heaviest = chain::heaviest_branch(ctx.snapshot)
-                    .map(|branch| format!(": {} has the most work", theme.branch(branch).0));
-                let text = format!(
-                    "fork of {} branches since block {}{}",
-                    fork.branches,
-                    fork.since,
-                    heaviest.unwrap_or_default()
-                );
-                (glyphs.lagging, theme.warn, text, ". Each node has all blocks of its own branch")
-            }
-            None if branches.len() > 1 => (
-                glyphs.ok,
-                theme.ok,
-                "two blocks at once: each node has one of them".to_owned(),
-                ", and the next block decides",
-            ),
-            None => (glyphs.ok, theme.ok, "all nodes are in sync".to_owned(), ""),
-        };
-        let mut writer = ctx.line(area);
-        writer.skip(1).put(symbol, style).skip(1).put(&text, theme.text);
-        if writer.room() >= more.len() {
-            writer.put(more, theme.text);
-        }
-        return;
+        return draw_agreement(ctx, area);
     }
+
     let mut parts = Vec::new();
     for (condition, count) in counts {
         parts.push((ctx.look(condition), condition.counted(count)));
@@ -245,6 +229,39 @@ fn draw_summary(ctx: &mut RenderContext<'_>, area: Rect) {
     writer.skip(1);
     for ((symbol, style), text) in parts {
         writer.put(symbol, style).skip(1).put(&text, theme.text).skip(3);
+    }
+}
+
+/// Draws the summary of nodes that are all healthy: whether they follow the same chain.
+fn draw_agreement(ctx: &mut RenderContext<'_>, area: Rect) {
+    let theme = ctx.theme;
+    let glyphs = ctx.glyphs;
+    let branches: SmallSet<u8> = ctx.snapshot.nodes.iter().filter_map(|node| node.branch).collect();
+    let (symbol, style, text, explanation) = match ctx.snapshot.fork() {
+        Some(fork) => {
+            let heaviest = chain::heaviest_branch(ctx.snapshot)
+                .map(|branch| format!(": {} has the most work", theme.branch(branch).0));
+            let text = format!(
+                "fork of {} branches since block {}{}",
+                fork.branches,
+                fork.since,
+                heaviest.unwrap_or_default()
+            );
+            (glyphs.lagging, theme.warn, text, ". Each node has all blocks of its own branch")
+        }
+        None if branches.len() > 1 => (
+            glyphs.ok,
+            theme.ok,
+            "two blocks at once: each node has one of them".to_owned(),
+            ", and the next block decides",
+        ),
+        None => (glyphs.ok, theme.ok, "all nodes are in sync".to_owned(), ""),
+    };
+
+    let mut writer = ctx.line(area);
+    writer.skip(1).put(symbol, style).skip(1).put(&text, theme.text);
+    if writer.room() >= explanation.len() {
+        writer.put(explanation, theme.text);
     }
 }
 

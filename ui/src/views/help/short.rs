@@ -31,27 +31,44 @@ enum Line<'a> {
     Entries(Vec<&'a Entry>),
 }
 
-fn entries(ctx: &RenderContext<'_>, view: ViewId, can_filter: bool) -> Vec<Entry> {
+/// Returns whether a binding's first key performs its action on this screen, and is of use there.
+fn works_here(
+    ctx: &RenderContext<'_>,
+    binding: &KeyBinding,
+    view: ViewId,
+    can_filter: bool,
+) -> bool {
     let mode = ctx.ui.screen_mode();
-    let has_its_key = |binding: &KeyBinding| {
-        binding.keys.first().and_then(|key| ctx.keys.lookup(*key, mode, ctx.ui.key_context()))
-            == Some(binding.action)
-    };
-    let works = |binding: &&KeyBinding| match binding.action {
-        _ if !binding.is_enabled(mode, ctx.ui.key_context()) || !has_its_key(binding) => false,
+    if !binding.is_enabled(mode, ctx.ui.key_context()) {
+        return false;
+    }
+    // Another binding may take the key first.
+    let action_of_key =
+        binding.keys.first().and_then(|key| ctx.keys.lookup(*key, mode, ctx.ui.key_context()));
+    if action_of_key != Some(binding.action) {
+        return false;
+    }
+
+    match binding.action {
         Action::Filter => can_filter,
-        // People want to know that they can undo an action before they try one.
+        // Undo is always listed, because people want to know about it before they try an action.
         Action::Undo => true,
         Action::Columns if view == ViewId::Messages => ctx.ui.shows_diagram(),
         Action::NextPanel | Action::PreviousPanel | Action::Enlarge => view.panels() > 1,
         action => has_use(ctx.ui, action),
-    };
+    }
+}
 
+/// Returns the entries for the keys that work in a view. Keys with the same summary share one.
+fn entries(ctx: &RenderContext<'_>, view: ViewId, can_filter: bool) -> Vec<Entry> {
     let mut entries: Vec<Entry> = Vec::new();
     let mut listed = Vec::new();
-    for binding in ctx.keys.bindings().iter().filter(works) {
+    for binding in ctx.keys.bindings() {
+        if !works_here(ctx, binding, view, can_filter) {
+            continue;
+        }
         let Some((summary, key)) = binding.summary().zip(binding.keys.first()) else { continue };
-        // An action can have further keys in some views.
+        // List only an action's first binding. It can have further keys in some views.
         if listed.contains(&binding.action) {
             continue;
         }
@@ -68,7 +85,8 @@ fn entries(ctx: &RenderContext<'_>, view: ViewId, can_filter: bool) -> Vec<Entry
             }),
         }
     }
-    // The keys of the stage are the ones that a presenter looks for.
+
+    // The keys of the stage go first, because a presenter looks for them.
     entries.shared_sort_by_key(|entry| entry.scope != Scope::Stage);
     entries
 }
