@@ -70,7 +70,7 @@ fn commit_of_checkout(root: &Path) -> Option<String> {
     // the shared ones.
     let shared_tables = git(root, &["rev-parse", "--git-common-dir"])
         .map(|shared| root.join(shared).join("reftable"));
-    // Cargo would run the script in every build for a path that does not exist.
+    // Missing paths are left out, because Cargo would run this script in every build for them.
     for path in [path_of("HEAD"), branch, path_of("reftable"), shared_tables]
         .into_iter()
         .flatten()

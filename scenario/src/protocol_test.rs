@@ -99,7 +99,7 @@ impl ProtocolTest {
         seeds.peek().ok_or("there is no seed to test")?;
         for seed in seeds {
             let preset = preset.with_seed(seed).map_err(|error| format!("seed {seed}: {error}"))?;
-            // The panic's own message has been printed, but it doesn't name the seed.
+            // A panic is caught and reported again, because its own message doesn't name the seed.
             let result = catch_unwind(AssertUnwindSafe(|| self.simulate(&preset)));
             let result = result.unwrap_or_else(|_| Err("the protocol panicked".to_owned()));
             result.map_err(|reason| self.describe_failure(&preset, &reason))?;
@@ -113,7 +113,8 @@ impl ProtocolTest {
         let mut factory = NodeFactory::new(preset, None);
         factory.protocols = self.protocols.clone();
         let mut simulation = SimulationBackend::new(&factory);
-        // Tests run in parallel already, and only their own thread's output is captured.
+        // One thread is enough, because tests run in parallel already. The test harness also
+        // captures only the output of a test's own thread.
         simulation.set_threads(1);
 
         let settings = RunSettings {

@@ -24,6 +24,8 @@ pub(super) struct Ranking {
 impl Ranking {
     fn update(&mut self, state: &proto::State) {
         let ledger = state.ledger();
+
+        // Take back the blocks that a reorg has removed from the main chain.
         while let Some((id, miner)) = self.chain.last()
             && ledger.at_height(self.chain.len() as u64) != Some(*id)
         {
@@ -32,11 +34,10 @@ impl Ranking {
             }
             self.chain.pop();
         }
+
         for _ in 0..BLOCKS_PER_UPDATE {
-            let next = ledger.at_height(self.chain.len() as u64 + 1);
-            let Some((id, header)) = next.and_then(|id| Some((id, ledger.header(&id)?))) else {
-                return;
-            };
+            let Some(id) = ledger.at_height(self.chain.len() as u64 + 1) else { return };
+            let Some(header) = ledger.header(&id) else { return };
             self.chain.push((id, header.miner));
             *self.counts.get_or_default(header.miner) += 1;
         }

@@ -41,7 +41,8 @@ impl ClassReport {
         }
     }
 
-    /// Adds an event of a member. Those of the dashboard's own node do not count.
+    /// Adds an event of a member to the report. The dashboard's own node only supplies the height
+    /// against which the members' blocks are checked.
     pub fn add(&self, line: &Record) {
         let Measures { checker, height: tip } = &mut *lock(&self.state);
         match line {
@@ -92,7 +93,8 @@ impl ClassReport {
             preset: "class".to_owned(),
             title: "Class".to_owned(),
             standing: outcome.tips.named(&names(last)),
-            // The ranking replaces what the members say about themselves.
+            // The table of miners stays empty: it would show what the members claim, and the
+            // ranking replaces it.
             miners: Vec::new(),
             heights: last.nodes.iter().map(|node| node.height).collect(),
             ranking: Some(places.iter().map(member).collect()),

@@ -13,7 +13,7 @@ use tokio::sync::oneshot;
 fn in_words(command: &HostCommand, answer: Answer) -> Result<String, String> {
     match answer {
         Ok(receipt) => Ok(receipt.text),
-        // Programs rely on being able to clear an empty list of faults.
+        // Clearing an empty list of faults counts as a success, because programs rely on that.
         Err(Refusal::Needless(text)) if *command == HostCommand::undo(UndoTarget::AllFaults) => {
             Ok(text)
         }
@@ -33,7 +33,7 @@ impl CommandRequest {
     pub fn awaited(command: RunCommand) -> (Self, oneshot::Receiver<Result<String, String>>) {
         let (reply, result) = oneshot::channel();
         let command = HostCommand::from(command);
-        // The caller may have given up.
+        // A failed send is ignored, because the caller may have stopped waiting.
         let request = Self::answering(command.clone(), move |answer| {
             drop(reply.send(in_words(&command, answer)))
         });

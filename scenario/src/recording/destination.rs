@@ -21,8 +21,9 @@ pub fn is_stream(path: &Path) -> bool {
 /// If a file with this name exists, or the path cannot be written.
 pub fn open(path: &Path) -> io::Result<File> {
     match descriptor(path) {
-        // A duplicate shares the position in a redirected file with the printed lines. A socket
-        // cannot be opened by its name at all.
+        // Standard output and standard error are duplicated, not opened. A duplicate shares its
+        // position in a redirected file with the printed lines, and a socket cannot be opened by
+        // its name at all.
         #[cfg(unix)]
         Some(1) => std::os::fd::AsFd::as_fd(&io::stdout()).try_clone_to_owned().map(File::from),
         #[cfg(unix)]

@@ -56,10 +56,38 @@ pub struct Reporter {
     instruct: Box<dyn Fn(Instruction) + Send>,
 }
 
+/// The stream of this node's events to the dashboard.
 struct Subscription {
     to: NodeId,
+    /// The lines that haven't been sent yet.
     waiting: VecDeque<Arc<RawValue>>,
     next: NextLine,
+}
+
+impl Subscription {
+    /// Moves the feed's new lines to the queue.
+    fn queue_new_lines(&mut self) -> Result<(), Missed> {
+        while let Some(line) = (self.next)()? {
+            self.waiting.push_back(line);
+        }
+        Ok(())
+    }
+
+    /// Takes as many lines from the queue as fit into one message. The result is empty if none are
+    /// left. A line that is too long for any message is dropped.
+    fn next_message(&mut self) -> Vec<u8> {
+        let mut data = Vec::new();
+        while let Some(line) = self
+            .waiting
+            .pop_front_if(|line| data.is_empty() || data.len() + line.get().len() < MAX_DATA)
+        {
+            if line.get().len() < MAX_DATA {
+                data.extend_from_slice(line.get().as_bytes());
+                data.push(b'\n');
+            }
+        }
+        data
+    }
 }
 
 /// The error of a subscriber that has fallen behind: more lines were produced than are buffered for
@@ -129,7 +157,7 @@ impl Reporter {
                 continue;
             }
             if id == own && self.names.get(&own) != Some(&name) {
-                // Another member may have the name that the user chose.
+                // The name can differ from the one that the user chose, if another member has that.
                 (self.instruct)(Instruction::Show(RunEvent::Named { node: 0, name: name.clone() }));
                 self.log(format!("this node is called {name} in the class"));
             }
@@ -150,16 +178,20 @@ impl Reporter {
     /// Puts orders in force for the length of a lease, and logs what changes. `None` ends the
     /// current orders.
     fn follow(&mut self, now: Time, orders: Option<(Orders, NodeId)>) {
-        let (before, last) = match self.orders.take() {
+        let (old_orders, old_dashboard) = match self.orders.take() {
             Some((orders, dashboard, _)) => (orders, dashboard),
             None => Default::default(),
         };
-        let (orders, dashboard) = orders.unwrap_or((Orders::default(), last));
+        let (orders, dashboard) = orders.unwrap_or((Orders::default(), old_dashboard));
+
         let name = |id: &NodeId| self.names.get(id).cloned().unwrap_or_else(|| id.short());
-        orders.changes(&before, name).into_iter().for_each(|text| self.log(text));
-        if orders != before || dashboard != last {
+        for text in orders.changes(&old_orders, name) {
+            self.log(text);
+        }
+        if orders != old_orders || dashboard != old_dashboard {
             (self.instruct)(Instruction::Follow { dashboard, orders: Box::new(orders.clone()) });
         }
+
         if orders != Orders::default() {
             self.orders = Some((orders, dashboard, now + LEASE));
         }
@@ -183,7 +215,7 @@ impl Protocol for Reporter {
     }
 
     fn on_peer_disconnected(&mut self, _cx: &mut ProtocolContext<'_>, peer: NodeId) {
-        // A dashboard that starts again has another id.
+        // The subscription ends with the connection, because a restarted dashboard has another id.
         self.dashboard.take_if(|dashboard| dashboard.to == peer);
         self.asking.remove(&peer);
     }
@@ -205,38 +237,26 @@ impl Protocol for Reporter {
     fn on_timer(&mut self, cx: &mut ProtocolContext<'_>, _timer: u64) {
         cx.set_timer(INTERVAL, 0);
         self.check_lease(cx.now());
+
         if let Some(dashboard) = self.asking.iter().find(|peer| self.is_joined(cx, peer)).copied() {
             self.asking.remove(&dashboard);
             self.subscribe(dashboard);
             cx.send(dashboard, if self.follows { FOLLOWS } else { READS }, Vec::new());
         }
-        let Some(Subscription { to, waiting, next }) = &mut self.dashboard else { return };
-        let to = *to;
-        let is_behind = loop {
-            match next() {
-                Ok(Some(line)) => waiting.push_back(line),
-                Ok(None) => break false,
-                Err(Missed) => break true,
-            }
-        };
+
+        let Some(subscription) = &mut self.dashboard else { return };
+        let to = subscription.to;
+        let has_missed_lines = subscription.queue_new_lines().is_err();
         for _ in 0..MESSAGES_PER_TICK {
-            let mut data = Vec::new();
-            while let Some(line) = waiting
-                .pop_front_if(|line| data.is_empty() || data.len() + line.get().len() < MAX_DATA)
-            {
-                // Longer lines do not fit into a message and are dropped.
-                if line.get().len() < MAX_DATA {
-                    data.extend_from_slice(line.get().as_bytes());
-                    data.push(b'\n');
-                }
-            }
+            let data = subscription.next_message();
             if data.is_empty() {
                 break;
             }
             cx.send(to, EVENTS, data);
         }
-        if is_behind || waiting.len() > WAITING {
-            // Starts again with the current state.
+
+        // A member that has fallen behind starts again with its current state.
+        if has_missed_lines || subscription.waiting.len() > WAITING {
             self.subscribe(to);
         }
     }

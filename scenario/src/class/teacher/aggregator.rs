@@ -1,5 +1,9 @@
 //! Puts the events of runs on other machines on one dashboard: gives their nodes numbers and names,
 //! and corrects their clocks.
+//!
+//! Each remote run is a *source*, which numbers its own nodes. A node's *row* is its index on the
+//! dashboard, and is unique among all sources. A source's *offset* is how far its clock is behind
+//! this machine's.
 
 use crate::state::limits::NODES;
 use crate::state::model::LogLevel;
@@ -87,14 +91,26 @@ impl Source {
     /// Returns how far the source's clock is behind that of this machine, in microseconds.
     fn offset(&self) -> i64 {
         let offset = self.offsets.into_iter().flatten().min().unwrap_or(0);
-        // A measured offset includes the events' transit time, which would distort the propagation
-        // times between nodes.
+
+        // For a source that shares this machine's clock, the measured offset is only the events'
+        // transit time, which would distort the propagation times between nodes.
         let longest_transit = if self.has_history { SAME_CLOCK_OF_NODE } else { SAME_CLOCK };
-        if self.is_local && (0..longest_transit.as_micros() as i64).contains(&offset) {
-            0
-        } else {
-            offset
+        let shares_clock =
+            self.is_local && (0..longest_transit.as_micros() as i64).contains(&offset);
+        if shares_clock { 0 } else { offset }
+    }
+
+    /// Updates the estimated offset with an event that has the timestamp `at` and arrives `now`.
+    fn measure_offset(&mut self, at: Time, now: Time) {
+        let interval = now.since(Time(0)).as_micros() / CLOCK_INTERVAL.as_micros();
+        if interval != self.interval {
+            self.interval = interval;
+            self.offsets = [None, self.offsets[0]];
         }
+
+        let difference = (now.0 as i64).saturating_sub(at.0 as i64);
+        let [current, _] = &mut self.offsets;
+        *current = Some(current.map_or(difference, |least| least.min(difference)));
     }
 }
 
@@ -120,6 +136,19 @@ fn network_of(source: &SourceName, run: &RunInfo) -> Option<String> {
     }
 }
 
+/// The lines with which a subscription begins, after its header.
+#[derive(Default)]
+struct Backlog {
+    /// All records but the history, in order.
+    records: Vec<Record>,
+    /// The nodes that have events, by their index at the source.
+    nodes: BTreeSet<u32>,
+    /// The history of a single node, and its timestamp.
+    history: Option<(Time, Value)>,
+    /// The latest timestamp of any line, by the source's clock.
+    latest: Time,
+}
+
 /// All sources of a dashboard.
 struct SourceTable {
     sources: SmallMap<SourceName, Source>,
@@ -135,7 +164,7 @@ impl SourceTable {
         let name = match self.sources.get(source).and_then(name) {
             Some(name) => name,
             None if node == 0 => return source.to_string(),
-            // It was added to its cluster after the header.
+            // A node without a name in the header was added to its cluster later.
             None => format!("n{node}"),
         };
         let is_taken = self
@@ -174,7 +203,7 @@ impl Aggregator {
 
     /// Adds a row to the dashboard for a source that has not answered yet.
     pub fn add(&self, source: &SourceName) {
-        self.node(source, 0);
+        self.row(source, 0);
     }
 
     /// Gives the dashboard rows of a source that is `gone` to a `new` one.
@@ -204,39 +233,55 @@ impl Aggregator {
     pub fn attach(&self, source: &SourceName, lines: &[&str], is_local: bool) {
         let Some((header, lines)) = lines.split_first() else { return };
         self.on_line(source, header);
-        let (mut records, mut nodes, mut history) = (Vec::new(), BTreeSet::new(), None);
-        let mut latest = Time(0);
-        for record in lines.iter().filter_map(|line| self.read(source, line)) {
-            latest = latest.max(record.at());
-            match record {
-                Record::Control { at, control: RunEvent::History { history: content, .. } } => {
-                    history = Some((at, content))
-                }
-                Record::Event(NodeEvent { node, .. }) => {
-                    nodes.insert(node);
-                    records.push(record);
-                }
-                Record::Control { .. } => records.push(record),
-            }
-        }
+        let Backlog { records, nodes, mut history, latest } = self.read_backlog(source, lines);
+
         if let Some(entry) = lock(&self.state).sources.get_mut(source) {
-            (entry.is_local, entry.has_history) = (is_local, history.is_some());
+            entry.is_local = is_local;
+            entry.has_history = history.is_some();
         }
         if let Some(first) = nodes.first() {
             self.give_first_row_to(source, *first);
         }
-        // The latest line is the best measure of the source's clock.
+
+        // The clock offset is measured with the latest line first, so that older ones keep their
+        // age.
         let now = self.local_time(source, latest);
-        let nodes: Vec<u32> =
-            nodes.into_iter().filter_map(|node| self.node(source, node)).collect();
-        nodes.iter().for_each(|node| self.control(RunEvent::Attached { node: *node }));
-        records.into_iter().for_each(|record| self.on_record(source, record));
-        for node in nodes {
-            let (at, history) = history
-                .take()
-                .map_or((now, Value::Null), |(at, history)| (self.local_time(source, at), history));
+
+        let rows: Vec<u32> = nodes.into_iter().filter_map(|node| self.row(source, node)).collect();
+        for &node in &rows {
+            self.control(RunEvent::Attached { node });
+        }
+        for record in records {
+            self.on_record(source, record);
+        }
+
+        // Only a single node sends a history. Any other node gets an empty one.
+        for node in rows {
+            let (at, history) = match history.take() {
+                Some((at, history)) => (self.local_time(source, at), history),
+                None => (now, Value::Null),
+            };
             (self.output)(Record::Control { at, control: RunEvent::History { node, history } });
         }
+    }
+
+    /// Parses the lines that follow the header of a subscription, skipping invalid ones.
+    fn read_backlog(&self, source: &SourceName, lines: &[&str]) -> Backlog {
+        let mut backlog = Backlog::default();
+        for record in lines.iter().filter_map(|line| self.read(source, line)) {
+            backlog.latest = backlog.latest.max(record.at());
+            match record {
+                Record::Control { at, control: RunEvent::History { history, .. } } => {
+                    backlog.history = Some((at, history));
+                }
+                Record::Event(NodeEvent { node, .. }) => {
+                    backlog.nodes.insert(node);
+                    backlog.records.push(record);
+                }
+                Record::Control { .. } => backlog.records.push(record),
+            }
+        }
+        backlog
     }
 
     /// Gives the placeholder row that [`Aggregator::add`] made for a source's node 0 to `node`
@@ -265,17 +310,17 @@ impl Aggregator {
         let has_history =
             || lock(&self.state).sources.get(source).is_some_and(|source| source.has_history);
         match record {
-            // Otherwise a member could take the place of another one.
+            // A member's claim to have another id is ignored, or it could take that member's place.
             Record::Event(NodeEvent { event: Event::Started { id, .. }, .. })
                 if source.is_member_other_than(id) => {}
             Record::Event(NodeEvent { at, node, event }) => {
                 let at = self.local_time(source, at);
-                if let Some(node) = self.node(source, node) {
+                if let Some(node) = self.row(source, node) {
                     (self.output)(Record::Event(NodeEvent { at, node, event }));
                 }
             }
             Record::Control { control: RunEvent::Down { node, reason }, .. } => {
-                if let Some(node) = self.node(source, node) {
+                if let Some(node) = self.row(source, node) {
                     self.control(RunEvent::Down { node, reason: sanitize(&reason) });
                 }
             }
@@ -283,42 +328,45 @@ impl Aggregator {
                 if has_history() =>
             {
                 let now = self.local_time(source, at);
-                incidents.iter_mut().for_each(|incident| incident.move_clock(at, now));
-                self.node(source, 0).into_iter().for_each(|node| {
-                    self.control(RunEvent::Incidents { node, incidents: incidents.clone() })
-                });
+                for incident in &mut incidents {
+                    incident.move_clock(at, now);
+                }
+                if let Some(node) = self.row(source, 0) {
+                    self.control(RunEvent::Incidents { node, incidents });
+                }
             }
             Record::Control { control: RunEvent::Log { level, target, text, .. }, .. }
                 if has_history() =>
             {
                 self.control(RunEvent::Log {
                     level,
-                    node: self.node(source, 0),
+                    node: self.row(source, 0),
                     target: sanitize(&target),
                     text: sanitize(&text),
                 });
             }
-            // Faults and expectations of one source say nothing about the others.
+            // Other run events, such as faults and expectations, are dropped, because they say
+            // nothing about the other sources.
             Record::Control { .. } => {}
         }
     }
 
     pub(super) fn on_header(&self, source: &SourceName, run: RunInfo) {
-        let mut names = Vec::new();
         let mut state = lock(&self.state);
         let entry = state.sources.get_or_default(source.clone());
-        (entry.start, entry.offsets) = (run.start, [None; 2]);
+        entry.start = run.start;
+        entry.offsets = [None; 2];
         entry.names = run.nodes.iter().map(|name| sanitize(name)).collect();
         entry.network = network_of(source, &run);
+
+        // The rows that the source already has get their names from the new header.
         let network = entry.network.clone();
-        for (node, index) in
-            state.sources.get(source).map(|entry| entry.nodes.clone()).into_iter().flatten()
-        {
-            names.push((index, state.name(source, node)));
-        }
+        let rows = entry.nodes.clone();
+        let names: Vec<_> =
+            rows.into_iter().map(|(node, row)| (row, state.name(source, node))).collect();
         drop(state);
-        for (node, name) in names {
-            self.introduce(node, name, network.clone());
+        for (row, name) in names {
+            self.introduce(row, name, network.clone());
         }
     }
 
@@ -333,7 +381,7 @@ impl Aggregator {
     /// this machine. `run` describes its last run.
     pub fn on_offline(&self, source: &SourceName, run: RunInfo, offline: OfflineNode) {
         self.on_header(source, run);
-        let Some(node) = self.node(source, 0) else { return };
+        let Some(node) = self.row(source, 0) else { return };
 
         let OfflineNode { id, address, incidents, log } = offline;
         for (at, level, text) in log {
@@ -350,7 +398,7 @@ impl Aggregator {
 
     /// Shows a log line about the first node of a source.
     pub(super) fn log(&self, source: &SourceName, level: LogLevel, text: &str) {
-        let node = self.node(source, 0);
+        let node = self.row(source, 0);
         self.control(RunEvent::Log {
             level,
             node,
@@ -361,19 +409,19 @@ impl Aggregator {
 
     /// Reports all nodes of a source as down, for the given reason.
     pub fn on_lost(&self, source: &SourceName, reason: &str) {
-        self.nodes_of(source)
-            .into_iter()
-            .for_each(|node| self.control(RunEvent::Down { node, reason: reason.to_owned() }));
+        for node in self.rows_of(source) {
+            self.control(RunEvent::Down { node, reason: reason.to_owned() });
+        }
     }
 
     /// Reports all nodes of a source as silent: the source does not answer, but may still run.
     pub fn on_silent(&self, source: &SourceName, reason: &str) {
-        self.nodes_of(source)
-            .into_iter()
-            .for_each(|node| self.control(RunEvent::Silent { node, reason: reason.to_owned() }));
+        for node in self.rows_of(source) {
+            self.control(RunEvent::Silent { node, reason: reason.to_owned() });
+        }
     }
 
-    fn nodes_of(&self, source: &SourceName) -> Vec<u32> {
+    fn rows_of(&self, source: &SourceName) -> Vec<u32> {
         lock(&self.state)
             .sources
             .get(source)
@@ -392,7 +440,7 @@ impl Aggregator {
 
     /// Returns the dashboard index of a source's node, adding the node if it is new. Returns `None`
     /// if there are too many nodes.
-    fn node(&self, source: &SourceName, node: u32) -> Option<u32> {
+    fn row(&self, source: &SourceName, node: u32) -> Option<u32> {
         let mut state = lock(&self.state);
         let SourceTable { sources, count } = &mut *state;
         let entry = sources.get_or_default(source.clone());
@@ -416,15 +464,9 @@ impl Aggregator {
     /// updates the estimate of the source's clock offset.
     fn local_time(&self, source: &SourceName, at: Time) -> Time {
         let now = (self.now)();
-        let difference = (now.0 as i64).saturating_sub(at.0 as i64);
         let mut state = lock(&self.state);
         let Some(source) = state.sources.get_mut(source) else { return now };
-        let interval = now.since(Time(0)).as_micros() / CLOCK_INTERVAL.as_micros();
-        if std::mem::replace(&mut source.interval, interval) != interval {
-            source.offsets = [None, source.offsets[0]];
-        }
-        source.offsets[0] =
-            Some(source.offsets[0].map_or(difference, |least| least.min(difference)));
+        source.measure_offset(at, now);
         Time(at.0.saturating_add_signed(source.offset()).min(now.0))
     }
 
@@ -527,11 +569,11 @@ mod tests {
     fn new_source_takes_the_number_of_one_that_is_gone() {
         let (aggregator, _, controls) = aggregator();
         let [gone, new] = [1, 2].map(|byte| SourceName::Member(NodeId([byte; 32])));
-        let number = aggregator.node(&gone, 0);
+        let number = aggregator.row(&gone, 0);
         aggregator.replace(&gone, new.clone());
         aggregator
             .on_header(&new, RunInfo { nodes: vec!["late".to_owned()], ..RunInfo::default() });
-        assert_eq!(aggregator.node(&new, 0), number);
+        assert_eq!(aggregator.row(&new, 0), number);
         assert!(
             matches!(lock(&controls).last(), Some(RunEvent::Named { name, .. }) if name == "late")
         );

@@ -51,6 +51,36 @@ impl ConnectedPeer {
     fn take_line(&mut self, now: Time) -> bool {
         self.lines.take(1, &LINE_RATE_LIMIT, now)
     }
+
+    /// Sends the peer the member names that it hasn't been sent yet.
+    fn send_names(&mut self, cx: &mut ProtocolContext<'_>, id: NodeId, members: &Members) {
+        let (names, version) = members.names_after(self.names);
+        for names in names.chunks(NAMES_PER_MESSAGE) {
+            cx.send(id, NAMES, serde_json::to_vec(names).unwrap_or_default());
+        }
+        self.names = version;
+    }
+
+    /// Sends the peer its orders if they have changed, or if their lease is due for renewal. The
+    /// default orders impose nothing, so they need no renewal.
+    fn send_orders(&mut self, cx: &mut ProtocolContext<'_>, id: NodeId, orders: Orders) {
+        let is_default = orders == Orders::default();
+        let is_current = match &self.orders {
+            Some((last, sent_at)) => {
+                *last == orders && (is_default || cx.now().since(*sent_at) < RENEWAL)
+            }
+            None => is_default,
+        };
+        if is_current {
+            return;
+        }
+
+        let was_sent = cx.send(id, ORDERS, serde_json::to_vec(&orders).unwrap_or_default());
+        if !was_sent {
+            cx.report("the class is too large for this topology or fault");
+        }
+        self.orders = Some((orders, cx.now()));
+    }
 }
 
 impl Collector {
@@ -62,29 +92,41 @@ impl Collector {
         let Some(connected) = self.connected.get_mut(&from) else { return };
         let source = SourceName::Member(from);
         if !connected.take_line(cx.now()) {
-            if !std::mem::replace(&mut connected.has_flooded, true) {
+            if !connected.has_flooded {
+                connected.has_flooded = true;
                 let text = "sends more events than the dashboard takes: some are missing";
                 self.aggregator.log(&source, LogLevel::Warn, text);
             }
-        } else if line.as_bytes().starts_with(RunInfo::HEADER_START) {
-            let Ok(run) = RunInfo::read(line.as_bytes()) else { return };
-            if let Some(gone) = self.members.replace(&from) {
-                self.aggregator.replace(&SourceName::Member(gone), source.clone());
-            }
-            if let Some(name) =
-                self.members.join(from, run.nodes.first().map_or("", String::as_str))
-            {
-                connected.is_member = true;
-                self.members.set_follows(&from, connected.follows);
-                self.aggregator.on_header(&source, RunInfo { nodes: vec![name], ..run });
-            } else if !std::mem::replace(&mut connected.waits, true) {
-                cx.send(from, FULL, Vec::new());
-                cx.report(
-                    "the class is full: a node that wants to join waits until another one leaves",
-                );
-            }
+            return;
+        }
+
+        if line.as_bytes().starts_with(RunInfo::HEADER_START) {
+            self.on_header(cx, from, line);
         } else if connected.is_member {
             self.aggregator.on_line(&source, line);
+        }
+    }
+
+    /// Handles the header of a peer's recording, with which it joins the class if there is room.
+    fn on_header(&mut self, cx: &mut ProtocolContext<'_>, from: NodeId, line: &str) {
+        let Some(connected) = self.connected.get_mut(&from) else { return };
+        let Ok(run) = RunInfo::read(line.as_bytes()) else { return };
+        let source = SourceName::Member(from);
+        if let Some(gone) = self.members.replace(&from) {
+            self.aggregator.replace(&SourceName::Member(gone), source.clone());
+        }
+
+        let requested_name = run.nodes.first().map_or("", String::as_str);
+        if let Some(name) = self.members.join(from, requested_name) {
+            connected.is_member = true;
+            self.members.set_follows(&from, connected.follows);
+            self.aggregator.on_header(&source, RunInfo { nodes: vec![name], ..run });
+        } else if !connected.waits {
+            connected.waits = true;
+            cx.send(from, FULL, Vec::new());
+            cx.report(
+                "the class is full: a node that wants to join waits until another one leaves",
+            );
         }
     }
 }
@@ -135,32 +177,13 @@ impl Protocol for Collector {
                 // The peer answers with its header and current state, and so joins.
                 cx.send(*id, REQUEST, Vec::new());
             }
+
             let follows = followers.get(id) == Some(&true);
-            let reads_names = follows || connected.is_member && connected.reads_names;
-            if !reads_names {
-                continue;
+            if follows || (connected.is_member && connected.reads_names) {
+                connected.send_names(cx, *id, &self.members);
             }
-            let (names, version) = self.members.names_after(connected.names);
-            for names in names.chunks(NAMES_PER_MESSAGE) {
-                cx.send(*id, NAMES, serde_json::to_vec(names).unwrap_or_default());
-            }
-            connected.names = version;
-            if !follows {
-                continue;
-            }
-            let orders = self.members.orders(id);
-            let is_current = match &connected.orders {
-                Some((last, at)) => {
-                    *last == orders
-                        && (orders == Orders::default() || cx.now().since(*at) < RENEWAL)
-                }
-                None => orders == Orders::default(),
-            };
-            if !is_current {
-                if !cx.send(*id, ORDERS, serde_json::to_vec(&orders).unwrap_or_default()) {
-                    cx.report("the class is too large for this topology or fault");
-                }
-                connected.orders = Some((orders, cx.now()));
+            if follows {
+                connected.send_orders(cx, *id, self.members.orders(id));
             }
         }
     }

@@ -56,42 +56,58 @@ fn random(members: &[NodeId]) -> Vec<(usize, usize)> {
     edges.into_iter().collect()
 }
 
-/// Returns the members that take blocks from the dashboard although it is a shortcut: one in each
-/// group of linked members, unless a fault separates the groups. Members whose network allows no
-/// connections between them, or with an older program, are groups of their own.
+/// Returns the *relays*: the members that take blocks from the dashboard although it is a shortcut.
+///
+/// If the members fall into several linked groups, the first member of each is a relay, unless a
+/// fault separates its group from the largest one. A member forms a group of its own if its network
+/// allows no connections to others, or if it runs an older version.
 pub(super) fn relays(
     members: &BTreeSet<u32>,
     links: &BTreeSet<(u32, u32)>,
     is_cut: impl Fn(u32, u32) -> bool,
 ) -> BTreeSet<u32> {
-    let mut groups: SmallMap<u32, BTreeSet<u32>> = SmallMap::new();
-    let mut left = members.clone();
-    while let Some(first) = left.pop_first() {
+    let groups = linked_groups(members, links);
+    // Of equally large groups, the one with the lowest member wins.
+    let largest = groups.iter().max_by_key(|(first, group)| (group.len(), u32::MAX - **first));
+    let Some((first_of_largest, largest)) = largest else { return BTreeSet::new() };
+
+    let is_separated = |group: &BTreeSet<u32>| {
+        group.iter().any(|member| largest.iter().any(|other| is_cut(*member, *other)))
+    };
+    let mut relays = BTreeSet::new();
+    for (first, group) in groups.iter() {
+        if first != first_of_largest && !is_separated(group) {
+            relays.insert(*first);
+        }
+    }
+
+    // The largest group needs a relay only if there is another group to reach.
+    if !relays.is_empty() {
+        relays.insert(*first_of_largest);
+    }
+    relays
+}
+
+/// Returns the connected components of the members, each under its lowest member.
+fn linked_groups(
+    members: &BTreeSet<u32>,
+    links: &BTreeSet<(u32, u32)>,
+) -> SmallMap<u32, BTreeSet<u32>> {
+    let mut groups = SmallMap::new();
+    let mut ungrouped = members.clone();
+    while let Some(first) = ungrouped.pop_first() {
         let mut group = BTreeSet::from([first]);
-        let mut open = vec![first];
-        while let Some(member) = open.pop() {
-            let linked = |other: &u32| links.contains(&(member.min(*other), member.max(*other)));
-            let new: Vec<u32> = left.iter().copied().filter(linked).collect();
-            left.retain(|other| !new.contains(other));
-            group.extend(&new);
-            open.extend(new);
+        let mut to_visit = vec![first];
+        while let Some(member) = to_visit.pop() {
+            let is_linked = |other: &u32| links.contains(&(member.min(*other), member.max(*other)));
+            let neighbors: Vec<u32> = ungrouped.iter().copied().filter(is_linked).collect();
+            ungrouped.retain(|other| !neighbors.contains(other));
+            group.extend(&neighbors);
+            to_visit.extend(neighbors);
         }
         groups.insert(first, group);
     }
-    let Some((largest, base)) =
-        groups.iter().max_by_key(|(first, group)| (group.len(), u32::MAX - **first))
-    else {
-        return BTreeSet::new();
-    };
-    let is_separated = |group: &BTreeSet<u32>| {
-        group.iter().any(|member| base.iter().any(|other| is_cut(*member, *other)))
-    };
-    let others = groups.iter().filter(|(first, group)| *first != largest && !is_separated(group));
-    let mut relays: BTreeSet<u32> = others.map(|(first, _)| *first).collect();
-    if !relays.is_empty() {
-        relays.insert(*largest);
-    }
-    relays
+    groups
 }
 
 #[cfg(test)]

@@ -111,7 +111,7 @@ impl Members {
         let state = &mut *lock(&self.0);
         let Some(member) = state.members.get_mut(id) else { return false };
         state.left += 1;
-        // It may return with another version of the program.
+        // `follows` is reset, because the member may return with another version of the program.
         (member.is_connected, member.follows, member.left) = (false, false, Some(state.left));
         true
     }
@@ -144,10 +144,13 @@ impl Members {
 }
 
 impl Roster {
+    /// Returns the requested name without invalid characters, and with a number appended if another
+    /// member has it or it could be mistaken for another node.
     fn free_name(&self, id: NodeId, requested: &str) -> String {
         let requested: String =
             requested.chars().filter(|character| is_in_name(*character)).take(MAX_NAME).collect();
         let wanted = if requested.is_empty() { default_name(&id) } else { requested };
+
         // A name must not look like the id or the number of another node.
         let is_number = wanted
             .strip_prefix('n')
@@ -155,16 +158,21 @@ impl Roster {
         let is_own_id = wanted == default_name(&id) || wanted == id.short();
         let is_id =
             wanted.len() >= 8 && wanted.bytes().all(|byte| byte.is_ascii_hexdigit()) && !is_own_id;
-        let is_free = |name: &str| {
-            let mut others = self.members.iter().filter(|(other, _)| **other != id);
-            others.all(|(_, other)| other.name.to_lowercase() != name.to_lowercase())
-        };
-        let numbered = (2..).map(|number| {
-            let number = format!("-{number}");
-            wanted.chars().take(MAX_NAME - number.len()).chain(number.chars()).collect()
+        if !is_id && !is_number && self.is_free(id, &wanted) {
+            return wanted;
+        }
+
+        let mut numbered = (2..).map(|number| -> String {
+            let suffix = format!("-{number}");
+            wanted.chars().take(MAX_NAME - suffix.len()).chain(suffix.chars()).collect()
         });
-        let first = Some(wanted.clone()).filter(|_| !is_id && !is_number);
-        first.into_iter().chain(numbered).find(|name| is_free(name)).unwrap_or_default()
+        numbered.find(|name| self.is_free(id, name)).unwrap_or_default()
+    }
+
+    /// Returns whether no member other than `id` has this name, ignoring case.
+    fn is_free(&self, id: NodeId, name: &str) -> bool {
+        let mut others = self.members.iter().filter(|(other, _)| **other != id);
+        others.all(|(_, other)| other.name.to_lowercase() != name.to_lowercase())
     }
 }
 

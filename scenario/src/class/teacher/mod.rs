@@ -333,29 +333,10 @@ impl Class {
             self.add_links(snapshot);
         }
         self.faults.advance(elapsed);
-        let mut controls = std::mem::take(&mut self.faults.news);
-        controls.extend(self.faults.messages.drain(..).map(RunEvent::fault));
-        for action in std::mem::take(&mut self.faults.actions) {
-            match action {
-                Action::Control(from, NodeAction::SetLink { to, conditions })
-                    if conditions.is_clear() =>
-                {
-                    self.links.remove(&(from, to));
-                }
-                Action::Control(from, NodeAction::SetLink { to, conditions }) => {
-                    self.links.insert((from, to), conditions);
-                }
-                Action::Control(node, NodeAction::Pause(paused)) => {
-                    if paused {
-                        self.paused.insert(node)
-                    } else {
-                        self.paused.remove(&node)
-                    };
-                    controls.push(RunEvent::Paused { node, paused });
-                }
-                _ => {}
-            }
-        }
+
+        let mut events = std::mem::take(&mut self.faults.news);
+        events.extend(self.faults.messages.drain(..).map(RunEvent::fault));
+        self.apply_fault_actions(&mut events);
         self.members.set_orders(self.orders(snapshot));
 
         let current = vec![
@@ -364,10 +345,34 @@ impl Class {
             RunEvent::Timeline { lines: self.faults.timeline_lines(elapsed) },
             RunEvent::Links { links: self.faults.link_lines() },
         ];
-        controls
-            .extend(current.iter().filter(|control| !self.published.contains(control)).cloned());
+        events.extend(current.iter().filter(|event| !self.published.contains(event)).cloned());
         self.published = current;
-        controls
+        events
+    }
+
+    /// Applies the scheduler's pending actions to the links and pauses from which the orders
+    /// follow. Adds an event for each pause that starts or ends.
+    fn apply_fault_actions(&mut self, events: &mut Vec<RunEvent>) {
+        for action in std::mem::take(&mut self.faults.actions) {
+            match action {
+                Action::Control(from, NodeAction::SetLink { to, conditions }) => {
+                    if conditions.is_clear() {
+                        self.links.remove(&(from, to));
+                    } else {
+                        self.links.insert((from, to), conditions);
+                    }
+                }
+                Action::Control(node, NodeAction::Pause(paused)) => {
+                    if paused {
+                        self.paused.insert(node);
+                    } else {
+                        self.paused.remove(&node);
+                    }
+                    events.push(RunEvent::Paused { node, paused });
+                }
+                _ => {}
+            }
+        }
     }
 
     /// Computes the current orders for each connected member that follows orders.
