@@ -85,14 +85,16 @@ impl RunInfo {
     pub fn read(line: &[u8]) -> Result<Self, RecordingError> {
         let header: Value =
             serde_json::from_slice(line).map_err(|_| RecordingError::NotARecording)?;
-        // Checked first, because the other fields may differ in other versions.
-        let version = header["version"]
-            .as_u64()
-            .filter(|_| header["rumormill"] == MAGIC)
-            .ok_or(RecordingError::NotARecording)?;
+        if header["rumormill"] != MAGIC {
+            return Err(RecordingError::NotARecording);
+        }
+
+        // The version is checked before the other fields, which may differ in other versions.
+        let version = header["version"].as_u64().ok_or(RecordingError::NotARecording)?;
         if version != u64::from(VERSION) {
             return Err(RecordingError::Version { found: version });
         }
+
         let mut run = Self::deserialize(header).map_err(|_| RecordingError::NotARecording)?;
         run.nodes.truncate(NODES);
         run.roles.truncate(NODES);
@@ -199,7 +201,7 @@ impl Record {
 
 fn to_json(write: impl FnOnce(&mut Vec<u8>) -> io::Result<()>) -> Box<RawValue> {
     let mut out = Vec::new();
-    // The types of a line cannot fail to serialize.
+    // The result is ignored, because the types of a line cannot fail to serialize.
     let _ = write(&mut out);
     RawValue::from_string(String::from_utf8_lossy(out.trim_ascii_end()).into_owned())
         .unwrap_or_default()
@@ -208,16 +210,19 @@ fn to_json(write: impl FnOnce(&mut Vec<u8>) -> io::Result<()>) -> Box<RawValue> 
 /// Extracts the time of a line and the name of its event or control without parsing the rest.
 /// Returns `None` for lines of other writers, whose fields may have another order.
 pub fn peek(line: &[u8]) -> Option<(Duration, &[u8])> {
-    let (t, rest) = split_number(line.strip_prefix(b"{\"t\":")?)?;
-    let name = match rest.strip_prefix(b",\"c\":{\"control\":\"") {
-        Some(name) => name,
+    let (micros, rest) = split_number(line.strip_prefix(b"{\"t\":")?)?;
+    let from_name = match rest.strip_prefix(b",\"c\":{\"control\":\"") {
+        Some(from_name) => from_name,
         None => {
-            split_number(rest.strip_prefix(b",\"n\":")?)?.1.strip_prefix(b",\"e\":{\"event\":\"")?
+            let (_node, rest) = split_number(rest.strip_prefix(b",\"n\":")?)?;
+            rest.strip_prefix(b",\"e\":{\"event\":\"")?
         }
     };
-    let end = name.iter().position(|byte| *byte == b'"')?;
-    // A truncated line can be followed by another one without a line feed.
-    (line.last() == Some(&b'}')).then_some((Duration::from_micros(t), &name[..end]))
+    let name_length = from_name.iter().position(|byte| *byte == b'"')?;
+
+    // A line without its closing brace was cut off, although its beginning looks valid.
+    let is_complete = line.last() == Some(&b'}');
+    is_complete.then_some((Duration::from_micros(micros), &from_name[..name_length]))
 }
 
 /// Returns whether this version has a node event or a run event with this name.

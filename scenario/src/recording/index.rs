@@ -43,24 +43,29 @@ impl Index {
             gap: MARK_GAP,
             ..Marks::default()
         };
-        let (mut end, mut length) = (reader.position, Duration::ZERO);
+        let mut end = reader.position;
+        let mut length = Duration::ZERO;
         let mut has_invalid_line = false;
         let mut unknown_events = 0;
         let mut slides = 0;
         let mut longest_line = 0;
         let mut scene_bytes = 0;
+
         while let Some(raw) = reader.next_raw()? {
             let peeked = peek(raw);
             if matches!(peeked, Some((_, b"scene"))) {
                 scene_bytes += raw.len() as u64;
             }
+
+            // A line that can't affect the marks is not parsed: only its time counts.
             if let Some((at, name)) = peeked
                 && !marks.needs(name)
                 && is_known(name)
             {
                 length = length.max(at);
             } else if let Some(line) = Record::read(start, raw) {
-                // Events of nodes on different threads can be slightly out of order.
+                // The length never falls, although events of nodes on different threads can be
+                // slightly out of order.
                 length = length.max(line.at().since(start));
                 marks.add_line(length, &line);
                 slides += u32::from(matches!(
@@ -76,6 +81,7 @@ impl Index {
             longest_line = longest_line.max(reader.position.offset - end.offset);
             end = reader.position;
         }
+
         let notes =
             marks.list.iter().filter(|mark| mark.kind == Kind::Note).map(|mark| mark.at).collect();
         Ok(Self {
@@ -146,79 +152,105 @@ impl Marks {
         let text = |Mark { kind, text, more, .. }| match (kind, more) {
             (Kind::Reorg { depth }, 0) => format!("{text}, depth {depth}"),
             (_, 0) => text,
-            // The depths differ.
+            // Merged reorgs show no depth, because their depths may differ.
             (Kind::Reorg { .. }, _) => format!("{text} and {more} more"),
             _ => format!("{text} (and {more} more)"),
         };
         self.list.into_iter().map(|mark| (mark.at, text(mark))).collect()
     }
 
+    /// Adds the mark that a line deserves, if any. `at` is the line's run time.
     fn add_line(&mut self, at: Duration, line: &Record) {
-        if let Record::Event(NodeEvent { node, event: Event::Started { id, .. }, .. }) = line {
-            self.names.set_id(*node, *id);
-        }
-        if let Record::Event(NodeEvent {
-            event: Event::NewPeer { peer, agent, address, .. }, ..
-        }) = line
-        {
-            self.names.learn(*peer, agent, *address);
-        }
-        if let Record::Control { control: RunEvent::Named { node, name }, .. } = line {
-            self.names.set_name(*node, name);
-        }
-        let names = &self.names;
-        let (kind, text) = match line {
+        self.learn_names(line);
+        match line {
             Record::Event(NodeEvent { node, event, .. }) => {
-                let name = if self.is_single { "the node".into() } else { names.node(*node) };
-                match event {
-                    Event::BlockMined { height, .. } if !self.has_block => {
-                        (Kind::FirstBlock, format!("first block: {height}, mined by {name}"))
-                    }
-                    Event::BlockReceived { height, .. } if !self.has_block => {
-                        (Kind::FirstBlock, format!("first block: {height}, received by {name}"))
-                    }
-                    Event::Reorg { depth, .. } => {
-                        (Kind::Reorg { depth: *depth }, format!("{name} reorg"))
-                    }
-                    Event::Banned { peer, reason, .. } => {
-                        (Kind::Ban, format!("{name} banned {}: {reason}", names.peer(peer)))
-                    }
-                    Event::Stopped => (Kind::Down, format!("{name} stopped")),
-                    // The ban has a mark, and the peer may dial again and again.
-                    Event::Disconnected {
-                        reason: DisconnectReason::Banned(_) | DisconnectReason::AddressBanned(_),
-                        ..
-                    } => {
-                        return;
-                    }
-                    Event::Disconnected { peer, reason, .. } if !reason.is_orderly() => {
-                        (Kind::Disconnect, format!("{name} lost {}: {reason}", names.peer(peer)))
-                    }
-                    _ => return,
+                if let Some((kind, text)) = self.mark_for_event(*node, event) {
+                    self.has_block |= kind == Kind::FirstBlock;
+                    self.merge_or_push(at, kind, text);
                 }
             }
-            Record::Control { control, .. } => match control {
-                RunEvent::Faults { faults } => return self.add_faults(at, faults),
-                RunEvent::Down { node, reason } => {
-                    (Kind::Down, format!("{} down: {reason}", names.node(*node)))
-                }
-                RunEvent::Silent { node, .. } => {
-                    (Kind::Down, format!("{} stopped answering", names.node(*node)))
-                }
-                RunEvent::Paused { node, paused: true } => {
-                    (Kind::Paused, format!("{} paused", names.node(*node)))
-                }
-                RunEvent::Lost { count } => (Kind::Lost, format!("{count} events are missing")),
-                RunEvent::Failure { failure } => {
-                    return self.push(at, Kind::Note, format!("failure: {}", failure.title));
-                }
-                RunEvent::Scene(Scene { note: Some(note), .. }) => {
-                    return self.push(at, Kind::Note, note.clone());
-                }
-                _ => return,
-            },
-        };
-        self.has_block |= kind == Kind::FirstBlock;
+            Record::Control { control, .. } => self.add_run_event(at, control),
+        }
+    }
+
+    /// Takes the names of nodes and peers from a line, for the texts of later marks.
+    fn learn_names(&mut self, line: &Record) {
+        match line {
+            Record::Event(NodeEvent { node, event: Event::Started { id, .. }, .. }) => {
+                self.names.set_id(*node, *id);
+            }
+            Record::Event(NodeEvent {
+                event: Event::NewPeer { peer, agent, address, .. }, ..
+            }) => {
+                self.names.learn(*peer, agent, *address);
+            }
+            Record::Control { control: RunEvent::Named { node, name }, .. } => {
+                self.names.set_name(*node, name);
+            }
+            _ => {}
+        }
+    }
+
+    /// Returns the kind and text of the mark for a node's event, or `None` if it isn't notable.
+    fn mark_for_event(&self, node: u32, event: &Event) -> Option<(Kind, String)> {
+        let names = &self.names;
+        let name = if self.is_single { "the node".into() } else { names.node(node) };
+        Some(match event {
+            Event::BlockMined { height, .. } if !self.has_block => {
+                (Kind::FirstBlock, format!("first block: {height}, mined by {name}"))
+            }
+            Event::BlockReceived { height, .. } if !self.has_block => {
+                (Kind::FirstBlock, format!("first block: {height}, received by {name}"))
+            }
+            Event::Reorg { depth, .. } => (Kind::Reorg { depth: *depth }, format!("{name} reorg")),
+            Event::Banned { peer, reason, .. } => {
+                (Kind::Ban, format!("{name} banned {}: {reason}", names.peer(peer)))
+            }
+            Event::Stopped => (Kind::Down, format!("{name} stopped")),
+            // Turning away a banned peer gets no mark: the ban has one, and the peer may dial again
+            // and again.
+            Event::Disconnected {
+                reason: DisconnectReason::Banned(_) | DisconnectReason::AddressBanned(_),
+                ..
+            } => return None,
+            Event::Disconnected { peer, reason, .. } if !reason.is_orderly() => {
+                (Kind::Disconnect, format!("{name} lost {}: {reason}", names.peer(peer)))
+            }
+            _ => return None,
+        })
+    }
+
+    /// Adds the marks for a run event. Faults, failures and notes each keep a mark of their own.
+    fn add_run_event(&mut self, at: Duration, event: &RunEvent) {
+        match event {
+            RunEvent::Faults { faults } => self.add_faults(at, faults),
+            RunEvent::Failure { failure } => {
+                self.push(at, Kind::Note, format!("failure: {}", failure.title));
+            }
+            RunEvent::Scene(Scene { note: Some(note), .. }) => {
+                self.push(at, Kind::Note, note.clone())
+            }
+            RunEvent::Down { node, reason } => {
+                let text = format!("{} down: {reason}", self.names.node(*node));
+                self.merge_or_push(at, Kind::Down, text);
+            }
+            RunEvent::Silent { node, .. } => {
+                let text = format!("{} stopped answering", self.names.node(*node));
+                self.merge_or_push(at, Kind::Down, text);
+            }
+            RunEvent::Paused { node, paused: true } => {
+                let text = format!("{} paused", self.names.node(*node));
+                self.merge_or_push(at, Kind::Paused, text);
+            }
+            RunEvent::Lost { count } => {
+                self.merge_or_push(at, Kind::Lost, format!("{count} events are missing"));
+            }
+            _ => {}
+        }
+    }
+
+    /// Adds a mark, or only counts it if a recent one has the same kind.
+    fn merge_or_push(&mut self, at: Duration, kind: Kind, text: String) {
         match self.similar(at, kind) {
             Some(mark) => mark.more += 1,
             None => self.push(at, kind, text),

@@ -61,6 +61,8 @@ impl List {
         let Some(mut whole) = Record::read(start, &Self::line(head, b"")) else { return Ok(None) };
         let mut items = Vec::new();
         while rest.take(PIECE_BYTES).read_to_end(&mut items)? as u64 == PIECE_BYTES {
+            // The complete items are parsed, and the last one, which may be cut off, waits for the
+            // next piece.
             let Some(end) =
                 items.windows(self.boundary.len()).rposition(|bytes| bytes == self.boundary)
             else {
@@ -71,6 +73,8 @@ impl List {
             }
             items.drain(..=end);
         }
+
+        // The rest of the line already has the closing brackets.
         let is_valid = append(&mut whole, Record::read(start, &[head, &items].concat()));
         Ok(is_valid.then_some(whole))
     }
@@ -121,6 +125,7 @@ pub(super) fn placeholder_line(beginning: &[u8], number: u64) -> Option<Vec<u8>>
     Some(Record::Control { at: Time(0) + at, control }.to_json(Time(0)).get().as_bytes().to_vec())
 }
 
+/// Returns whether parsing a JSON line would create more than [`LINE_VALUES`] values.
 pub(super) fn has_too_many_values(line: &[u8]) -> bool {
     if line.len() <= LINE_VALUES / CONTAINER_VALUES {
         return false;

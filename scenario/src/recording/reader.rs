@@ -164,7 +164,8 @@ impl Reader {
             if length > limit || has_too_many_values(&self.line) {
                 length = self.pass_large_line()?;
             } else if !self.line.ends_with(b"\n") && !self.line.trim_ascii().is_empty() {
-                // Some editors remove the last line feed.
+                // A last line without a line feed is complete if it parses, because some editors
+                // remove that line feed.
                 self.is_truncated = serde_json::from_slice::<IgnoredAny>(&self.line).is_err();
             }
             if self.is_truncated {

@@ -82,9 +82,10 @@ impl Recorder {
         let end_of_run = Arc::clone(&end);
         thread::Builder::new().name("recorder".into()).spawn(move || {
             let result = writer.run(&end_of_run).map_err(|error| writer.fail(&error, on_failure));
-            // A compressor writes its last bytes only now.
+            // The writer is dropped before the result is sent, because a compressor writes its last
+            // bytes when it is dropped.
             drop(writer);
-            // The receiver may have timed out.
+            // A failed send is ignored, because the receiver may have timed out.
             let _ = sender.send(result);
         })?;
         Ok(Self { queue, end, states: Mutex::default(), result })
@@ -168,7 +169,7 @@ impl<W: Write> Writer<W> {
         let mut lines = Vec::new();
         let mut last = self.start;
         loop {
-            // Collects lines, so that writes are large.
+            // Waiting for a batch of lines keeps the writes large.
             self.queue.wait_for_batch(FLUSH_INTERVAL);
             let is_closed = self.queue.is_closed();
             let lost = self.queue.drain(&mut lines);
@@ -197,7 +198,7 @@ impl<W: Write> Writer<W> {
     }
 
     fn flush(&mut self) -> io::Result<()> {
-        // A compressor would add an empty block.
+        // Flushing an empty buffer would make a compressor add an empty block.
         if self.buffer.is_empty() {
             return Ok(());
         }

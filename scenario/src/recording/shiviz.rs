@@ -64,13 +64,18 @@ impl Clocks {
 /// If the recording cannot be read, or `out` cannot be written.
 pub fn export(reader: &mut Reader, out: &mut impl Write) -> Result<u64, RecordingError> {
     let mut names = Names::new(&reader.run.nodes);
-    let (mut clocks, mut count) = (Clocks::default(), 0);
+    let mut clocks = Clocks::default();
+    let mut count = 0;
+
     // ShiViz takes the first line of an upload for the expression, and the second one for what
     // separates executions.
     writeln!(out, "{EXPRESSION}\n").map_err(RecordingError::Write)?;
     while let Some(line) = reader.next()? {
         let Record::Event(event) = line else { continue };
         let node = event.node;
+
+        // `item` is the block, transaction or message that the node got, and `from` the node that
+        // sent it.
         let peer = |connection: &ConnectionId| {
             clocks.connections.get(&(node, *connection)).and_then(|peer| names.index_of(peer))
         };
@@ -94,26 +99,27 @@ pub fn export(reader: &mut Reader, out: &mut impl Write) -> Result<u64, Recordin
             }
             _ => continue,
         };
-        let peer_name = |connection: ConnectionId| {
-            clocks
-                .connections
-                .get(&(node, connection))
-                .map_or_else(|| format!("connection {}", connection.0), |peer| names.peer(peer))
+
+        let peer_name = |connection: ConnectionId| match clocks.connections.get(&(node, connection))
+        {
+            Some(peer) => names.peer(peer),
+            None => format!("connection {}", connection.0),
         };
         let text = describe(&event.event, &names, &peer_name).replace('\n', " ");
-        let host = |node: u32| {
-            names.node(node).replace(|c: char| c.is_whitespace() || is_unprintable(c), "_")
-        };
-        let clock: BTreeMap<String, u64> = clocks
-            .advance(node, item, from)
-            .iter()
-            .map(|(node, count)| (host(*node), *count))
-            .collect();
-        writeln!(out, "{text}\n{} {}", host(node), serde_json::json!(clock))
+
+        let clock = clocks.advance(node, item, from);
+        let clock: BTreeMap<String, u64> =
+            clock.iter().map(|(node, count)| (host_name(&names, *node), *count)).collect();
+        writeln!(out, "{text}\n{} {}", host_name(&names, node), serde_json::json!(clock))
             .map_err(RecordingError::Write)?;
         count += 1;
     }
     Ok(count)
+}
+
+/// Returns a node's name as a host of ShiViz, which can't contain whitespace.
+fn host_name(names: &Names, node: u32) -> String {
+    names.node(node).replace(|c: char| c.is_whitespace() || is_unprintable(c), "_")
 }
 
 #[cfg(test)]

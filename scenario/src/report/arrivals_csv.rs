@@ -22,8 +22,11 @@ impl Report<'_> {
             if begin.is_some_and(|begin| block.at <= begin) {
                 continue;
             }
-            let (id, parent, miner, mined) =
-                (id.short(), block.parent.short(), block.miner, block.at.as_micros());
+
+            let id = id.short();
+            let parent = block.parent.short();
+            let miner = block.miner;
+            let mined = block.at.as_micros();
             let first = Arrival { node: miner, from: None, delay: 0 };
             for Arrival { node, from, delay } in std::iter::once(&first).chain(&block.arrivals) {
                 let from = from.map_or_else(String::new, |from| from.to_string());

@@ -72,13 +72,10 @@ impl Player {
         log_level: LogLevel,
     ) -> Result<Self, RecordingError> {
         let mut reader = open()?;
-        let nodes = u64::try_from(reader.run.nodes.len().max(1)).unwrap_or(u64::MAX);
-        let checkpoints =
-            (CHECKPOINT_NODES as u64 / nodes).clamp(CHECKPOINTS.0 as u64, CHECKPOINTS.1 as u64);
         reader.shortens_texts = true;
         let index = Index::build(&mut reader)?;
-        let room = CHECKPOINT_BYTES.max(index.end.offset / CHECKPOINT_SHARE);
-        let checkpoints = (room / index.checkpoint_bytes.max(1)).clamp(1, checkpoints);
+        let checkpoints = Self::max_checkpoints(reader.run.nodes.len(), &index);
+
         let playhead = Playhead::new(open()?, index.end, log_level);
         Ok(Self {
             read_ahead: Playhead::new(open()?, index.end, log_level),
@@ -96,6 +93,18 @@ impl Player {
             playhead,
             index,
         })
+    }
+
+    /// Returns how many checkpoints fit into memory. Each holds the state of all nodes, and copies
+    /// of some lines.
+    fn max_checkpoints(nodes: usize, index: &Index) -> u64 {
+        let nodes = u64::try_from(nodes.max(1)).unwrap_or(u64::MAX);
+        let (fewest, most) = CHECKPOINTS;
+        let by_nodes = (CHECKPOINT_NODES as u64 / nodes).clamp(fewest as u64, most as u64);
+
+        let room = CHECKPOINT_BYTES.max(index.end.offset / CHECKPOINT_SHARE);
+        let by_bytes = room / index.checkpoint_bytes.max(1);
+        by_bytes.clamp(1, by_nodes)
     }
 
     fn recording(&self) -> Recording {
@@ -152,13 +161,16 @@ impl Player {
     }
 
     fn control_playback(&mut self, request: &PlaybackRequest) -> Result<(), RecordingError> {
-        if matches!(
+        // Pausing, stepping or seeking by hand cancels the way to a slide.
+        let is_by_hand = matches!(
             request,
             PlaybackRequest::TogglePause | PlaybackRequest::Step | PlaybackRequest::Seek(_)
-        ) && self.awaited_slide.take().is_some()
-        {
+        );
+        if is_by_hand && self.awaited_slide.is_some() {
+            self.awaited_slide = None;
             self.seeking_to = None;
         }
+
         match request {
             PlaybackRequest::TogglePause if !self.paused && self.has_ended() => {
                 self.set_notice("this is the end of the recording: seek back first")
@@ -198,7 +210,7 @@ impl Player {
 
     /// Replays one batch of lines toward the run time `target`, and ends the seek if it gets there.
     fn continue_seek(&mut self, target: Duration) -> Result<(), RecordingError> {
-        // A jump says nothing about the playback speed.
+        // The speed measurement starts again, because a jump says nothing about the playback speed.
         self.speed_meter = SpeedMeter::default();
         self.unmeasured = Duration::ZERO;
 
@@ -212,7 +224,8 @@ impl Player {
         let is_at_slide = self.awaited_slide.take() == Some(self.slide());
         self.at = if is_at_slide { self.playhead.played } else { target.min(self.index.length) };
 
-        // The scene that has set the speed may lie before the checkpoint that the seek began at.
+        // The speed is looked up in the story, because the scene that set it may lie before the
+        // checkpoint at which the seek began.
         let story = &self.playhead.run_state.base.story;
         if self.story_sets_speed
             && let Some(speed) = story.iter().rev().find_map(|moment| moment.scene.speed)
@@ -247,14 +260,12 @@ impl Player {
         while self.seeking_to.is_some() {
             self.advance(Duration::ZERO)?;
         }
+
         // A replay that starts on a slide waits there, as the run did.
-        self.paused |= self
-            .playhead
-            .run_state
-            .base
-            .story
-            .last()
-            .is_some_and(|moment| moment.scene.pause && moment.at == self.at);
+        let latest = self.playhead.run_state.base.story.last();
+        if latest.is_some_and(|moment| moment.scene.pause && moment.at == self.at) {
+            self.paused = true;
+        }
         Ok(())
     }
 
@@ -296,6 +307,8 @@ impl Player {
         let base = &mut self.playhead.run_state.base;
         base.recording = Some(recording);
         (base.clock.mode, base.clock.speed_percent) = (mode, self.speed.percent());
+
+        // The player's notice replaces the recorded one for this snapshot only.
         let recorded_notice = base.notice.clone();
         base.notice = self.notice.clone().or(base.notice.take());
         let snapshot =
@@ -315,44 +328,46 @@ impl Player {
     /// Goes to a slide. The next slide is reached by playing; any other, or the next one if it is
     /// asked for again, by seeking.
     fn go_to_slide(&mut self, slide: u32) -> Result<(), RecordingError> {
+        // After the last slide, the recording just plays on.
         let is_ahead = slide > self.slide();
         if is_ahead && slide > self.index.slides {
             self.paused = false;
             return Ok(());
         }
 
-        let was_awaited = self.awaited_slide.replace(slide) == Some(slide);
+        let was_awaited = self.awaited_slide == Some(slide);
+        self.awaited_slide = Some(slide);
         if slide == self.slide() + 1 && !was_awaited {
             self.paused = false;
             return Ok(());
         }
 
-        if !is_ahead
-            && let Some(checkpoint) = self
-                .checkpoints
-                .values()
-                .rfind(|checkpoint| checkpoint.run_state.base.slide < slide)
-        {
+        let is_before_slide = |checkpoint: &&Checkpoint| checkpoint.run_state.base.slide < slide;
+        if !is_ahead && let Some(checkpoint) = self.checkpoints.values().rfind(is_before_slide) {
             self.playhead.restore(checkpoint)?;
         }
+        // The slide's time is unknown, so the seek heads for the end and stops at the awaited
+        // slide.
         self.seeking_to = Some(self.index.length);
         Ok(())
     }
 
+    /// Starts a seek to the run time `to`, from the latest checkpoint before it unless playing on
+    /// from the current line is shorter.
     fn begin_seek(&mut self, to: Duration) -> Result<(), RecordingError> {
         let to = to.min(self.index.length);
-        let line = self.playhead.position().line;
-        if let Some(checkpoint) =
-            self.checkpoints.values().rev().find(|checkpoint| checkpoint.updated_until <= to)
-            && (to < self.at || checkpoint.position.line > line)
-        {
-            self.playhead.restore(checkpoint)?;
+        let latest = self.checkpoints.values().rfind(|checkpoint| checkpoint.updated_until <= to);
+        if let Some(checkpoint) = latest {
+            let goes_back = to < self.at;
+            let skips_lines = checkpoint.position.line > self.playhead.position().line;
+            if goes_back || skips_lines {
+                self.playhead.restore(checkpoint)?;
+            }
         }
+
         self.seeking_to = Some(to);
-        self.set_notice(&format!(
-            "seeking to {}",
-            format_duration(Duration::from_secs(to.as_secs()))
-        ));
+        let whole_seconds = Duration::from_secs(to.as_secs());
+        self.set_notice(&format!("seeking to {}", format_duration(whole_seconds)));
         Ok(())
     }
 
@@ -361,27 +376,36 @@ impl Player {
     fn play(&mut self, to: Duration, max: u64) -> Result<bool, RecordingError> {
         for _ in 0..max {
             if self.playhead.next_time()?.is_none_or(|next| next > to) {
-                if self.playhead.next.is_none() && self.playhead.end != self.index.end {
-                    // An invalid line, which was not parsed for the index.
+                // The index doesn't parse every line, so playing can find an invalid one that ends
+                // the recording early.
+                let is_at_invalid_line =
+                    self.playhead.next.is_none() && self.playhead.end != self.index.end;
+                if is_at_invalid_line {
                     self.index.length = self.index.length.min(self.playhead.played);
                 }
                 return Ok(true);
             }
-            if let Some((.., Record::Control { control: RunEvent::Scene(scene), .. })) =
-                &self.playhead.next
-            {
-                self.speed = scene.speed.filter(|_| self.story_sets_speed).unwrap_or(self.speed);
-            }
-            let pauses = match &self.playhead.next {
-                Some((.., Record::Control { control: RunEvent::Scene(scene), .. })) => scene.pause,
-                Some((.., Record::Control { control: RunEvent::Failure { failure }, .. })) => {
-                    failure.interrupts(self.playhead.run_state.base.stage.as_deref())
+
+            let mut line_pauses = false;
+            match &self.playhead.next {
+                Some((.., Record::Control { control: RunEvent::Scene(scene), .. })) => {
+                    if self.story_sets_speed
+                        && let Some(speed) = scene.speed
+                    {
+                        self.speed = speed;
+                    }
+                    line_pauses = scene.pause;
                 }
-                _ => false,
-            };
+                Some((.., Record::Control { control: RunEvent::Failure { failure }, .. })) => {
+                    line_pauses = failure.interrupts(self.playhead.run_state.base.stage.as_deref());
+                }
+                _ => {}
+            }
             self.playhead.play(&mut self.checkpoints, self.interval);
-            let is_awaited = self.awaited_slide == Some(self.slide());
-            if is_awaited || pauses && self.seeking_to.is_none() {
+
+            // A seek passes over the pauses on its way, and stops only at the awaited slide.
+            let is_at_awaited_slide = self.awaited_slide == Some(self.slide());
+            if is_at_awaited_slide || (line_pauses && !self.is_seeking()) {
                 self.paused = true;
                 return Ok(true);
             }
@@ -427,14 +451,12 @@ impl Playhead {
             let position = self.reader.position;
             match self.reader.next()? {
                 Some(line) => {
-                    self.next = Some((
-                        position,
-                        line.at().since(self.reader.run.start).max(self.played),
-                        line,
-                    ))
+                    let at = line.at().since(self.reader.run.start).max(self.played);
+                    self.next = Some((position, at, line));
                 }
+                // The reader stopped at an invalid line, so the recording ends here.
                 None if self.reader.position.offset < self.end.offset => self.end = position,
-                // The last lines were skipped.
+                // The reader skipped the last lines, and reached the end.
                 None => {}
             }
         }
@@ -471,7 +493,7 @@ impl Playhead {
         self.reader.seek(checkpoint.position)?;
         let generation = self.run_state.base.generation;
         self.run_state.clone_from(&checkpoint.run_state);
-        // The generation must rise even after a seek back.
+        // The generation isn't restored, because it must rise even after a seek back.
         self.run_state.base.generation = generation;
         self.played = checkpoint.played;
         self.next = None;
