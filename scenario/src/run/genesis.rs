@@ -17,7 +17,7 @@ pub fn genesis_spec(preset: &Preset, ids: &[NodeId]) -> ChainSpec {
     let mut spec = ChainSpec::lab();
     spec.max_transactions = chain.max_transactions as usize;
     spec.reward = u64::from(chain.reward) * COIN;
-    // This applies without miners too, because a protocol can request blocks.
+    // This setting is copied even if there are no miners, because a protocol can request blocks.
     spec.constant_difficulty = chain.constant_difficulty;
 
     let mut allocation: BTreeMap<_, u64> = spec.allocation.into_iter().collect();
@@ -76,7 +76,8 @@ fn initial_difficulty(preset: &Preset, seal: Seal, block_time_ms: u64) -> u64 {
             let streams = count_streams(preset, Seal::Work).max(1) as u128;
             u128::from(block_time_ms) * hash_rate / (1_000 * streams)
         }
-        // The expected number of plot entries or weights, whatever the block time is.
+        // For the other seals, the difficulty is the total of plot entries or weights, whatever the
+        // block time is.
         Seal::Space => {
             let divisor = plot_divisor(preset);
             initial_total(preset, |tries_per_second| {

@@ -64,7 +64,8 @@ enum Grading {
 
 impl Judge {
     pub(super) fn new(plan: &Plan, settings: &RunSettings) -> Self {
-        // The last payments need a block, however long that takes on this chain.
+        // If transactions must be mined, the grace period lasts long enough for a block on this
+        // chain.
         let awaits_block =
             plan.expectations.iter().any(|expectation| expectation.what == What::TransactionsMined);
         Self {
@@ -99,8 +100,8 @@ impl Judge {
 
         let deadline = match self.phase {
             Phase::Settling { deadline, .. } => deadline,
-            // The run waits while a node starts, so on a busy machine it can get here long after
-            // its planned end.
+            // The grace period counts from the present if the planned end has passed. The run waits
+            // while a node starts, so on a busy machine it can get here late.
             _ => end.max(cluster.elapsed()).saturating_add(self.grace),
         };
         if end >= deadline || self.is_settled(&cluster.checker, now) {

@@ -97,7 +97,7 @@ impl FaultScheduler {
             }
             Effect::Mining(_) => (None, "You undid your change to mining".to_owned()),
             Effect::Payments(_) => return self.announce_payments(),
-            // It takes the opposite edit, which is announced.
+            // Undoing a link or an added node applies the opposite edit, which announces itself.
             Effect::Link { .. } | Effect::Added(_) => return,
             // The node reports the end of its ban.
             Effect::Ban { .. } => return,
@@ -136,12 +136,10 @@ impl FaultScheduler {
     /// Returns whether all of these nodes are back: running, not paused, and not cut off by another
     /// partition.
     fn are_back(&self, nodes: &Selection) -> bool {
-        let mut others = self
-            .in_force
-            .iter()
-            .filter_map(|entry| targets(entry.fault().filter(|it| it.is_partition())?));
+        let faults = self.in_force.iter().filter_map(Entry::fault);
+        let mut cut_off = faults.filter(|fault| fault.is_partition()).filter_map(targets);
         nodes.iter(self.count).all(|node| self.is_responsive(node))
-            && others.all(|other| other != nodes)
+            && cut_off.all(|other| other != nodes)
     }
 
     fn only_target(&self, fault: &Fault) -> Option<u32> {
@@ -153,9 +151,11 @@ impl FaultScheduler {
         }
     }
 
+    /// Returns the node of a selection that has exactly one.
     fn only(&self, nodes: &Selection) -> Option<u32> {
         let mut nodes = nodes.iter(self.count);
-        nodes.next().xor(nodes.next())
+        let first = nodes.next()?;
+        nodes.next().is_none().then_some(first)
     }
 
     fn list_names(&self, nodes: &Selection) -> String {

@@ -21,6 +21,7 @@ impl FaultScheduler {
     /// # Errors
     /// A message for the user, unless the node is honest and can take an order.
     fn check_honest(&self, node: u32) -> Result<(), String> {
+        // A pause has the same preconditions: room for a fault, and a node that exists and runs.
         self.check(&Fault::Pause(node.into()))?;
 
         let name = self.names.of(node);
@@ -129,7 +130,8 @@ impl FaultScheduler {
         self.apply_hash_rate(attacker);
 
         let receipt = self.begin_manual(at, TimedFault { kind: attack, duration: None });
-        // The history already has the attack, as the fault with a number.
+        // `begin_manual` has added the attack to the history, which already has it as a numbered
+        // fault.
         self.history.pop();
         let effect =
             CommandEffect::DoubleSpend { fault: Some(fault), attacker, attempt, since: at };
@@ -140,7 +142,8 @@ impl FaultScheduler {
     fn check_attacker(&self, attacker: u32, attempt: DoubleSpend) -> Result<(), String> {
         self.check_honest(attacker)?;
         if !self.rules.has_proof_of_work {
-            // There is nothing to borrow.
+            // Without proof of work there is no hash power to borrow, so the attacker must mine
+            // already.
             return self.check(&Fault::DoubleSpend { attacker, attempt });
         }
 

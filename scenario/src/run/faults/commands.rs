@@ -25,7 +25,7 @@ impl FaultScheduler {
             FaultRequest::Add { node, ref to, bandwidth } => {
                 self.add_node(at, node.unwrap_or(self.count), to, bandwidth)
             }
-            FaultRequest::Undo(target) => self.undo_target(at, target),
+            FaultRequest::Undo(target) => self.undo_on_request(at, target),
         }
     }
 
@@ -89,7 +89,7 @@ impl FaultScheduler {
                 }
             }
             Some(Effect::Payments(is_on)) => self.traffic.pays_by_default = is_on,
-            // Links, nodes and bans don't follow from the list.
+            // The other changes need nothing: links, nodes and bans aren't derived from the list.
             _ => {}
         }
     }
@@ -113,11 +113,13 @@ impl FaultScheduler {
             && let Some(entry) = self.in_force.iter_mut().next_back()
         {
             entry.ending = Ending::CatchUp(node);
-            // The slow start is a part of adding the node.
+            // The slow links' announcement is taken back, because they are a part of adding the
+            // node.
             self.news.pop();
             receipt.text.push_str("; its links are slow until it has caught up");
 
-            // On sockets, the download could be over before its links are slow.
+            // The dials move to the end of the queue, behind the new link conditions. On sockets,
+            // the download could otherwise be over before its links are slow.
             let dials: Vec<Action> = self
                 .actions
                 .extract_if(.., |action| matches!(action, Action::Connect(..)))

@@ -155,7 +155,7 @@ impl FaultScheduler {
         for &(from, to) in &new_links {
             self.links.open(from, to);
             if !can_undo_links {
-                self.settle_link(from, to);
+                self.drop_link_changes(from, to);
             }
         }
 
@@ -186,7 +186,7 @@ impl FaultScheduler {
             Fault::Remove(ref nodes) => {
                 self.should_run.retain(|node| !nodes.contains(*node));
                 self.removed_nodes.extend(nodes.iter(self.count));
-                self.settle_removal(at, nodes);
+                self.drop_entries_of_removed(at, nodes);
                 CommandEffect::Nothing
             }
             Fault::Connect { from, to } => CommandEffect::Link(from, to),
@@ -194,7 +194,7 @@ impl FaultScheduler {
                 self.actions.extend([Action::Disconnect(from, to), Action::Disconnect(to, from)]);
                 self.links.remove(from, to);
                 if !is_users {
-                    self.settle_link(from, to);
+                    self.drop_link_changes(from, to);
                 }
                 CommandEffect::Nothing
             }
@@ -239,7 +239,7 @@ impl FaultScheduler {
 
     /// Drops the undoable entries that are moot once these nodes are removed: their addition, their
     /// throttled links and their bans.
-    fn settle_removal(&mut self, at: Duration, removed: &Selection) {
+    fn drop_entries_of_removed(&mut self, at: Duration, removed: &Selection) {
         // Undoing the addition of the only node that is left would leave the run without any.
         let is_last = self.should_run.len() == 1;
         let ended = self.in_force.remove(&mut |entry| match (&entry.effect, entry.ending) {
@@ -250,7 +250,7 @@ impl FaultScheduler {
 
         for entry in &ended {
             self.record_end(at, entry);
-            self.shorten_manual(at, entry);
+            self.record_manual_duration(at, entry);
         }
         if ended.iter().any(|entry| entry.fault().is_some()) {
             self.update_network(true);
@@ -259,7 +259,7 @@ impl FaultScheduler {
 
     /// Drops the user's undoable changes to the link between two nodes, because an edit that can't
     /// be undone has overridden them.
-    fn settle_link(&mut self, a: u32, b: u32) {
+    fn drop_link_changes(&mut self, a: u32, b: u32) {
         self.in_force.remove(&mut |entry| match entry.effect {
             Effect::Link { from, to, .. } => (from, to) == (a, b) || (from, to) == (b, a),
             _ => false,

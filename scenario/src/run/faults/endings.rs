@@ -1,5 +1,11 @@
-//! Ends what is in force: when its time is up, when the nodes have done what it waits for, or when
-//! the user undoes it.
+//! Ends the entries in force. There are three ways for an entry to end, and each removes it from
+//! the list first:
+//!
+//! - Its time is up: [`FaultScheduler::advance`] calls `end_and_log`.
+//! - The event that it waits for happens: `observe` marks it, and `follow_up` calls `end_and_log`.
+//! - The user undoes it: `undo_on_request` answers with a receipt instead of logging.
+//!
+//! All three lead to `end_entries`, which reverts each entry's effect and updates the network.
 
 use super::FaultScheduler;
 use super::in_force::{Effect, Ending, Entry, describe_undo};
@@ -30,34 +36,20 @@ impl FaultScheduler {
     /// Ends all faults. Returns how many there were.
     pub fn undo_all(&mut self, elapsed: Duration) -> usize {
         let count = self.in_force.faults().count();
-        self.undo_target(elapsed, UndoTarget::AllFaults).map_or(0, |_| count)
+        self.undo_on_request(elapsed, UndoTarget::AllFaults).map_or(0, |_| count)
     }
 
     fn undo_in_words(&mut self, at: Duration, target: UndoTarget) -> Result<String, String> {
-        let receipt = self.undo_target(at, target).map_err(|refusal| refusal.to_string())?;
+        let receipt = self.undo_on_request(at, target).map_err(|refusal| refusal.to_string())?;
         Ok(receipt.text)
     }
 
     /// Undoes a fault or change at the user's request.
-    pub(super) fn undo_target(&mut self, at: Duration, target: UndoTarget) -> Answer {
+    pub(super) fn undo_on_request(&mut self, at: Duration, target: UndoTarget) -> Answer {
         let ended = self.in_force.undo(target, &self.names)?;
-        self.end(at, &ended);
-
+        self.end_entries(at, &ended);
         for entry in ended.iter().filter(|entry| !entry.is_users) {
-            let Some(kind) = entry.fault() else { continue };
-            if self
-                .timeline
-                .iter()
-                .any(|planned| planned.at == entry.since && planned.fault.kind == *kind)
-            {
-                let fault = TimedFault {
-                    kind: kind.clone(),
-                    duration: Some(at.saturating_sub(entry.since)),
-                };
-                self.undone.push(TimelineEntry { at: entry.since, fault });
-            } else {
-                self.omitted.insert("the early end of faults that have no fixed time");
-            }
+            self.note_undone_by_user(at, entry);
         }
 
         let mut receipt = describe_undo(&ended);
@@ -65,6 +57,23 @@ impl FaultScheduler {
             receipt.text.push_str(end_remark(only));
         }
         Ok(receipt)
+    }
+
+    /// Notes for a saved preset that the user has ended one of the preset's faults early. Only a
+    /// fault of the timeline can be saved with its shorter duration.
+    fn note_undone_by_user(&mut self, at: Duration, entry: &Entry) {
+        let Some(kind) = entry.fault() else { return };
+        let is_in_timeline = self
+            .timeline
+            .iter()
+            .any(|planned| planned.at == entry.since && planned.fault.kind == *kind);
+        if is_in_timeline {
+            let duration = Some(at.saturating_sub(entry.since));
+            let fault = TimedFault { kind: kind.clone(), duration };
+            self.undone.push(TimelineEntry { at: entry.since, fault });
+        } else {
+            self.omitted.insert("the early end of faults that have no fixed time");
+        }
     }
 
     /// Checks a node's event against what the entries in force wait for, such as the end of a
@@ -78,6 +87,7 @@ impl FaultScheduler {
     ) {
         self.in_force.observe_bans(at, event.node, &event.event);
         match &event.event {
+            // A double spend is over when its attacker reports another behavior after it has begun.
             Event::Misbehaving { behavior } => {
                 let Some(race) = self.in_force.double_spend(event.node) else { return };
                 if behavior.as_deref() == Some(AttackKind::DOUBLE_SPEND) {
@@ -88,12 +98,10 @@ impl FaultScheduler {
             }
             Event::Stopped => self.on_node_down(event.node),
             Event::Sync { phase: SyncPhase::Synced, .. } => {
-                for entry in self
-                    .in_force
-                    .iter_mut()
-                    .filter(|entry| entry.ending == Ending::CatchUp(event.node))
-                {
-                    entry.ending = Ending::Reached;
+                for entry in self.in_force.iter_mut() {
+                    if entry.ending == Ending::CatchUp(event.node) {
+                        entry.ending = Ending::Reached;
+                    }
                 }
             }
             _ => self.observe_penalties(event, index),
@@ -113,15 +121,15 @@ impl FaultScheduler {
     /// whether any actions, orders or announcements are queued for the caller.
     pub(in crate::run) fn follow_up(&mut self, at: Duration) -> bool {
         let reached = self.in_force.remove(&mut |entry| entry.ending == Ending::Reached);
-        self.finish(at, &reached);
+        self.end_and_log(at, &reached);
         self.advance_pardons(at);
         !self.actions.is_empty() || !self.orders.is_empty() || !self.news.is_empty()
     }
 
-    /// Reverts the effects of entries that have ended without an undo, and logs the faults among
-    /// them.
-    pub(super) fn finish(&mut self, at: Duration, ended: &[Entry]) {
-        self.end(at, ended);
+    /// Ends entries that have expired or whose awaited event has happened, and logs the faults
+    /// among them.
+    pub(super) fn end_and_log(&mut self, at: Duration, ended: &[Entry]) {
+        self.end_entries(at, ended);
         for entry in ended {
             if let Some(number) = entry.number {
                 self.messages.push(format!(
@@ -133,13 +141,13 @@ impl FaultScheduler {
         }
     }
 
-    /// Reverts the effects of entries that have been removed from the list, and announces their
-    /// end.
-    fn end(&mut self, at: Duration, ended: &[Entry]) {
+    /// Ends entries that have been removed from the list: records their end, reverts their effects,
+    /// updates the network and announces them.
+    fn end_entries(&mut self, at: Duration, ended: &[Entry]) {
         for entry in ended {
             self.record_end(at, entry);
-            self.shorten_manual(at, entry);
-            self.revert(at, entry);
+            self.record_manual_duration(at, entry);
+            self.revert_effect(at, entry);
         }
 
         if !ended.is_empty() {
@@ -152,25 +160,27 @@ impl FaultScheduler {
 
     /// Records the duration that a fault of the user's actually had, now that it has ended, for a
     /// saved preset.
-    pub(super) fn shorten_manual(&mut self, at: Duration, entry: &Entry) {
+    pub(super) fn record_manual_duration(&mut self, at: Duration, entry: &Entry) {
         if let Some(index) = entry.manual_index {
             self.manual[index].fault.duration = Some(at.saturating_sub(entry.since));
         }
     }
 
-    /// Reverts the effect of one entry that is no longer in force.
-    fn revert(&mut self, at: Duration, entry: &Entry) {
+    /// Reverts the part of an ended entry's effect that updating the network doesn't.
+    fn revert_effect(&mut self, at: Duration, entry: &Entry) {
         match entry.effect {
             // Nodes that joined for a limited time leave.
             Effect::Fault { kind: Fault::Join(ref nodes), .. } => {
                 self.should_run.retain(|node| !nodes.contains(*node))
             }
+            // Updating the network reverts every other fault.
             Effect::Fault { .. } => {}
             Effect::Misconduct { node, .. } => {
                 self.update_conduct(node);
                 self.pardons.on_misbehavior_ended(node, at);
             }
             Effect::DoubleSpend { attacker, .. } => {
+                // An attacker whose race is undecided has to be told to give up.
                 if entry.ending != Ending::Reached {
                     self.update_conduct(attacker);
                     self.omitted.insert("the early end of a double spend");
@@ -180,8 +190,8 @@ impl FaultScheduler {
             Effect::Mining(_) => {
                 self.update_mining(at);
             }
-            // Nodes remember their links, so it takes the opposite edit. A saved preset needs that
-            // too.
+            // Nodes remember their links, so a link is reverted by the opposite edit. A saved
+            // preset needs that edit too.
             Effect::Link { from, to, exists } => {
                 let kind =
                     if exists { Fault::Unlink { from, to } } else { Fault::Connect { from, to } };
@@ -194,8 +204,8 @@ impl FaultScheduler {
                     TimedFault { kind: Fault::Remove(node.into()), duration: None },
                 );
             }
-            // Faults that keep the node down are undone first. One that has crashed keeps its ban
-            // until that ends.
+            // The node runs, because later faults that keep it down are undone first. Only a node
+            // that has crashed misses the command, and keeps its ban until that expires.
             Effect::Ban { node, peer } => {
                 self.actions.push(Action::Control(node, NodeAction::Command(Command::Unban(peer))))
             }

@@ -77,6 +77,7 @@ pub struct FaultScheduler {
     rules: EditRules,
     /// Nodes that were removed at some time. Any of them that should run has been added again.
     removed_nodes: BTreeSet<u32>,
+    /// The user's faults and changes as entries of a timeline, which a saved preset replays.
     manual: Vec<TimelineEntry>,
     /// The faults of the timeline that the user has undone, with the duration that they had.
     undone: Vec<TimelineEntry>,
@@ -87,6 +88,7 @@ pub struct FaultScheduler {
     pardons: Pardons,
     /// The faults that the story's conditional (`when`) entries have triggered so far.
     triggered: Vec<TimelineEntry>,
+    /// All faults that have begun so far, with their ends, for the report.
     history: Vec<PastFault>,
     /// All faults that have begun so far, as entries of a timeline.
     begun: Vec<TimelineEntry>,
@@ -190,37 +192,44 @@ impl FaultScheduler {
     /// Returns the run time at which [`FaultScheduler::advance`] has to be called next.
     pub fn next_due(&self) -> Option<Duration> {
         let expiry = self.in_force.next_expiry();
-        let entry = self.timeline.get(self.next_entry).map(|entry| entry.at);
-        let new =
-            [entry, self.random.next_due()].map(|due| due.filter(|_| !self.is_in_grace_period));
-        new.into_iter().chain([expiry, self.traffic.next_due()]).flatten().min()
+        let new_fault = if self.is_in_grace_period {
+            None
+        } else {
+            let planned = self.timeline.get(self.next_entry).map(|entry| entry.at);
+            [planned, self.random.next_due()].into_iter().flatten().min()
+        };
+        [new_fault, expiry, self.traffic.next_due()].into_iter().flatten().min()
     }
 
     /// Processes all faults, expiries and traffic that are due by `elapsed`, in order of time.
     pub fn advance(&mut self, elapsed: Duration) {
         while let Some(at) = self.next_due().filter(|at| *at <= elapsed) {
             let expired = self.in_force.expire(at);
-            self.finish(at, &expired);
-            while !self.is_in_grace_period
-                && let Some(entry) =
-                    self.timeline.get(self.next_entry).filter(|entry| entry.at <= at).cloned()
-            {
-                self.next_entry += 1;
+            self.end_and_log(at, &expired);
+            if !self.is_in_grace_period {
+                self.begin_due_faults(at);
+            }
+            self.actions.extend(self.traffic.take_due(at));
+        }
+    }
+
+    /// Begins and logs the faults that are due by `at`: first those of the timeline, then random
+    /// ones.
+    fn begin_due_faults(&mut self, at: Duration) {
+        while let Some(entry) =
+            self.timeline.get(self.next_entry).filter(|entry| entry.at <= at).cloned()
+        {
+            self.next_entry += 1;
+            let message = self.begin_fault(entry, None).text;
+            self.messages.push(message);
+        }
+
+        while let Some(occurrence) = self.random.take_due(at) {
+            let can_hit = |fault: &Fault, node| self.can_hit(fault, node);
+            if let Some(entry) = self.random.entry(&occurrence, self.count, can_hit) {
                 let message = self.begin_fault(entry, None).text;
                 self.messages.push(message);
             }
-            while !self.is_in_grace_period
-                && let Some(occurrence) = self.random.take_due(at)
-            {
-                if let Some(entry) = self
-                    .random
-                    .entry(&occurrence, self.count, |fault, node| self.can_hit(fault, node))
-                {
-                    let message = self.begin_fault(entry, None).text;
-                    self.messages.push(message);
-                }
-            }
-            self.actions.extend(self.traffic.take_due(at));
         }
     }
 
@@ -346,6 +355,8 @@ impl FaultScheduler {
         }
     }
 
+    /// Checks that a fault can begin and would have an effect, and otherwise returns the reason for
+    /// the user.
     fn check(&self, fault: &Fault) -> Result<(), String> {
         if !fault.is_edit() {
             self.in_force.check_room()?;
@@ -366,11 +377,12 @@ impl FaultScheduler {
                     self.count
                 ))
             }
-            // Nodes would connect around the partition.
+            // A partition is refused if nodes could connect around it.
             _ if fault.is_partition() && self.partitions_leak => Err(format!(
                 "nodes that look for peers can bypass a partition in a network of more than \
                  {MAX_MESHED} nodes: use a smaller network"
             )),
+            // If none of the nodes runs, the error names the first one.
             Fault::Kill(nodes) | Fault::Leave(nodes) | Fault::Pause(nodes) => {
                 match nodes.iter(self.count).next() {
                     Some(first) if !nodes.iter(self.count).any(|node| self.is_running(node)) => {
@@ -383,6 +395,8 @@ impl FaultScheduler {
         }
     }
 
+    /// Begins a fault without checking it. `manual_index` is its place in `manual` if it is the
+    /// user's.
     fn begin_fault(&mut self, mut entry: TimelineEntry, manual_index: Option<usize>) -> Receipt {
         self.random.draw_groups(&mut entry, self.count);
         self.begun.push(entry.clone());
@@ -421,12 +435,8 @@ impl FaultScheduler {
                     }
                 }
                 self.release(entry.at, nodes);
-                Some(
-                    nodes
-                        .iter(self.count)
-                        .next()
-                        .map_or(CommandEffect::Nothing, CommandEffect::Restart),
-                )
+                let first = nodes.iter(self.count).next();
+                Some(first.map_or(CommandEffect::Nothing, CommandEffect::Restart))
             }
             Fault::Join(nodes) => {
                 self.release(entry.at, nodes);
@@ -437,6 +447,7 @@ impl FaultScheduler {
         }
     }
 
+    /// Adds a fault of a preset's kind to the entries in force, and returns its receipt.
     fn keep_in_force(
         &mut self,
         planned: &TimelineEntry,
@@ -496,6 +507,7 @@ impl FaultScheduler {
         }
     }
 
+    /// Records in the history when a fault has ended.
     fn record_end(&mut self, at: Duration, entry: &Entry) {
         if entry.number.is_some()
             && let Some(past) = self.history.iter_mut().rfind(|past| past.number == entry.number)
@@ -505,10 +517,11 @@ impl FaultScheduler {
     }
 
     /// Adds the actions that lead from the current state of the network to the one that the active
-    /// faults require.
+    /// faults require. The links are only considered if `changes_links` is set.
     fn update_network(&mut self, changes_links: bool) {
         let nodes = nodes_with_faults(self.count, &self.should_run, &self.in_force);
-        // In a large network, the links take most of the time.
+        // The links are recomputed only if they can have changed, because that takes most of the
+        // time in a large network.
         let links = changes_links.then(|| self.required_links());
         if changes_links {
             self.note_changed_links();

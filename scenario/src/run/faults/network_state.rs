@@ -40,7 +40,7 @@ pub(super) fn nodes_with_faults(
     should_run: &BTreeSet<u32>,
     in_force: &InForce,
 ) -> Vec<NodeState> {
-    // Only a running node can end.
+    // A fault ends only a running node: one that is down already stays as it is.
     let end = |node: &mut NodeState, how| {
         node.run = if node.run == Liveness::Running { how } else { node.run }
     };
@@ -64,7 +64,7 @@ pub(super) fn nodes_with_faults(
             Fault::ClockSkew { nodes, millis } => {
                 change_nodes(nodes, &|node| node.clock_skew_ms = *millis)
             }
-            // The others change only links, or have all of their effect when they begin.
+            // Other faults change only links, or have all of their effect when they begin.
             _ => {}
         }
     }
@@ -88,7 +88,7 @@ pub(super) fn links_with_faults(
                 }
             }
             Fault::Partition { groups } => {
-                // Nodes in no group form one more.
+                // The nodes that are in no group form one more group together.
                 let group = |node| {
                     groups.iter().position(|group| group.contains(node)).unwrap_or(groups.len())
                 };
@@ -134,7 +134,7 @@ impl NetworkState {
     ) {
         self.nodes.resize(target_nodes.len(), NodeState::default());
         let nodes = (0..).zip(self.nodes.iter().zip(&target_nodes));
-        // A fault usually changes one node of many.
+        // The changed nodes are picked out once, because a fault usually changes one node of many.
         let changed: Vec<_> = nodes.filter(|(_, (current, target))| current != target).collect();
 
         for &(index, (current, target)) in &changed {
@@ -145,37 +145,50 @@ impl NetworkState {
                 });
             }
         }
-        for ((from, to), conditions) in target_links.iter().flatten() {
-            if self.links.get(&(*from, *to)).copied().unwrap_or_default() != *conditions {
-                actions.push(Action::Control(
-                    *from,
-                    NodeAction::SetLink { to: *to, conditions: *conditions },
-                ));
+
+        for (&(from, to), &conditions) in target_links.iter().flatten() {
+            if self.links.get(&(from, to)).copied().unwrap_or_default() != conditions {
+                actions.push(Action::Control(from, NodeAction::SetLink { to, conditions }));
             }
         }
+
         for (index, (current, target)) in changed {
-            let starts = current.run != Liveness::Running && target.run == Liveness::Running;
-            // The disk keeps its state while the node is down, so it is set before the start.
-            if current.disk_full != target.disk_full {
-                actions.push(Action::Control(index, NodeAction::DiskFull(target.disk_full)));
-            }
-            if starts {
-                actions.push(Action::Control(index, NodeAction::Start));
-            }
-            if current.paused != target.paused || (starts && target.paused) {
-                actions.push(Action::Control(index, NodeAction::Pause(target.paused)));
-            }
-            // A restarted node has no clock skew.
-            let skew_changes = current.clock_skew_ms != target.clock_skew_ms
-                || (starts && target.clock_skew_ms != 0);
-            if target.run == Liveness::Running && skew_changes {
-                let command = Command::SkewClock { millis: target.clock_skew_ms };
-                actions.push(Action::Control(index, NodeAction::Command(command)));
-            }
+            start_and_configure(index, current, target, actions);
         }
+
         self.nodes = target_nodes;
         if let Some(links) = target_links {
             self.links = links;
         }
+    }
+}
+
+/// Adds the actions that start a node if it should run, and that give it the disk, pause and clock
+/// skew of `target`.
+fn start_and_configure(
+    index: u32,
+    current: &NodeState,
+    target: &NodeState,
+    actions: &mut Vec<Action>,
+) {
+    let starts = current.run != Liveness::Running && target.run == Liveness::Running;
+
+    // The disk keeps its state while the node is down, so it is set before the start.
+    if current.disk_full != target.disk_full {
+        actions.push(Action::Control(index, NodeAction::DiskFull(target.disk_full)));
+    }
+    if starts {
+        actions.push(Action::Control(index, NodeAction::Start));
+    }
+
+    // A node starts unpaused and without clock skew, so either must be set again.
+    if current.paused != target.paused || (starts && target.paused) {
+        actions.push(Action::Control(index, NodeAction::Pause(target.paused)));
+    }
+    let skew_changes =
+        current.clock_skew_ms != target.clock_skew_ms || (starts && target.clock_skew_ms != 0);
+    if target.run == Liveness::Running && skew_changes {
+        let command = Command::SkewClock { millis: target.clock_skew_ms };
+        actions.push(Action::Control(index, NodeAction::Command(command)));
     }
 }

@@ -83,7 +83,7 @@ impl OwnFaults {
     }
 
     fn inject(&mut self, at: Duration, mut fault: TimedFault) -> Answer {
-        // The text names the values that apply.
+        // The values are capped first, so that the text names those that apply.
         fault.cap();
         let (kind, text) = match &fault.kind {
             Fault::Link { change, .. } if change.cut.is_none() => {
@@ -122,11 +122,13 @@ impl OwnFaults {
     fn begin(&mut self, at: Duration, effect: Effect, text: String, duration: Duration) -> Answer {
         self.in_force.check_room()?;
 
-        // Unlike a cluster, a node may run for months after somebody has played with it.
+        // Every fault has a time limit, because a single node may run for months after somebody has
+        // played with it.
         let entry = self.in_force.add_fault(at, Some(duration.min(MAX_MISCONDUCT)), effect, text);
         let receipt = entry.receipt();
         let news = match entry.kind() {
             FaultKind::Partition => RunEvent::action(Some(NODE), "You went offline".to_owned()),
+            // The only other kind that a single node can have is misbehavior.
             FaultKind::Other => RunEvent::action(None, format!("You started {}", entry.text)),
             _ => RunEvent::action(None, "You slowed your links".to_owned()),
         };
@@ -137,7 +139,7 @@ impl OwnFaults {
     /// Lets the user undo a request that the node has just carried out, if it is a ban or a change
     /// of mining.
     pub fn note_request(&mut self, at: Duration, receipt: &Receipt) {
-        // The node keeps both itself, so nothing is lost when the oldest change makes room.
+        // An evicted change is ignored, because the node keeps its bans and mining settings itself.
         match &receipt.effect {
             CommandEffect::Ban(peer) => {
                 self.in_force.add_ban(at, NODE, *peer, &receipt.text);
@@ -172,10 +174,11 @@ impl OwnFaults {
     pub fn observe(&mut self, at: Duration, event: &Event) {
         self.in_force.observe_bans(at, NODE, event);
 
-        if let Event::MiningChanged { tries_per_second } = event
-            && self.in_force.iter().rev().find_map(mining_switch)
-                != Some(tries_per_second.is_some())
-        {
+        let Event::MiningChanged { tries_per_second } = event else { return };
+        let is_on = tries_per_second.is_some();
+        let matches_latest_change =
+            self.in_force.iter().rev().find_map(mining_switch) == Some(is_on);
+        if !matches_latest_change {
             self.in_force.remove(&mut |entry| mining_switch(entry).is_some());
         }
     }
@@ -188,21 +191,27 @@ impl OwnFaults {
     /// Ends the faults that have expired, and cuts misbehavior short once a peer has banned the
     /// node.
     pub fn advance(&mut self, snapshot: &Snapshot) {
-        let now = snapshot.clock.elapsed;
-        if let Some(node) = snapshot.node(NODE)
-            && let Some(entry) = self.in_force.iter_mut().find(|entry| entry.culprit().is_some())
-            && entry.until > Some(now + AFTER_BAN)
-            && node
-                .absent_peers
-                .iter()
-                .any(|peer| peer.has_banned_node() && peer.since >= entry.since)
-        {
-            entry.until = Some(now + AFTER_BAN);
+        self.shorten_banned_misbehavior(snapshot);
+        let expired = self.in_force.expire(snapshot.clock.elapsed);
+        self.end(&expired);
+    }
+
+    /// Lets the node's misbehavior end within [`AFTER_BAN`] if a peer has banned it since it began.
+    fn shorten_banned_misbehavior(&mut self, snapshot: &Snapshot) {
+        let Some(node) = snapshot.node(NODE) else { return };
+        let Some(entry) = self.in_force.iter_mut().find(|entry| entry.culprit().is_some()) else {
+            return;
+        };
+
+        let early_end = Some(snapshot.clock.elapsed + AFTER_BAN);
+        let is_banned = node
+            .absent_peers
+            .iter()
+            .any(|peer| peer.has_banned_node() && peer.since >= entry.since);
+        if is_banned && entry.until > early_end {
+            entry.until = early_end;
             self.news.push(self.list());
         }
-
-        let expired = self.in_force.expire(now);
-        self.end(&expired);
     }
 
     /// Queues the requests and announcements that revert entries which have been removed from the

@@ -70,7 +70,8 @@ impl FaultScheduler {
                     self.pardons.pending.insert((culprit, penalizer), PardonState::Open(*peer));
                 }
             }
-            // A backend that knows no pardons only lifts the ban.
+            // An unban counts as granted too, because a backend that knows no pardons only lifts
+            // the ban.
             Event::Pardoned { peer } | Event::Unbanned { peer } => {
                 if let Some(culprit) = index(peer)
                     && let Some(state @ PardonState::Ordered(_)) =

@@ -46,21 +46,27 @@ impl RandomFaults {
             Self { seed: plan.seed, faults: plan.random_faults.clone(), next: BTreeSet::new() };
         for (position, RandomFault { at, rate, fault, .. }) in plan.random_faults.iter().enumerate()
         {
-            let nodes = target(&mut fault.kind.clone())
-                .map_or_else(Vec::new, |nodes| nodes.iter(plan.count).collect());
             match rate {
                 FaultRate::Every { .. } => random.schedule(*at, position, None, 0),
+                // Under churn, each node has a series of its own.
                 FaultRate::Session { .. } => {
-                    nodes.into_iter().for_each(|node| random.schedule(*at, position, Some(node), 0))
+                    let mut kind = fault.kind.clone();
+                    let Some(nodes) = target(&mut kind) else { continue };
+                    for node in nodes.iter(plan.count) {
+                        random.schedule(*at, position, Some(node), 0);
+                    }
                 }
             }
         }
         random
     }
 
+    /// Draws the occurrence with this `number` in a series, counting from the time `last`, and
+    /// schedules it unless the series has ended by then.
     fn schedule(&mut self, last: Duration, fault: usize, node: Option<u32>, number: u64) {
         let RandomFault { rate, until, .. } = &self.faults[fault];
         let (FaultRate::Every { every: mean } | FaultRate::Session { session: mean }) = rate;
+
         // Each occurrence has its own generator, so that none depends on how many there were of
         // others.
         let words = [
@@ -70,12 +76,13 @@ impl RandomFaults {
             number,
         ];
         let mut key = [0; 32];
-        key.chunks_exact_mut(8)
-            .zip(words)
-            .for_each(|(bytes, word)| bytes.copy_from_slice(&word.to_le_bytes()));
+        for (bytes, word) in key.chunks_exact_mut(8).zip(words) {
+            bytes.copy_from_slice(&word.to_le_bytes());
+        }
         let mut random = ChaCha8Rng::from_seed(key);
-        let at =
-            last.saturating_add(truncate(exponential(&mut random, mean.as_secs_f64()), PRECISION));
+
+        let gap = truncate(exponential(&mut random, mean.as_secs_f64()), PRECISION);
+        let at = last.saturating_add(gap);
         if until.is_none_or(|until| at < until) {
             self.next.insert(Occurrence { at, fault, node, number, choice: random.next_u64() });
         }
@@ -91,12 +98,18 @@ impl RandomFaults {
 
     /// Takes the next occurrence of a random fault if it is due, and schedules the one after it.
     pub(super) fn take_due(&mut self, now: Duration) -> Option<Occurrence> {
-        self.next_due().filter(|at| *at <= now)?;
+        if self.next_due()? > now {
+            return None;
+        }
         let occurrence = self.next.pop_first()?;
         let Occurrence { at, fault, node, number, .. } = occurrence;
-        // The next session begins when the node is back.
-        let pause = node.and(self.faults[fault].fault.duration).unwrap_or_default();
-        self.schedule(at.saturating_add(pause), fault, node, number + 1);
+
+        // Under churn, the node's next session begins only when it is back.
+        let downtime = match node {
+            Some(_) => self.faults[fault].fault.duration.unwrap_or_default(),
+            None => Duration::ZERO,
+        };
+        self.schedule(at.saturating_add(downtime), fault, node, number + 1);
         Some(occurrence)
     }
 
@@ -115,17 +128,21 @@ impl RandomFaults {
         let Fault::RandomPartition { groups } = entry.fault.kind else { return };
         let seed =
             derived_seed(self.seed ^ u64::from_le_bytes(*b"groups  "), entry.at.as_micros() as u64);
-        let (mut random, mut nodes) = (ChaCha8Rng::seed_from_u64(seed), Vec::from_iter(0..count));
+        let mut random = ChaCha8Rng::seed_from_u64(seed);
+        let mut nodes = Vec::from_iter(0..count);
         nodes.shuffle(&mut random);
-        // The positions after which a group ends. So none is empty, and small ones are as likely as
-        // large ones.
+
+        // The shuffled list is cut at distinct gaps between nodes. That way no group is empty, and
+        // small ones are as likely as large ones.
         let gaps = nodes.len().saturating_sub(1);
-        let mut ends =
-            index::sample(&mut random, gaps, gaps.min(groups.saturating_sub(1) as usize))
-                .into_vec();
-        ends.sort_unstable();
-        let mut groups: Vec<_> =
-            ends.into_iter().rev().map(|end| nodes.split_off(end + 1)).collect();
+        let cut_count = gaps.min(groups.saturating_sub(1) as usize);
+        let mut cuts = index::sample(&mut random, gaps, cut_count).into_vec();
+        cuts.sort_unstable();
+
+        let mut groups = Vec::new();
+        for cut in cuts.into_iter().rev() {
+            groups.push(nodes.split_off(cut + 1));
+        }
         groups.push(nodes);
         groups.shared_sort_by_key(|group| group.iter().min().copied());
         entry.fault.kind =

@@ -39,7 +39,7 @@ impl FaultScheduler {
             number,
             kind,
             nodes: nodes.into_iter().collect(),
-            // The members of a class can change their names.
+            // The text is formatted afresh, because the members of a class can change their names.
             text: entry
                 .fault()
                 .map_or_else(|| entry.text.clone(), |fault| fault.named(&self.names)),
@@ -69,10 +69,14 @@ impl FaultScheduler {
         let kill = self.in_force.iter().rfind(
             |entry| matches!(entry.fault(), Some(Fault::Kill(nodes)) if nodes.contains(node)),
         );
-        match kill.zip(kill.and_then(|kill| kill.number)) {
-            Some((kill, number)) if kill.is_users => format!("killed manually (fault #{number})"),
-            Some((_, number)) => format!("killed by the scenario (fault #{number})"),
-            None => "killed by a fault".to_owned(),
+        match kill {
+            Some(Entry { number: Some(number), is_users: true, .. }) => {
+                format!("killed manually (fault #{number})")
+            }
+            Some(Entry { number: Some(number), .. }) => {
+                format!("killed by the scenario (fault #{number})")
+            }
+            _ => "killed by a fault".to_owned(),
         }
     }
 

@@ -28,7 +28,7 @@ impl InForce {
         peer: NodeId,
         text: &str,
     ) -> Option<Entry> {
-        // The node replaces any earlier ban.
+        // An earlier entry for this peer is dropped, because the node replaces its earlier ban.
         self.remove(&mut |entry| entry.banned_by(node) == Some(peer));
         self.add_change(at, Effect::Ban { node, peer }, text.to_owned())
     }
@@ -40,7 +40,7 @@ impl InForce {
             Event::Banned { peer, reason, time } => {
                 let end = at.saturating_add(time);
                 self.remove(&mut |entry| {
-                    entry.banned_by(node) == Some(peer) && !entry.outlasts_ban(reason, end)
+                    entry.banned_by(node) == Some(peer) && !entry.note_reported_ban(reason, end)
                 });
             }
             Event::Unbanned { peer } => {
@@ -48,7 +48,8 @@ impl InForce {
                     entry.banned_by(node) == Some(peer) && entry.until.is_some()
                 });
             }
-            // A node that has ended before it got to the command never will.
+            // A ban that the node hasn't reported by its restart was never set, so its entry is
+            // dropped.
             Event::Started { .. } => {
                 self.remove(&mut |entry| entry.banned_by(node).is_some() && entry.until.is_none());
             }
@@ -68,12 +69,13 @@ impl Entry {
 
     /// Notes a reported ban of the entry's peer, and returns whether the entry still stands for the
     /// node's ban.
-    fn outlasts_ban(&mut self, reason: BanReason, end: Duration) -> bool {
+    fn note_reported_ban(&mut self, reason: BanReason, end: Duration) -> bool {
         let is_on_request = reason == BanReason::UserRequest;
         match self.until {
             Some(until) => is_on_request && until.abs_diff(end) <= STORED_PRECISION,
             None => {
-                // Otherwise the report is from before the command.
+                // The entry stays either way: a ban for another reason was set before the command
+                // arrived.
                 if is_on_request {
                     self.until = Some(end);
                 }
