@@ -9,8 +9,10 @@ use crate::state::model::{Abilities, ClockMode, HostCommand, PlaybackRequest, Sn
 use rumormill_node::util::sanitize;
 use std::sync::Arc;
 
+/// The note on the last slide of a lesson whose runs have no prepared conclusion.
 const OWN_SETTING: &str =
     "Here are the two runs side by side. Remember that a single run varies by chance.";
+/// The note on the last slide of a lesson that has left its script.
 const INTERFERED: &str = "Here are the two runs side by side. They have left the script, so the \
                           lesson's answer doesn't apply to them.";
 
@@ -68,7 +70,8 @@ impl LessonProgress {
         };
         match request {
             PlaybackRequest::Slide(slide) => stage.is_over() && *slide == run.slide + 1,
-            // After leaving the script, this key lets the user go on watching.
+            // Resuming ends a run only at the end of its story. After leaving the script, it lets
+            // the user go on watching.
             PlaybackRequest::TogglePause => stage.end.is_some() && run.waits_for_reader(),
             _ => false,
         }
@@ -96,7 +99,8 @@ impl LessonProgress {
         snapshot.generation = self.generation;
         snapshot.title = format!("{} ({suffix})", snapshot.title);
         snapshot.slide += self.earlier_slides();
-        // The dashboard follows the scenes that it hasn't counted yet.
+        // The scenes of earlier runs are counted too, because the dashboard recognizes new scenes
+        // by their number.
         snapshot.unlisted_scenes +=
             self.finished.iter().map(|run| run.unlisted_scenes + run.story.len()).sum::<usize>();
 
@@ -107,6 +111,7 @@ impl LessonProgress {
                 .filter_map(|run| run.stage.as_ref())
                 .map(|stage| stage.steps.0)
                 .sum();
+            // The answer counts as one more step.
             let later = match self.part() {
                 Part::Before => self.later_steps + 1,
                 Part::After => 1,

@@ -156,13 +156,10 @@ impl LiveSimulation {
     fn collect(&mut self) {
         let now = *lock(&self.collector.now);
         self.fold.catch_up(now, |line| {
+            let Some(recording) = &mut self.recording else { return };
             let is_private =
                 matches!(line, Record::Control { control, .. } if !control.is_recorded());
-            if let Some(recording) = self
-                .recording
-                .as_mut()
-                .filter(|recording| recording.len() < MAX_RECORDING && !is_private)
-            {
+            if !is_private && recording.len() < MAX_RECORDING {
                 push_line(recording, line.to_json(self.info.start).get());
             }
         });
@@ -208,25 +205,27 @@ impl LiveSimulation {
     /// Carries out a command. A later snapshot has the answer.
     #[doc(hidden)]
     pub fn perform(&mut self, command: HostCommand) {
-        let Some(mut lesson) = self.lesson.take() else {
-            self.runner.handle_command(command.into());
-            return self.collect();
-        };
+        // The lesson is taken out, so that it survives when the next run replaces `self`.
+        let Some(mut lesson) = self.lesson.take() else { return self.perform_on_run(command) };
 
         let command = lesson.localize(command);
         let snapshot = self.own_snapshot().snapshot;
         if lesson.part() == Part::Answer {
-            // Both runs are over.
+            // Both runs are over, so the command is ignored.
         } else if LessonProgress::ends_run(&command, &snapshot) {
-            if let Some(next) = lesson.finish_run(snapshot, self.runner.judge.is_waived()) {
-                *self = Self::begin(next, None, Rc::clone(&self.save));
-            } else {
-                self.runner.presenter.pause(&self.runner.cluster);
+            match lesson.finish_run(snapshot, self.runner.judge.is_waived()) {
+                Some(next) => *self = Self::begin(next, None, Rc::clone(&self.save)),
+                None => self.runner.presenter.pause(&self.runner.cluster),
             }
         } else {
-            self.perform(command);
+            self.perform_on_run(command);
         }
         self.lesson = Some(lesson);
+    }
+
+    fn perform_on_run(&mut self, command: HostCommand) {
+        self.runner.handle_command(command.into());
+        self.collect();
     }
 
     pub const fn is_lesson(&self) -> bool {

@@ -72,8 +72,7 @@ pub struct NodeFactory {
     /// The ids of all nodes, by index.
     pub ids: Arc<[NodeId]>,
     possible_ids: OnceLock<Arc<[NodeId]>>,
-    /// For each honest miner that sides with selfish miners in a tie, the accounts of those miners,
-    /// sorted.
+    /// The sorted accounts of the selfish miners that each honest miner sides with in a tie.
     preferred_miners: SmallMap<u32, Arc<[AccountId]>>,
     /// The parameters of custom protocols, which can be large, so the nodes share them.
     params: Arc<Map<String, Value>>,
@@ -114,11 +113,12 @@ impl NodeFactory {
             spec.genesis_time =
                 start.saturating_sub(u64::try_from(history.as_millis()).unwrap_or(u64::MAX));
         }
+
         let mut neighbors = vec![Vec::new(); preset.nodes.count as usize];
         let mut edges = preset.edges();
         if preset.nodes.seek_peers() {
-            // Parts of the network without a link between them find each other if a node of each
-            // knows one of another.
+            // Parts of the network without a link between them get one, so that discovery can join
+            // them.
             let parts = components(&edges, preset.nodes.count);
             edges.extend(parts.iter().skip(1).map(|lowest| (parts[0], *lowest)));
         }
@@ -191,14 +191,15 @@ impl NodeFactory {
             }
         }
 
-        // Even if all miners are newcomers, somebody has to have mined it.
+        // If all miners are newcomers, the other nodes are credited, because somebody has to have
+        // mined the chain.
         if miners.is_empty() { veterans } else { miners }
     }
 
     /// Creates a node's store in memory, with the preloaded chain if the node starts with it.
     pub fn store(&self, node: u32) -> MemoryStore {
         let mut store = MemoryStore::new();
-        // A memory store cannot fail.
+        // The result is ignored, because a memory store cannot fail.
         let _ = self.preload(node, &mut store);
         store
     }
@@ -291,15 +292,17 @@ impl NodeFactory {
         let defaults = Config::default();
         let degree = self.neighbors(node).len();
         let settings = self.preset.settings(node);
-        let (exchange, kademlia) =
-            (settings.peer_exchange.unwrap_or(false), settings.kademlia.unwrap_or(false));
+        let is_adversary = self.preset.attack(node).is_some();
+        let exchange = settings.peer_exchange.unwrap_or(false);
+        let kademlia = settings.kademlia.unwrap_or(false);
         let timing = if settings.profile == Some(NetworkProfile::Public) {
             Timing::PUBLIC
         } else {
             Timing::LAB
         };
-        // A lost packet costs another one and a half round trips.
+        // Timeouts allow three round trips, because a lost packet costs another one and a half.
         let timeout = self.longest_round_trip.saturating_mul(3);
+
         let mut config = Config {
             bootstrap,
             mining: self.preset.hash_rate(node).map(|tries_per_second| Mining { tries_per_second }),
@@ -314,14 +317,16 @@ impl NodeFactory {
             timing: Timing {
                 handshake: timing.handshake.max(timeout),
                 pong: timing.pong.max(timeout),
-                // The runner reads the counters that somebody needs.
+                // Nodes send no periodic reports, because the runner reads the counters that
+                // somebody needs.
                 report: (Duration::ZERO, Duration::ZERO),
                 ..timing
             },
-            // Attacks change whole blocks.
-            relay: Relay { compact_blocks: self.preset.attack(node).is_none(), ..defaults.relay },
-            // Attacks also decide who gets a block, and when.
-            has_explicit_fan_out: self.preset.attack(node).is_some(),
+            // Adversaries relay whole blocks, because their attacks change those.
+            relay: Relay { compact_blocks: !is_adversary, ..defaults.relay },
+            // An adversary addresses each peer separately, because its attack decides who gets a
+            // block, and when.
+            has_explicit_fan_out: is_adversary,
             preferred_miners: self.preferred_miners.get(&node).map(Arc::clone).unwrap_or_default(),
             // Without discovery, nodes connect only along the topology's links.
             discovery: Discovery { exchange, kademlia, ..Discovery::FIXED },
@@ -330,13 +335,14 @@ impl NodeFactory {
                 (true, Some(false)) => NatTraversal::Checks,
                 (true, _) => NatTraversal::Punching,
             },
-            // An attack changes what is sent after the node has counted it.
-            reports_peer_messages: self.preset.nodes.count <= DETAILED_NODES
-                && self.preset.attack(node).is_none(),
+            // An adversary's counts would be wrong, because its attack changes what is sent after
+            // the node has counted it.
+            reports_peer_messages: self.preset.nodes.count <= DETAILED_NODES && !is_adversary,
             plot_divisor: self.plot_divisor,
             situation: (!self.protocols.is_empty()).then(|| Arc::new(self.situation(node))),
             ..defaults
         };
+
         let mut tuning = self.preset.tuning();
         tuning.sync.mode = settings.sync.or(tuning.sync.mode);
         tuning.relay.bandwidth = settings.bandwidth.or(tuning.relay.bandwidth);
@@ -349,45 +355,52 @@ impl NodeFactory {
 /// equally long, each with the accounts of these pools. A pool gets as many followers as make up
 /// its configured share of the honest hash power.
 fn preferred_miners(preset: &Preset, ids: &[NodeId]) -> SmallMap<u32, Arc<[AccountId]>> {
-    let nodes = || 0..preset.nodes.count;
-    let honest: Vec<_> = nodes()
+    let honest: Vec<_> = (0..preset.nodes.count)
         .filter(|node| preset.attack(*node).is_none())
         .filter_map(|node| Some((node, preset.hash_rate(node)?)))
         .collect();
-    let total: u64 = honest.iter().map(|(_, power)| power).sum();
-    let mut preferred = SmallMap::<u32, Arc<[AccountId]>>::new();
     let attacks: Vec<_> =
         preset.adversaries.iter().map(|adversaries| &adversaries.attack).collect();
+
+    let mut preferred = SmallMap::<u32, Arc<[AccountId]>>::new();
     for (position, attack) in attacks.iter().enumerate() {
         let AttackKind::SelfishMining { followers: Some(share), .. } = attack else { continue };
+        // All adversaries with the same attack form one pool.
         if attacks[..position].contains(attack) {
             continue;
         }
-        let pool = (0..)
-            .zip(ids)
-            .filter(|(node, _)| preset.attack(*node) == Some(attack))
-            .map(|(_, id)| id.account());
-        let pool: Arc<[AccountId]> = pool.collect::<SmallSet<_>>().into_iter().collect();
-        let limit = u128::from(total) * u128::from(*share) / u128::from(MILLION);
-        let mut sum = 0u128;
-        for (node, power) in &honest {
-            // Rounds to the nearest node.
-            if sum + u128::from(*power) / 2 < limit {
-                sum += u128::from(*power);
-                let others = preferred.get_or_insert_with(*node, || Arc::clone(&pool));
-                if !Arc::ptr_eq(others, &pool) {
-                    *others = others
-                        .iter()
-                        .chain(&*pool)
-                        .copied()
-                        .collect::<SmallSet<_>>()
-                        .into_iter()
-                        .collect();
-                }
+        let members = (0..).zip(ids).filter(|(node, _)| preset.attack(*node) == Some(attack));
+        let pool: SmallSet<_> = members.map(|(_, id)| id.account()).collect();
+        let pool: Arc<[AccountId]> = pool.into_iter().collect();
+
+        for node in followers(&honest, *share) {
+            let accounts = preferred.get_or_insert_with(node, || Arc::clone(&pool));
+            let follows_other_pool = !Arc::ptr_eq(accounts, &pool);
+            if follows_other_pool {
+                let both: SmallSet<_> = accounts.iter().chain(&*pool).copied().collect();
+                *accounts = both.into_iter().collect();
             }
         }
     }
     preferred
+}
+
+/// Picks miners whose hash rates add up to about `share` of the total, in parts per million.
+/// `miners` has the index and hash rate of each.
+fn followers(miners: &[(u32, u64)], share: u32) -> Vec<u32> {
+    let total: u64 = miners.iter().map(|(_, rate)| rate).sum();
+    let wanted = u128::from(total) * u128::from(share) / u128::from(MILLION);
+
+    let mut followers = Vec::new();
+    let mut sum = 0;
+    for &(node, rate) in miners {
+        // A miner is taken if at least half of it fits, which rounds to the nearest node.
+        if sum + u128::from(rate) / 2 < wanted {
+            sum += u128::from(rate);
+            followers.push(node);
+        }
+    }
+    followers
 }
 
 #[cfg(test)]

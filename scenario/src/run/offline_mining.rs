@@ -45,7 +45,7 @@ pub(super) fn connect_block(ledger: &mut Ledger, block: &Arc<Block>, now: u64) -
     ledger.insert_body(id, Arc::clone(block));
     let Need::Validate(job) = ledger.next_need() else { return None };
     ledger.connect(&job.run());
-    // Its body may leave the ledger's memory.
+    // Marking the block as stored lets the ledger drop its body from memory.
     ledger.stored(&id);
     Some(())
 }

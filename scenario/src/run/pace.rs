@@ -41,10 +41,10 @@ impl Pace {
         if self.speed == Speed::FULL {
             return None;
         }
-        let target = self
-            .anchor
-            .1
-            .saturating_add(self.speed.run_time(now.saturating_duration_since(self.anchor.0)));
+        let (anchor_instant, anchor_run_time) = self.anchor;
+        let real_time = now.saturating_duration_since(anchor_instant);
+        let target = anchor_run_time.saturating_add(self.speed.run_time(real_time));
+
         let behind = target.saturating_sub(elapsed);
         self.lag = self.speed.real_time(behind);
         if behind > self.speed.run_time(MAX_LAG) {

@@ -26,7 +26,8 @@ pub(super) fn collect(cluster: &mut Cluster<'_>) {
     let Some(staging) = &mut cluster.story.staging else { return };
     let facts = cluster.checker.facts();
 
-    // Captures are bounded, so this can't wait until the panel appears.
+    // The punch is fetched before its panel appears, because captures keep only the latest
+    // messages.
     if staging.ever_shows(PanelKind::Punch) && staging.stage.punch.is_none() {
         staging.stage.punch = first_punch(&mut *cluster.backend, facts).map(Box::new);
     }

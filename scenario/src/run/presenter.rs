@@ -91,8 +91,8 @@ impl Presenter {
     }
 
     pub(super) fn skip_to(&mut self, cluster: &mut Cluster<'_>, moment: Duration) {
-        // A payment can be due within a microsecond, and a note with it. The clock shows both at
-        // the start of that microsecond.
+        // The goal is the end of the moment's microsecond. A payment and its note can be due within
+        // that microsecond, and the clock shows both at its start.
         const REST_OF_MICROSECOND: Duration = Duration::from_nanos(999);
         self.goal = Some(moment.saturating_add(REST_OF_MICROSECOND));
         self.release_scenes(cluster);
@@ -171,7 +171,8 @@ impl Presenter {
                 self.pauses_at_scenes && (scene.pause || is_requested) && !self.is_skipping();
             let speed = if self.story_sets_speed { scene.speed } else { None };
 
-            // A replay pauses at the scene, and needs the metrics of its note then.
+            // The stage is published first, because a replay pauses at the scene and then needs the
+            // metrics of its note.
             self.show_stage(cluster, now);
             self.audience.publish(cluster.now(), RunEvent::Scene(scene));
 
@@ -262,7 +263,8 @@ impl Presenter {
         self.show_failures(cluster, judge);
         if let Some(outcome) = judge.kept_outcome() {
             if self.pace.speed == Speed::FULL {
-                // Otherwise days of virtual time would pass before the user reacts.
+                // A run at full speed pauses, or days of virtual time would pass before the user
+                // reacts.
                 self.pause(cluster);
             }
             self.audience.listener.on_failed_run_kept(outcome);

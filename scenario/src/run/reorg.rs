@@ -74,7 +74,8 @@ impl Fork {
         for id in self.blocks {
             let block =
                 runtime.block_on(client.block(id)).map_err(stopped)?.ok_or_else(dropped_blocks)?;
-            // The node has accepted its time before, whatever the clock shows now.
+            // The block's time isn't checked again, because the node has accepted it before,
+            // whatever the clock shows now.
             connect_block(&mut ledger, &block, u64::MAX);
             if ledger.tip().id != id {
                 return Err(format!("the stored block {id} is damaged"));
@@ -199,7 +200,8 @@ impl Branch {
         let branch = spawn_blocking(move || self.outweigh(&main_chain))
             .await
             .map_err(|error| error.to_string())??;
-        // From its start, because the node may have dropped a branch that fell behind.
+        // The whole branch is submitted each time, because the node may have dropped one that fell
+        // behind.
         for block in &branch.blocks {
             client.add_block(Arc::clone(block));
         }
@@ -209,7 +211,8 @@ impl Branch {
     /// Mines blocks on the branch until it has more work than the node's main chain. It blocks the
     /// thread.
     fn outweigh(mut self, main_chain: &MainChain) -> Result<Self, String> {
-        // The old blocks may have a higher difficulty.
+        // The loop goes by work and not by length, because the old blocks may have a higher
+        // difficulty.
         while self.ledger.tip().work <= main_chain.work {
             let job =
                 self.ledger.requested_mining_job(self.miner, self.usual_difficulty, main_chain.now);

@@ -184,7 +184,8 @@ impl<'a> ScenarioRunner<'a> {
         }
 
         if !self.cluster.is_simulation() {
-            // An overloaded machine wakes this thread late.
+            // The time by which this thread woke late is reported as lag, which shows an overloaded
+            // machine.
             self.presenter.pace.lag = start.elapsed().saturating_sub(wait);
         }
     }
@@ -200,16 +201,17 @@ impl<'a> ScenarioRunner<'a> {
         self.apply_scheduled();
         self.presenter.audience.publish_changes(&self.cluster);
 
-        // Users should see a block soon. In a simulation, which measures, all blocks take their
-        // time.
+        // The first block is mined at once, so that users see one soon. A simulation is for
+        // measuring, so there every block takes its time.
         if !self.cluster.is_simulation()
             && let Some(node) = self.cluster.first_miner
         {
-            // Only a start can fail.
+            // The result is ignored, because only starting a node can fail.
             let _ = self.cluster.backend.control(node, NodeAction::Command(Command::MineBlock));
         }
 
-        // A simulation may be over before the first interval of real time.
+        // The memory is read once at the start, because a simulation may be over before the first
+        // regular reading.
         self.sampler.read_memory(&mut self.cluster);
         self.presenter.pace.restart(Instant::now(), self.cluster.elapsed());
         self.presenter.show_all(&mut self.cluster, &self.judge);
@@ -291,7 +293,8 @@ impl<'a> ScenarioRunner<'a> {
     }
 
     fn stop_at(&mut self, reached: Duration, scheduled: Option<Duration>) -> Stop {
-        // The clock of a simulation has whole microseconds.
+        // The clock of a simulation has whole microseconds, so it can be just short of the time
+        // that was reached.
         let now = self.cluster.elapsed().max(reached);
         self.skip_absences();
         self.cluster.checker.advance(now);
@@ -310,7 +313,8 @@ impl<'a> ScenarioRunner<'a> {
             return;
         }
 
-        // A deadline at this moment is about the time before its faults.
+        // Deadlines are closed first, because one at this moment is about the time before its
+        // faults.
         self.sampler.refresh(&mut self.cluster, now);
         self.cluster.checker.close_deadlines(now);
 
@@ -370,7 +374,7 @@ impl<'a> ScenarioRunner<'a> {
             return;
         }
 
-        // Ticks don't count as steps.
+        // Ticks don't count as steps, so those before the next event are passed first.
         let next = [self.next_scheduled(), self.cluster.backend.next()].into_iter().flatten().min();
         while next.is_some_and(|next| self.ticks.next < next)
             && self.cluster.run_until(self.ticks.next, &|_| true)
@@ -379,6 +383,7 @@ impl<'a> ScenarioRunner<'a> {
             self.act(stop);
         }
 
+        // Then comes whichever is earlier: something scheduled, or the next event of a node.
         if let Some(at) = self.next_scheduled()
             && self.cluster.backend.next().is_none_or(|event| at < event)
             && self.cluster.run_until(at, &|_| true)

@@ -44,7 +44,8 @@ impl Sampler {
     pub(super) fn new(plan: &Plan, settings: &RunSettings, cluster: &Cluster<'_>) -> Self {
         let Readers { observers, lines, charts } = settings.readers;
         let duration = settings.duration.unwrap_or_default();
-        // Real time passes slowly enough to read them always.
+        // Outside a simulation the counters are always read, because real time passes slowly
+        // enough.
         let is_watched = observers || !cluster.is_simulation();
 
         let is_continuous = is_watched || plan.counts_traffic();
@@ -96,7 +97,8 @@ impl Sampler {
     /// Reads the nodes' traffic counters early, if a deadline or a note at this moment may depend
     /// on them.
     pub(super) fn refresh(&self, cluster: &mut Cluster<'_>, now: Duration) {
-        // A note and the metric beside it would otherwise be from different readings.
+        // On a stage, a reading that is due comes before the note, so that the note and the metric
+        // beside it agree.
         let is_on_stage = cluster.story.staging.is_some()
             && self.traffic.as_ref().is_some_and(|traffic| traffic.next <= now);
         let ends_warm_up = cluster.checker.measure_from().is_some_and(|from| from <= now);

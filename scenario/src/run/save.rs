@@ -38,7 +38,7 @@ pub fn preset_with_faults(preset: &Preset, manual: &[TimelineEntry]) -> (String,
     let context = FaultContext::new(&preset.nodes, Some(&edges));
 
     let mut saved = preset.clone();
-    // A saved preset can be run and saved again.
+    // The suffix isn't repeated, because a saved preset can be run and saved again.
     saved.title = format!("{}{TITLE_END}", preset.title.trim_end_matches(TITLE_END));
 
     let mut without_link = 0;
@@ -130,7 +130,8 @@ fn omission_remark(without_link: usize, not_allowed: &[String]) -> String {
 /// it, if it needs one.
 fn as_in_preset(manual: &TimelineEntry) -> (TimelineEntry, Option<TimelineEntry>) {
     let mut entry = manual.rounded();
-    // A fault that ends after the longest run lasts to the end of any.
+    // A fault that would end after the longest possible run gets no duration, so it lasts to the
+    // end.
     let end = entry.end().filter(|end| *end <= MAX_DURATION);
     if end.is_none() || !entry.fault.kind.can_be_undone() {
         entry.fault.duration = None;

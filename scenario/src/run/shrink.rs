@@ -18,7 +18,8 @@ pub fn shrink<T>(
     smaller: impl Fn(&T) -> Vec<T>,
     mut failing: impl FnMut(&T, Range<u64>) -> ControlFlow<(), Option<T>>,
 ) -> (T, bool) {
-    // The steps before one that has worked have just failed, so the search goes on from there.
+    // The steps before one that has worked have just failed, so the next search starts at its
+    // position.
     let mut first = 0;
     'search: loop {
         let candidates = smaller(&smallest);

@@ -33,8 +33,8 @@ pub(super) struct UserChanges {
     pub omitted: BTreeSet<&'static str>,
     /// The first version of each waiting payment of a node, by node and nonce.
     waiting: BTreeMap<(u32, u64), Transfer>,
-    /// For each payment that was bumped or cancelled, by node and nonce: its first version, and the
-    /// one that counts.
+    /// The first version and the one that counts of each payment that was bumped or cancelled, by
+    /// node and nonce.
     replaced: BTreeMap<(u32, u64), [Transfer; 2]>,
     /// The last time that the preset names for a fault, a scene or the start of its measurements.
     script_end: Duration,
@@ -89,16 +89,19 @@ impl UserChanges {
             self.omitted.insert("the payments of wallets");
             return;
         }
+
         let key = (event.node, transfer.nonce);
-        let first = match status {
+        let first_version = match status {
             PaymentStatus::Pending => Some(*self.waiting.entry(key).or_insert(transfer)),
             PaymentStatus::Confirmed { .. } => self.waiting.remove(&key),
             _ => None,
         };
-        if let Some([_, latest]) = self.replaced.get_mut(&key).filter(|_| first.is_some()) {
+        let Some(first_version) = first_version else { return };
+
+        if let Some([_, latest]) = self.replaced.get_mut(&key) {
             *latest = transfer;
-        } else if let Some(first) = first.filter(|first| *first != transfer) {
-            self.replaced.insert(key, [first, transfer]);
+        } else if first_version != transfer {
+            self.replaced.insert(key, [first_version, transfer]);
         }
     }
 }
@@ -128,7 +131,7 @@ fn record_command(
             let to = owner(cluster, to).ok_or("the payments to accounts outside the cluster")?;
             cluster.user_changes.add(now, Fault::Pay { amount, from: node, to, fee });
         }
-        // The events of the payment tell which version counts.
+        // A replacement needs no entry, because the payment's events tell which version counts.
         Command::ReplaceTransfer { .. } => {}
         Command::MineBlock => {
             if !cluster.user_changes.extend_mining(node, now) {
@@ -191,6 +194,7 @@ pub(super) fn timeline(cluster: &Cluster<'_>) -> Vec<TimelineEntry> {
     ]
     .concat();
     changes.shared_sort_by_key(|entry| entry.at);
+    // Repeated requests for the same link count once.
     changes.dedup_by(|later, earlier| {
         matches!(later.fault.kind, Fault::Connect { .. }) && later.fault == earlier.fault
     });
@@ -252,23 +256,20 @@ pub(super) fn save(
 ///
 /// They stay after all that the preset does by itself, because they may depend on it.
 fn remove_idle_time(cluster: &Cluster<'_>, changes: &mut [TimelineEntry]) -> Duration {
+    // For a fault of the preset that the user has undone, the change is its end.
     let is_undone = |entry: &TimelineEntry| cluster.faults.undone_faults().contains(entry);
-    let first = changes
+    let times = changes
         .iter()
-        .filter_map(|entry| if is_undone(entry) { entry.end() } else { Some(entry.at) })
-        .min();
-    let story_end = cluster
-        .story
-        .scenes
-        .last()
-        .map(|moment| moment.at)
-        .max(cluster.faults.last_triggered())
-        .unwrap_or_default();
-    let idle =
-        first.unwrap_or_default().saturating_sub(cluster.user_changes.script_end.max(story_end));
+        .filter_map(|entry| if is_undone(entry) { entry.end() } else { Some(entry.at) });
+    let first_change = times.min().unwrap_or_default();
+
+    let last_scene = cluster.story.scenes.last().map(|moment| moment.at);
+    let story_end = last_scene.max(cluster.faults.last_triggered()).unwrap_or_default();
+    let idle = first_change.saturating_sub(cluster.user_changes.script_end.max(story_end));
     if idle <= MAX_IDLE {
         return Duration::ZERO;
     }
+
     let removed = Duration::from_secs(idle.saturating_sub(SHORTENED_IDLE).as_secs());
     for entry in changes {
         if is_undone(entry) {

@@ -1,4 +1,8 @@
-//! What each `when` of a timeline means.
+//! Decides whether the `when` of a story entry is met, and collects the values for its note.
+//!
+//! A trigger waits either for a *state*, such as a height, which [`check`] tests on demand, or for
+//! an *event*, such as a ban. A matching event is queued as an [`Occurrence`] by [`note_event`],
+//! and is used up by [`take_event`].
 
 use super::RunView;
 use super::values::{Values, blocks};
@@ -23,15 +27,29 @@ const MAX_OCCURRENCES: usize = 4_096;
 /// A node's event that matches a story entry's trigger, with the values for the entry's note.
 pub(super) struct Occurrence {
     values: Values,
-    /// The depth of a reorg, because the deepest one counts, or the height of the block that
-    /// contains a payment.
-    number: u64,
-    /// The id and the receiving node of a payment that must get its confirmations before the entry
-    /// occurs.
-    payment: Option<(TxId, u32)>,
-    /// The node and the fork height of a reorg that counts only if the node's new branch is the
-    /// shorter one.
-    reorg: Option<(u32, u64)>,
+    status: Status,
+}
+
+/// What still has to happen before a queued event triggers its entry.
+#[derive(Clone, Copy)]
+enum Status {
+    /// Nothing. `depth` is that of a reorg, and 0 for any other event.
+    Complete { depth: u64 },
+    /// The payment in the block at `height` needs enough confirmations at its receiver.
+    Confirming { id: TxId, receiver: u32, height: u64 },
+    /// The node has left a branch of `depth` blocks, and its new branch must prove to be shorter.
+    Switching { node: u32, fork_height: u64, depth: u64 },
+}
+
+impl Occurrence {
+    const fn complete(values: Values) -> Self {
+        Self { values, status: Status::Complete { depth: 0 } }
+    }
+
+    /// Returns whether this is the payment `payment` to `node`, waiting for its confirmations.
+    fn is_payment(&self, payment: TxId, node: u32) -> bool {
+        matches!(self.status, Status::Confirming { id, receiver, .. } if id == payment && receiver == node)
+    }
 }
 
 /// Returns whether a trigger about tips and heights applies to a node. A trigger for all nodes
@@ -48,18 +66,23 @@ pub(super) fn note_event(
     event: &NodeEvent,
     run: RunView<'_>,
 ) {
+    // News of a payment voids its queued confirmation: it has lost its block, or is in another one.
     if let Event::Payment { id, .. } = event.event {
-        // The payment has lost its block, or is in another one now.
-        occurrences.retain(|occurrence| occurrence.payment != Some((id, event.node)));
+        occurrences.retain(|occurrence| !occurrence.is_payment(id, event.node));
     }
     let Some(new) = occurrence_of(trigger, event, run) else { return };
-    match occurrences.front_mut() {
-        Some(old) if !trigger.repeat && new.payment.is_none() && new.reorg.is_none() => {
-            if new.number > old.number {
-                *old = new;
-            }
+
+    // An entry that occurs only once needs only one complete event: the deepest reorg, or else the
+    // first event.
+    if !trigger.repeat
+        && let Status::Complete { depth } = new.status
+        && let Some(old) = occurrences.front_mut()
+    {
+        if matches!(old.status, Status::Complete { depth: old_depth } if depth > old_depth) {
+            *old = new;
         }
-        _ => occurrences.extend((occurrences.len() < MAX_OCCURRENCES).then_some(new)),
+    } else if occurrences.len() < MAX_OCCURRENCES {
+        occurrences.push_back(new);
     }
 }
 
@@ -87,10 +110,12 @@ pub(super) fn take_event(
 /// Returns the note's values for an event, unless it is a payment that doesn't have `at_least`
 /// confirmations yet.
 fn completed(occurrence: &Occurrence, at_least: u64, run: RunView<'_>) -> Option<Values> {
-    let Some((_, receiver)) = occurrence.payment else { return Some(occurrence.values.clone()) };
+    let Status::Confirming { receiver, height, .. } = occurrence.status else {
+        return Some(occurrence.values.clone());
+    };
 
     let (_, tip, ..) = run.facts.running_tips().find(|(node, ..)| *node == receiver)?;
-    let count = (tip + 1).checked_sub(occurrence.number)?;
+    let count = (tip + 1).checked_sub(height)?;
     if count < at_least {
         return None;
     }
@@ -101,121 +126,147 @@ fn completed(occurrence: &Occurrence, at_least: u64, run: RunView<'_>) -> Option
 
 /// Returns the note's values for a reorg if its node is now on a branch that is shorter than the
 /// one it left. At the reorg itself, it may have had only the start of a longer one.
-fn outweighed(
-    Occurrence { values, number: depth, reorg, .. }: &Occurrence,
-    at_least: u64,
-    run: RunView<'_>,
-) -> Option<Values> {
-    let (node, fork) = (*reorg)?;
+fn outweighed(occurrence: &Occurrence, at_least: u64, run: RunView<'_>) -> Option<Values> {
+    let Status::Switching { node, fork_height, depth } = occurrence.status else { return None };
     let (_, height, tip, _) = run.facts.running_tips().find(|(own, ..)| *own == node)?;
-    let length = height
-        .checked_sub(fork)
-        .filter(|length| length.saturating_add(at_least.max(1)) <= *depth)?;
-    (!run.facts.block_history.has_child(height, tip))
-        .then(|| values.clone().with_branches(length, *depth))
+
+    let new_length = height.checked_sub(fork_height)?;
+    let is_shorter = new_length.saturating_add(at_least.max(1)) <= depth;
+    // If the tip has a child, the node just hasn't got the rest of its branch yet.
+    if !is_shorter || run.facts.block_history.has_child(height, tip) {
+        return None;
+    }
+    Some(occurrence.values.clone().with_branches(new_length, depth))
 }
 
-fn occurrence_of(
-    trigger: &Trigger,
-    &NodeEvent { node, ref event, .. }: &NodeEvent,
-    run: RunView<'_>,
-) -> Option<Occurrence> {
-    use EventValue::*;
-    let (RunView { facts, names, .. }, at_least) = (run, trigger.at_least);
-    let owner = |account: &AccountId| facts.index(&NodeId(account.0));
+/// Returns the occurrence for a node's event, or `None` if the trigger doesn't wait for it.
+fn occurrence_of(trigger: &Trigger, event: &NodeEvent, run: RunView<'_>) -> Option<Occurrence> {
+    match trigger.when {
+        When::Reorg | When::Outweighed => match_reorg(trigger, event, run),
+        When::Refused => match_refusal(trigger, event, run).map(Occurrence::complete),
+        When::Penalty | When::Ban => match_sanction(trigger, event, run).map(Occurrence::complete),
+        When::Confirmed | When::Reversed => match_payment(trigger, event, run),
+        When::DoubleSpend | When::GaveUp => {
+            match_double_spend(trigger, event, run).map(Occurrence::complete)
+        }
+        _ => None,
+    }
+}
+
+/// Matches a reorg of one of the trigger's nodes.
+fn match_reorg(trigger: &Trigger, event: &NodeEvent, run: RunView<'_>) -> Option<Occurrence> {
+    let node = event.node;
+    let Event::Reorg { depth, fork_height, new_tip, .. } = event.event else { return None };
+    if !includes(trigger, node, run) {
+        return None;
+    }
+
+    let values = Values::default()
+        .with(EventValue::Node, run.names.of(node))
+        .with_fork(fork_height)
+        .with(EventValue::Depth, blocks(depth));
+    if trigger.when == When::Outweighed {
+        return Some(Occurrence { values, status: Status::Switching { node, fork_height, depth } });
+    }
+    if depth < trigger.at_least {
+        return None;
+    }
+
+    let winner = run.facts.block_history.first_miner_above(fork_height, new_tip);
+    let values = values.with_optional(EventValue::Winner, winner.map(|miner| run.names.of(miner)));
+    Some(Occurrence { values, status: Status::Complete { depth } })
+}
+
+/// Matches one of the trigger's nodes refusing a block that a peer has changed.
+fn match_refusal(trigger: &Trigger, event: &NodeEvent, run: RunView<'_>) -> Option<Values> {
+    let Event::BlockInvalid { changed: Some(body), .. } = &event.event else { return None };
+    if !includes(trigger, event.node, run) {
+        return None;
+    }
+    Some(node_and_peer(event.node, run.facts.index(&body.peer)?, run))
+}
+
+/// Matches a penalty or a ban against one of the trigger's nodes.
+fn match_sanction(trigger: &Trigger, event: &NodeEvent, run: RunView<'_>) -> Option<Values> {
     // Only what honest nodes think of a peer counts.
-    let judged = |peer: &NodeId| {
-        facts
-            .index(peer)
-            .filter(|peer| trigger.nodes.contains(*peer) && facts.network.is_honest(node))
+    let about = |peer: &NodeId| {
+        let culprit = run.facts.index(peer)?;
+        let counts = trigger.nodes.contains(culprit) && run.facts.network.is_honest(event.node);
+        counts.then(|| node_and_peer(culprit, event.node, run))
     };
-    let pair = |subject: u32, peer: u32| {
-        Values::default().with(Node, names.of(subject)).with(Peer, names.of(peer))
-    };
-    let seen = |values| Occurrence { values, number: 0, payment: None, reorg: None };
-    Some(match (trigger.when, event) {
-        (When::Reorg, &Event::Reorg { depth, fork_height, new_tip, .. })
-            if depth >= at_least && includes(trigger, node, run) =>
-        {
-            let winner = facts
-                .block_history
-                .first_miner_above(fork_height, new_tip)
-                .map(|miner| names.of(miner));
-            let values = Values::default()
-                .with(Node, names.of(node))
-                .with_fork(fork_height)
-                .with(Depth, blocks(depth));
-            Occurrence { number: depth, ..seen(values.with_optional(Winner, winner)) }
-        }
-        (When::Outweighed, &Event::Reorg { depth, fork_height, .. })
-            if includes(trigger, node, run) =>
-        {
-            let values = Values::default()
-                .with(Node, names.of(node))
-                .with_fork(fork_height)
-                .with(Depth, blocks(depth));
-            Occurrence { number: depth, reorg: Some((node, fork_height)), ..seen(values) }
-        }
-        (When::Refused, Event::BlockInvalid { changed: Some(body), .. })
-            if includes(trigger, node, run) =>
-        {
-            seen(pair(node, facts.index(&body.peer)?))
-        }
+
+    match (trigger.when, &event.event) {
+        // The event has the reputation in hundredths of a point.
         (When::Penalty, Event::Reputation { peer, delta: ..0, value, reason, .. })
-            if i128::from(*value) <= -100 * i128::from(at_least) =>
+            if i128::from(*value) <= -100 * i128::from(trigger.at_least) =>
         {
-            seen(
-                pair(judged(peer)?, node)
-                    .with(Reason, offense(&reason.to_string()))
-                    .with(Reputation, (f64::from(*value) / 100.0).round() as i32),
-            )
+            let values = about(peer)?.with(EventValue::Reason, offense(&reason.to_string()));
+            let points = (f64::from(*value) / 100.0).round() as i32;
+            Some(values.with(EventValue::Reputation, points))
         }
         (When::Ban, Event::Banned { peer, reason, .. }) => {
-            seen(pair(judged(peer)?, node).with(Reason, offense(&reason.to_string())))
+            Some(about(peer)?.with(EventValue::Reason, offense(&reason.to_string())))
         }
-        (
-            When::Confirmed | When::Reversed,
-            Event::Payment { id, transfer, status, is_received: true, .. },
-        ) => {
-            let payer = owner(&transfer.from)
-                .filter(|payer| trigger.payers.contains(*payer) && trigger.nodes.contains(node))?;
-            let values = pair(node, payer)
-                .with(Amount, format::coins(transfer.amount))
-                .with(Fee, format::coins(transfer.fee));
-            match (trigger.when, status) {
-                (When::Confirmed, PaymentStatus::Confirmed { height, .. }) => {
-                    let wait = facts
-                        .own_payments
-                        .find(id)
-                        .map(|payment| format::millis(payment.wait(run.now)));
-                    Occurrence {
-                        number: *height,
-                        payment: Some((*id, node)),
-                        ..seen(values.with_optional(Wait, wait))
-                    }
-                }
-                (When::Reversed, PaymentStatus::Reversed { .. }) => seen(values),
-                _ => return None,
-            }
+        _ => None,
+    }
+}
+
+/// Matches a payment from one of the trigger's payers to one of its nodes being confirmed or
+/// reversed.
+fn match_payment(trigger: &Trigger, event: &NodeEvent, run: RunView<'_>) -> Option<Occurrence> {
+    let receiver = event.node;
+    let Event::Payment { id, transfer, status, is_received: true, .. } = &event.event else {
+        return None;
+    };
+    let payer = owner(&transfer.from, run)?;
+    if !trigger.payers.contains(payer) || !trigger.nodes.contains(receiver) {
+        return None;
+    }
+
+    let values = node_and_peer(receiver, payer, run)
+        .with(EventValue::Amount, format::coins(transfer.amount))
+        .with(EventValue::Fee, format::coins(transfer.fee));
+    match (trigger.when, status) {
+        (When::Confirmed, PaymentStatus::Confirmed { height, .. }) => {
+            let payment = run.facts.own_payments.find(id);
+            let wait = payment.map(|payment| format::millis(payment.wait(run.now)));
+            Some(Occurrence {
+                values: values.with_optional(EventValue::Wait, wait),
+                status: Status::Confirming { id: *id, receiver, height: *height },
+            })
         }
-        (when, Event::DoubleSpend { stage, victim, amount, secret, public, .. })
-            if trigger.nodes.contains(node) =>
-        {
-            if !matches!(
-                (when, stage),
-                (When::DoubleSpend, DoubleSpendStage::Paid)
-                    | (When::GaveUp, DoubleSpendStage::GaveUp)
-            ) {
-                return None;
-            }
-            seen(
-                pair(node, owner(victim)?)
-                    .with(Amount, format::coins(*amount))
-                    .with_branches(*secret, *public),
-            )
-        }
-        _ => return None,
-    })
+        (When::Reversed, PaymentStatus::Reversed { .. }) => Some(Occurrence::complete(values)),
+        _ => None,
+    }
+}
+
+/// Matches one of the trigger's nodes paying its victim in a double spend, or giving up.
+fn match_double_spend(trigger: &Trigger, event: &NodeEvent, run: RunView<'_>) -> Option<Values> {
+    let Event::DoubleSpend { stage, victim, amount, secret, public, .. } = &event.event else {
+        return None;
+    };
+    let is_awaited_stage = matches!(
+        (trigger.when, stage),
+        (When::DoubleSpend, DoubleSpendStage::Paid) | (When::GaveUp, DoubleSpendStage::GaveUp)
+    );
+    if !is_awaited_stage || !trigger.nodes.contains(event.node) {
+        return None;
+    }
+
+    let values = node_and_peer(event.node, owner(victim, run)?, run);
+    Some(values.with(EventValue::Amount, format::coins(*amount)).with_branches(*secret, *public))
+}
+
+/// Returns the values for a note's `{node}` and `{peer}`.
+fn node_and_peer(node: u32, peer: u32, run: RunView<'_>) -> Values {
+    Values::default()
+        .with(EventValue::Node, run.names.of(node))
+        .with(EventValue::Peer, run.names.of(peer))
+}
+
+/// Returns the node that owns an account.
+fn owner(account: &AccountId, run: RunView<'_>) -> Option<u32> {
+    run.facts.index(&NodeId(account.0))
 }
 
 /// Returns the values for a trigger's note if it waits for a state, such as a height or a fork, and

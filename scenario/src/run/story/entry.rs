@@ -80,14 +80,22 @@ impl Entry {
     /// Returns the values for the entry's note if the entry occurs now, and uses up the event that
     /// triggered it.
     pub(super) fn occurs(&mut self, run: RunView<'_>) -> Option<Values> {
-        self.due.filter(|due| *due <= run.elapsed)?;
-        // An event is used up, unlike a state.
+        if self.due? > run.elapsed {
+            return None;
+        }
+
         let event = conditions::take_event(&self.trigger, &mut self.occurrences, run);
         let is_state = event.is_none();
         let values = event.or_else(|| conditions::check(&self.trigger, run));
-        if std::mem::replace(&mut self.still_holds, values.is_some() && is_state) {
+
+        // An event is used up, but a state lasts, so it counts only at the moment at which it
+        // begins.
+        let held_before = self.still_holds;
+        self.still_holds = is_state && values.is_some();
+        if held_before {
             return None;
         }
+
         if values.is_some() && !self.trigger.repeat {
             self.due = None;
         }

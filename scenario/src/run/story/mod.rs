@@ -67,6 +67,7 @@ pub(super) struct Cue {
 /// How a scene counts toward the progress of its story.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Role {
+    /// A scene with a note that occurs once. The stage shows how many of them have been told.
     Step,
     /// A scene that isn't counted as a step, because it has no note, or it repeats.
     Aside,
@@ -90,7 +91,9 @@ struct Queued {
 }
 
 pub(super) struct Story {
+    /// The scenes at fixed times that are still to come.
     timed: VecDeque<Moment>,
+    /// The entries that wait for something to happen.
     entries: Vec<Entry>,
     headline: Option<String>,
     /// The headline as it was last published, with its values filled in.
@@ -218,7 +221,8 @@ impl Story {
         for (position, entry) in self.entries.iter_mut().enumerate() {
             let Some(replaced) = entry.replaces else { continue };
             if replaced != self.storyline || !has_steps_left {
-                // A story never returns to a storyline.
+                // An entry whose storyline has been left or has ended is disarmed, because a story
+                // never returns to a storyline.
                 entry.due = None;
                 continue;
             }
@@ -237,7 +241,8 @@ impl Story {
     /// playing.
     fn cue(&mut self, position: usize, values: Values, now: Duration) -> Cue {
         let entry = &mut self.entries[position];
-        let is_first = !std::mem::replace(&mut entry.has_occurred, true);
+        let is_first = !entry.has_occurred;
+        entry.has_occurred = true;
         let storyline = entry.storyline;
         let Trigger { name, fault, scene, repeat, .. } = entry.trigger.clone();
 
@@ -339,7 +344,7 @@ impl Story {
                 .iter()
                 .find(|entry| later.trigger.follows(&entry.trigger) && !entry.has_occurred)
         });
-        // A plan that no preset has checked may have a cycle.
+        // The walk is bounded, because a plan that no preset has checked may have a cycle.
         waits.take(self.entries.len()).last().unwrap_or(step)
     }
 
@@ -395,8 +400,9 @@ impl Story {
     /// Returns the story's headline with its current values, if they have changed.
     pub(super) fn new_headline(&mut self, run: RunView<'_>) -> Option<String> {
         let headline = self.headline.as_ref()?;
-        // A sentence such as "mallory has {adversary_power}" would be false with another attacker's
-        // share in it.
+        // A headline about adversaries counts only those of the preset. The facts on screen include
+        // nodes that were told to misbehave, which would make "mallory has {adversary_power}"
+        // false.
         let run = if names_adversaries(headline) { run } else { run.on_screen() };
 
         let text = Values::default().fill(headline, &self.observer.scope(run), run.names);

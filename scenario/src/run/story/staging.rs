@@ -72,6 +72,7 @@ impl Staging {
         scope: Scope<'_>,
         run: RunView<'_>,
     ) -> Option<Stage> {
+        // `steps` holds the number of steps told so far, and the total.
         let (told, _) = self.stage.steps;
         if !self.stage.is_off_script {
             self.stage.steps.1 = told.saturating_add(steps_left);
@@ -80,7 +81,8 @@ impl Staging {
             }
         }
 
-        // While a presenter holds scenes back, the story may have selected another node already.
+        // The figures follow the node on the stage. While a presenter holds scenes back, the story
+        // may have selected another node already.
         let scope = scope.with_selected(self.stage.subject.unwrap_or(0));
         let numbers = self
             .figures

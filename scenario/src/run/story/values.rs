@@ -72,8 +72,8 @@ impl Values {
                     Value::Node(node) => names.of(node),
                     number => measure.describe(number),
                 }),
-                // A note at a fixed time has no event, and may have such a word in braces for
-                // reasons of its own.
+                // Without any event, the placeholder stays as it is: a note at a fixed time may
+                // have such a word in braces for reasons of its own.
                 Variable::Event(_) if self.0.is_empty() => return None,
                 Variable::Event(name) => self.get(name).map(NoteValue::to_string),
             };
