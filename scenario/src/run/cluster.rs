@@ -37,7 +37,7 @@ impl<'a> Cluster<'a> {
         mut sinks: Vec<EventSink>,
     ) -> Self {
         let (sender, events) = channel();
-        // The runner may be gone before the last node.
+        // A failed send is ignored, because the runner may be gone before the last node.
         sinks.push(Arc::new(move |event| drop(sender.send(event))));
         backend.set_events(tee(sinks));
 
@@ -90,8 +90,8 @@ impl<'a> Cluster<'a> {
         });
         self.process_events();
 
-        // The backend can be stopped right after the last event. What is due must follow in the
-        // same turn, because the run may be paused then.
+        // A backend that was stopped right after its last event counts as having arrived. What is
+        // due must follow in the same turn, because the run may be paused then.
         is_reached
             || (self.elapsed() >= until && self.backend.next().is_none_or(|next| next > until))
     }

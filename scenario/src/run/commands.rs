@@ -85,7 +85,8 @@ impl ScenarioRunner<'_> {
             }
         };
         let Some(answer) = self.run_command(&command) else { return };
-        // A request that waits for a reply comes from a program, not from the user.
+        // Only the user's own changes can waive the verdict. A request that waits for a reply comes
+        // from a program.
         if answer.is_ok() && reply.is_none() && command.changes_network() {
             self.judge.on_user_change();
             if self.judge.is_waived() {
@@ -97,7 +98,7 @@ impl ScenarioRunner<'_> {
         self.presenter.audience.publish_changes(&self.cluster);
         match reply {
             Some(reply) => reply(answer),
-            // The clock on the screen is answer enough.
+            // A playback command gets no answer, because the clock on the screen shows its effect.
             None if matches!(command, HostCommand::Playback(_)) => {}
             None => self.presenter.audience.listener.report(HostReport::Answer(answer)),
         }
@@ -130,8 +131,10 @@ impl ScenarioRunner<'_> {
             self.cluster.backend.stores().iter().zip(chains.iter().chain(std::iter::repeat(&None)))
         {
             let mut restored = MemoryStore::new();
-            // A store in memory cannot fail.
-            chain.iter().for_each(|chain| drop(restored.commit(chain)));
+            // The result is ignored, because a store in memory cannot fail.
+            if let Some(chain) = chain {
+                let _ = restored.commit(chain);
+            }
             store.replace(Box::new(restored));
         }
         self.perform_fault(&FaultRequest::inject(Fault::Restart(Selection::All), None))?;
@@ -160,7 +163,7 @@ impl ScenarioRunner<'_> {
     fn play(&mut self, request: &PlaybackRequest) -> Option<Answer> {
         let host = self.controls.host;
         match *request {
-            // The console ends the run.
+            // Quitting needs nothing here, because the console ends the run.
             PlaybackRequest::Quit => {}
             PlaybackRequest::Listen(ref link) => {
                 self.presenter.conversations.choose(
@@ -192,7 +195,8 @@ impl ScenarioRunner<'_> {
 
     fn perform_on_node(&mut self, node: u32, request: &NodeRequest) -> Answer {
         self.controls.host.require(Capability::NodeRequests)?;
-        // A node that is down is told its hash rate when it starts.
+        // Mining can be switched on a node that is down, because it is told its hash rate when it
+        // starts.
         if !matches!(request, NodeRequest::Mining { .. }) {
             self.cluster.faults.check_running(node)?;
         }
@@ -215,7 +219,7 @@ impl ScenarioRunner<'_> {
                 // is honest, so this order changes nothing.
                 self.cluster.backend.set_misconduct(node, None)?;
             }
-            // A ban may have been replaced since the last turn.
+            // Pending events come first, because a ban may have been replaced since the last turn.
             FaultRequest::Undo(_) => self.cluster.process_events(),
             FaultRequest::Inject(_)
             | FaultRequest::DoubleSpend { .. }
@@ -279,7 +283,8 @@ impl NodeAccess for ClusterNode<'_, '_> {
             command,
             Command::Publish { .. } | Command::Transfer { .. } | Command::ReplaceTransfer { .. }
         );
-        // A paused node gets to the command when it resumes.
+        // The id of a paused node's payment or message isn't awaited, because the node gets to the
+        // command only when it resumes.
         let id = if creates_id && cluster.faults.is_responsive(self.node) {
             cluster.backend.originate(self.node, command.clone())?
         } else {

@@ -49,12 +49,15 @@ impl Conversations {
     pub(super) fn prepare_capture(&self, cluster: &mut Cluster<'_>, node: u32) {
         let links = self.links.iter().filter(|(own, _)| *own == node);
         let peers: Vec<_> = links.filter_map(|(_, peer)| cluster.backend.id(*peer)).collect();
-        let scope = match self.is_inspectable || self.shows_punch {
-            true if cluster.count <= CAPTURED_NODES => Scope::All,
-            false if peers.is_empty() => return,
-            _ => Scope::Peers(peers),
-        };
-        // Only a start can fail.
+        let may_need_any_link = self.is_inspectable || self.shows_punch;
+        if !may_need_any_link && peers.is_empty() {
+            return;
+        }
+
+        // A large cluster can't afford to capture every link.
+        let captures_all = may_need_any_link && cluster.count <= CAPTURED_NODES;
+        let scope = if captures_all { Scope::All } else { Scope::Peers(peers) };
+        // The result is ignored, because only starting a node can fail.
         let _ = cluster.backend.control(node, NodeAction::Capture(scope));
     }
 

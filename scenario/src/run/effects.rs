@@ -53,7 +53,8 @@ impl ScenarioRunner<'_> {
         self.publish_news();
         self.publish(RunEvent::fault(receipt.text.clone()));
 
-        // Only the node knows the id of a payment.
+        // A single payment is made here, because the receipt needs its id, which only the node
+        // knows.
         if let [Action::Pay(payment)] = self.cluster.faults.actions[..] {
             self.cluster.faults.actions.clear();
             receipt.effect = self.pay(payment).map_or(CommandEffect::Nothing, CommandEffect::Sent);
@@ -81,14 +82,14 @@ impl ScenarioRunner<'_> {
 
     fn apply_actions(&mut self) {
         let actions = std::mem::take(&mut self.cluster.faults.actions);
-        // Earlier events belong to the time before the actions.
+        // Pending events are processed first, because they belong to the time before the actions.
         self.cluster.process_events();
         let now = self.cluster.now();
 
         for (node, order) in std::mem::take(&mut self.cluster.faults.orders) {
             match order {
-                // A node that can't be told this has only begun a double spend, which ends by
-                // itself.
+                // A refusal is ignored. On a backend without misconduct, the node can only have
+                // begun a double spend, which ends by itself.
                 NodeOrder::Conduct(misconduct) => {
                     drop(self.cluster.backend.set_misconduct(node, misconduct))
                 }
@@ -164,7 +165,8 @@ impl ScenarioRunner<'_> {
             self.cluster.process_events();
             self.cluster.checker.on_node_down(self.cluster.elapsed(), node);
             self.cluster.faults.on_node_down(node);
-            // The other nodes' agreement does not make up for the missing one.
+            // The checker still expects the node, because the others' agreement does not make up
+            // for it.
             self.cluster.checker.expect_node(node);
             self.publish(RunEvent::Down { node, reason });
         }

@@ -54,12 +54,13 @@ impl Failures {
     }
 
     pub(super) fn add(&mut self, failure: RunFailure, now: Time) {
-        // The diagram has limited room, and a run can go on for long after a missed expectation.
-        let is_main = self
-            .announced
-            .iter()
-            .all(|earlier| failure.is_of_protocol() && !earlier.is_of_protocol());
-        if let Some(state) = self.state.as_ref().filter(|_| is_main) {
+        // The diagram is copied at the first failure, and again at the first one of a protocol. It
+        // has limited room, and a run can go on for long after a missed expectation.
+        let is_first_of_protocol =
+            failure.is_of_protocol() && !self.announced.iter().any(RunFailure::is_of_protocol);
+        if let Some(state) = &self.state
+            && (self.announced.is_empty() || is_first_of_protocol)
+        {
             self.sequence = lock(state).snapshot(now).sequence.clone();
         }
         self.announced.push(failure);

@@ -207,7 +207,8 @@ impl<N: NodeBehavior> AdversarialNode<N> {
         if self.replaces_mining() {
             out.push(Output::Mine(None));
         } else if had_miner {
-            // The driver has missed the node's mining jobs while the attack mined in its place.
+            // The node is asked for a new mining job, because the driver has missed its jobs while
+            // the attack mined in its place.
             self.handle(now, Input::Command(Command::Mine(self.node.state().mining())), out);
         }
     }
@@ -300,6 +301,7 @@ impl<N: NodeBehavior> AdversarialNode<N> {
                 self.with_attack(now, out, |attack, context| attack.on_block(context, block));
                 self.mine_on_tip(now);
             }
+            // The wrapped node isn't woken for a deadline that was only the attack's.
             if self.node.next_deadline() > now {
                 return;
             }

@@ -57,10 +57,14 @@ impl Colluders {
             }
             Output::Send { to, message, .. } => match Arc::make_mut(message) {
                 Message::FindNode { own, .. } => {
-                    own.iter().for_each(|record| self.add_record(record))
+                    if let Some(record) = own {
+                        self.add_record(record);
+                    }
                 }
                 Message::Nodes { own, records, .. } => {
-                    own.iter().for_each(|record| self.add_record(record));
+                    if let Some(record) = own {
+                        self.add_record(record);
+                    }
                     let receiver =
                         to.first().and_then(|connection| self.peers.get(connection)).copied();
                     *records = self.closest_records(receiver);
@@ -81,10 +85,14 @@ impl Colluders {
         match &**message {
             Message::FindNode { own: Some(record), .. } => self.add_record(record),
             Message::Nodes { own, records, .. } if self.is_colluder(*connection) => {
-                own.iter().chain(records).for_each(|record| self.add_record(record));
+                for record in own.iter().chain(records) {
+                    self.add_record(record);
+                }
             }
             Message::Peers { addresses, .. } if self.is_colluder(*connection) => {
-                addresses.iter().for_each(|entry| self.add_address(entry.node, entry.socket()));
+                for entry in addresses {
+                    self.add_address(entry.node, entry.socket());
+                }
             }
             _ => {}
         }
@@ -220,13 +228,14 @@ impl Attack for Eclipse {
         self.colluders.on_output(output);
         let Output::Send { to, message, .. } = output else { return true };
         hide_tip(message);
-        if let Some((victim, _)) =
-            self.victim.filter(|(_, after)| context.now.since(self.started) >= *after)
+        if let Some((victim, delay)) = self.victim
+            && context.now.since(self.started) >= delay
             && (is_about_the_chain(message) || matches!(**message, Message::CompactBlock { .. }))
         {
             to.retain(|connection| self.colluders.peers.get(connection) != Some(&victim));
         }
-        // The wrapped node would send addresses of honest nodes.
+        // The wrapped node's own `Peers` messages are dropped, because they have addresses of
+        // honest nodes.
         !to.is_empty() && !matches!(**message, Message::Peers { .. })
     }
 
@@ -269,9 +278,9 @@ impl Attack for Sybil {
         if let Input::Received { connection, message, .. } = input {
             match &**message {
                 Message::Peers { addresses, .. } => {
-                    addresses
-                        .iter()
-                        .for_each(|entry| self.add_target(context, entry.node, entry.socket()));
+                    for entry in addresses {
+                        self.add_target(context, entry.node, entry.socket());
+                    }
                 }
                 Message::GetPeers => {
                     let addresses = self.colluders.addresses();

@@ -177,20 +177,18 @@ impl DoubleSpender {
         }
     }
 
-    /// Signs the next payment of the node's account: to the victim, or, if `is_rival`, the
-    /// conflicting one back to that account.
-    fn payment(&self, attempt: &DoubleSpend, is_rival: bool) -> Transaction {
-        let (chain, from) = (self.node.ledger().spec().chain, self.node.id().account());
-        let to = if is_rival { from } else { attempt.victim };
-        Transfer {
-            chain,
-            from,
-            to,
-            amount: attempt.amount,
-            fee: FEE,
-            nonce: self.node.next_nonce(&from),
-        }
-        .sign(&self.keys)
+    /// Signs the next payment of the node's account, for the attempt's amount. To the victim and
+    /// back to that account, it gives the two conflicting payments.
+    fn payment(&self, attempt: &DoubleSpend, to: AccountId) -> Transaction {
+        let chain = self.node.ledger().spec().chain;
+        let from = self.node.id().account();
+        let nonce = self.node.next_nonce(&from);
+        Transfer { chain, from, to, amount: attempt.amount, fee: FEE, nonce }.sign(&self.keys)
+    }
+
+    /// Signs the payment back to the node's own account, which the first secret block contains.
+    fn conflicting_payment(&self, attempt: &DoubleSpend) -> Transaction {
+        self.payment(attempt, self.node.id().account())
     }
 
     /// Turns a mining job of the wrapped node into one for the secret branch, or returns `None` if
@@ -202,10 +200,10 @@ impl DoubleSpender {
         attempt: &DoubleSpend,
     ) -> Option<Box<MiningJob>> {
         let Some(race) = &self.race else {
-            // The conflicting payment needs the earlier payments of its account, and room in the
-            // block.
+            // The first secret block keeps only the attacker's earlier payments. The conflicting
+            // payment needs those, and room in the block.
             job.transactions.retain(|transaction| transaction.transfer.from == job.miner);
-            job.transactions.push(self.payment(attempt, true));
+            job.transactions.push(self.conflicting_payment(attempt));
             return Some(job);
         };
 
@@ -217,8 +215,8 @@ impl DoubleSpender {
             );
             *job = MiningJob { tries_per_second: job.tries_per_second, ..secret };
         } else {
-            // The node also mines faster for other reasons, until its own chain grows. No secret
-            // block would end that, so use its normal rate.
+            // The secret branch is mined at the node's normal rate. The job's rate can be raised
+            // until the node's own chain grows, which no secret block would end.
             let tries_per_second = self.node.mining()?.tries_per_second;
             *job = MiningJob {
                 tries_per_second,
@@ -236,27 +234,39 @@ impl DoubleSpender {
         self.forward(now, outputs, out);
     }
 
+    /// Passes the wrapped node's outputs on, adapted to the attack, and notes what they say about
+    /// the public chain.
     fn forward(&mut self, now: Time, outputs: Vec<Output>, out: &mut Vec<Output>) {
         for mut output in outputs {
-            match (&mut output, self.series, &mut self.race) {
-                (Output::Mine(job), Some(series), _) => {
-                    *job = job.take().and_then(|job| self.change_job(now, job, &series.attempt))
+            match &mut output {
+                Output::Mine(job) => {
+                    if let Some(series) = self.series {
+                        *job =
+                            job.take().and_then(|job| self.change_job(now, job, &series.attempt));
+                    }
                 }
-                (Output::Event(Event::BlockMined { id, .. }), ..) if self.reported.remove(id) => {
-                    continue;
+                Output::Event(Event::BlockMined { id, .. }) => {
+                    let was_reported = self.reported.remove(id);
+                    if was_reported {
+                        continue;
+                    }
                 }
-                (Output::Event(event @ Event::TipChanged { .. }), _, Some(race)) => {
-                    race.public_tip = event.clone();
-                    continue;
+                // During a race, observers see the tip of the secret branch instead.
+                Output::Event(event @ Event::TipChanged { .. }) => {
+                    if let Some(race) = &mut self.race {
+                        race.public_tip = event.clone();
+                        continue;
+                    }
                 }
-                (Output::Event(Event::Payment { id, status, .. }), _, Some(race))
-                    if *id == race.payment =>
-                {
-                    race.confirmed = if let PaymentStatus::Confirmed { height, .. } = status {
-                        Some(*height)
-                    } else {
-                        None
-                    };
+                Output::Event(Event::Payment { id, status, .. }) => {
+                    if let Some(race) = &mut self.race
+                        && *id == race.payment
+                    {
+                        race.confirmed = match status {
+                            PaymentStatus::Confirmed { height, .. } => Some(*height),
+                            _ => None,
+                        };
+                    }
                 }
                 _ => {}
             }
@@ -277,7 +287,8 @@ impl DoubleSpender {
     fn keep_secret(&mut self, now: Time, block: &Arc<Block>, out: &mut Vec<Output>) -> bool {
         let Some(Series { attempt, .. }) = self.series else { return false };
         if let Some(race) = &mut self.race {
-            // Otherwise it belongs to a job that was replaced.
+            // A block with another parent is dropped, because it belongs to a job that was
+            // replaced.
             if block.header.parent == race.ledger.tip().id
                 && let Some(events) = race.extend(block, now.as_millis())
             {
@@ -312,13 +323,13 @@ impl DoubleSpender {
 
         let tip = self.node.ledger().tip();
         if block.header.parent != tip.id
-            || block.transactions.last() != Some(&self.payment(attempt, true))
+            || block.transactions.last() != Some(&self.conflicting_payment(attempt))
         {
             return None;
         }
 
         let ledger = self.node.ledger().truncated(tip.height)?;
-        let payment = self.payment(attempt, false).id();
+        let payment = self.payment(attempt, to).id();
         let public_tip = tip_event(&ledger, &block.header.miner);
         let mut race = Race {
             ledger,
@@ -389,12 +400,14 @@ impl NodeBehavior for DoubleSpender {
         }
         self.has_attacked = true;
 
-        if let Some((_, series)) =
-            self.paused.take_if(|(until, _)| *until <= now && matches!(input, Input::Deadline))
+        // After a pause, the next attempt of the series begins.
+        if matches!(input, Input::Deadline)
+            && let Some((_, series)) = self.paused.take_if(|(until, _)| *until <= now)
         {
             self.series = Some(series);
             self.renew_job(now, out);
         }
+
         let is_reading = matches!(input, Input::Command(Command::Read(_)));
         match input {
             Input::Command(Command::DoubleSpend(_)) if self.series.is_some() => {
@@ -410,13 +423,20 @@ impl NodeBehavior for DoubleSpender {
                 }));
                 self.renew_job(now, out);
             }
+            // Between attacks, the node's outputs need no changes.
             input if self.series.is_none() && self.reported.is_empty() => {
                 return self.node.handle(now, input, out);
             }
-            Input::Mined(block) if self.keep_secret(now, &block, out) => {}
+            Input::Mined(block) => {
+                let is_kept = self.keep_secret(now, &block, out);
+                if !is_kept {
+                    self.pass_on(now, Input::Mined(block), out);
+                }
+            }
             input => self.pass_on(now, input, out),
         }
-        // Reading counters must have no effect on what happens.
+        // The race isn't decided on a reading of counters, which must have no effect on what
+        // happens.
         if !is_reading {
             self.decide(now, out);
             self.report_end(out);
@@ -445,11 +465,12 @@ impl NodeBehavior for DoubleSpender {
         if !self.has_attacked {
             return self.node.next_deadline();
         }
-        let delivery =
-            self.race.as_ref().and_then(|race| race.delivery.filter(|_| !race.is_delivered));
-        self.node
-            .next_deadline()
-            .min(delivery.or(self.paused.map(|(until, _)| until)).unwrap_or(Time::MAX))
+        let delivery = match &self.race {
+            Some(race) if !race.is_delivered => race.delivery,
+            _ => None,
+        };
+        let end_of_pause = self.paused.map(|(until, _)| until);
+        self.node.next_deadline().min(delivery.or(end_of_pause).unwrap_or(Time::MAX))
     }
 
     fn state(&self) -> &State {

@@ -143,7 +143,8 @@ impl WithheldBodies {
             .header(&parent.parent)
             .or_else(|| self.chain.iter().rev().nth(1))
             .unwrap_or(parent);
-        // As far apart as the limit for future times allows: short intervals raise the difficulty.
+        // The headers are as far apart as the limit for future times allows, because short
+        // intervals raise the difficulty.
         let interval = spec.block_time_ms.min(MAX_FUTURE_MS / (WITHHELD_HEADERS as u64 + 10));
         let time = parent.time.saturating_add(interval.max(1));
         Some(unsealed_child(context, parent, grandparent.time, time))

@@ -103,7 +103,7 @@ impl Attack for BanBaiting {
 
     fn on_output(&mut self, context: &mut BehaviorContext<'_>, output: &mut Output) -> bool {
         match output {
-            // It also relays the headers of other nodes' invalid blocks.
+            // The attacker also relays the headers of other nodes' invalid blocks.
             Output::Event(Event::BlockInvalid { id, .. }) => {
                 if let Some(header) = context.node.ledger().header(id).copied() {
                     context.broadcast(Message::Headers { answer: false, headers: vec![header] });

@@ -88,7 +88,7 @@ impl Attack for StaleAnnouncer {
     }
 
     fn on_output(&mut self, context: &mut BehaviorContext<'_>, output: &mut Output) -> bool {
-        // A whole block would be a delivery.
+        // A new block is replaced by its header, because sending it whole would deliver it.
         if let Output::Send { to, message, .. } = output
             && let Message::NewBlock { block } = &**message
         {

@@ -72,7 +72,8 @@ impl Switchable {
         }
         self.misconduct = misconduct;
 
-        if !std::mem::replace(&mut self.has_misbehaved, true) {
+        if !self.has_misbehaved {
+            self.has_misbehaved = true;
             self.adversary.take_over(now, out);
         }
         let behavior = misconduct.map(|misconduct| misconduct.into_str().to_owned());
@@ -88,7 +89,8 @@ impl Switchable {
             return None;
         }
 
-        // The event has the address of the connection, on which an inbound peer doesn't listen.
+        // The address comes from the address book. The event has that of the connection, on which
+        // an inbound peer doesn't listen.
         let known = self.state().addresses().filter(|(_, id, _)| id == peer);
         let (address, ..) = known.max_by_key(|(.., seen)| *seen)?;
         Some(Output::Dial(address))

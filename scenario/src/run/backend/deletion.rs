@@ -34,7 +34,8 @@ impl DeletionWatch {
         match self.file.metadata() {
             #[cfg(unix)]
             Ok(metadata) => std::os::unix::fs::MetadataExt::nlink(&metadata) == 0,
-            // Windows doesn't rename a directory in which a process has open files.
+            // Checking the path is enough on Windows, which doesn't rename a directory in which a
+            // process has open files.
             #[cfg(not(unix))]
             Ok(_) => !self.directory.exists(),
             Err(error) => error.kind() == std::io::ErrorKind::StaleNetworkFileHandle,

@@ -40,7 +40,8 @@ impl Heartbeat {
                 thread::sleep(BEAT);
             }
         };
-        // Without the thread, any slow work of the caller counts as a freeze too.
+        // A failure to start the thread is ignored. Any slow work of the caller then counts as a
+        // freeze too.
         let _ = thread::Builder::new().name("heartbeat".to_owned()).spawn(keep_beating);
         Self(beats)
     }
@@ -49,7 +50,7 @@ impl Heartbeat {
     /// frozen.
     pub fn take_absences(&self) -> Vec<Incident> {
         let mut beats = lock(&self.0);
-        // The caller may have woken up before the thread.
+        // This call beats too, because the caller may have woken up before the thread.
         beats.beat();
         std::mem::take(&mut beats.absences)
     }

@@ -204,7 +204,7 @@ pub trait Backend {
     /// Has a running node forget a peer's penalties. By default, it only lifts its ban.
     #[doc(hidden)]
     fn pardon(&mut self, node: u32, peer: NodeId) {
-        // Only a start can fail.
+        // The result is ignored, because only starting a node can fail.
         let _ = self.control(node, NodeAction::Command(Command::Unban(peer)));
     }
 
@@ -221,7 +221,7 @@ pub trait Backend {
 
     /// Has a node report these counters as events. In a simulation, the events follow at once.
     fn read(&mut self, node: u32, counters: Counters) {
-        // Only a start can fail.
+        // The result is ignored, because only starting a node can fail.
         let _ = self.control(node, NodeAction::Command(Command::Read(counters)));
     }
 

@@ -48,7 +48,7 @@ impl SimulationBackend {
         simulation
             .set_block_padding(factory.preset.chain.padding.map_or(0, |bytes| bytes as usize));
         simulation.set_validation_time(factory.preset.chain.validation_time.unwrap_or_default());
-        // The preloaded chain lies in the simulation's past.
+        // The clock moves past the time of the preloaded chain, which lies before the run.
         simulation.run_for(factory.history);
         let mut backend = Self {
             start: simulation.now(),
@@ -61,7 +61,9 @@ impl SimulationBackend {
             #[cfg(feature = "tcp")]
             clients: Default::default(),
         };
-        (0..factory.preset.nodes.count).for_each(|_| backend.add_node());
+        for _ in 0..factory.preset.nodes.count {
+            backend.add_node();
+        }
         backend
     }
 
@@ -119,7 +121,8 @@ impl Backend for SimulationBackend {
         let index = node as usize;
         match control {
             NodeAction::Start => {
-                // The simulation keeps the state of a node that was shut down.
+                // The node is killed first, because the simulation keeps the state of one that was
+                // shut down.
                 self.simulation.kill(index);
                 self.simulation.restart(index).map_err(|error| error.to_string())?;
                 if let Some(misconduct @ Some(_)) = self.misconduct.get(&node) {
@@ -156,15 +159,21 @@ impl Backend for SimulationBackend {
         let rank = |node: u32| (factory.preset.settings(node).router().is_some(), node);
         let mut bootstrap = Vec::new();
         for &peer in factory.neighbors(index).iter().filter(|peer| rank(**peer) < rank(index)) {
-            if let Some(network) = factory.preset.network(peer).filter(|_| peer > index) {
+            // A peer that hasn't been added yet needs its network now, because its address depends
+            // on it.
+            if peer > index
+                && let Some(network) = factory.preset.network(peer)
+            {
                 simulation.set_network(peer as usize, network);
             }
             bootstrap.push(simulation.address_of(peer as usize));
         }
+
         let NodePlan { config, keys, behavior, .. } = factory.node(index, bootstrap);
         let store = SharedStore::new(Box::new(factory.store(index)));
         stores.push(store.clone());
         let place = simulation.add_stopped(config, keys, Box::new(store));
+
         if let Some(network) = factory.preset.network(index) {
             simulation.set_network(place, network);
         }

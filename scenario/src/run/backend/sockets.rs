@@ -127,7 +127,8 @@ impl Ports {
 /// Do not use it inside the runtime: it blocks. Dropping it ends all nodes and removes their
 /// temporary data.
 pub struct SocketBackend {
-    // Dropped before the launcher, which owns the directory of their data.
+    // The nodes come first so that they are dropped before the launcher, which owns their data
+    // directory.
     nodes: Vec<Slot>,
     launcher: Launcher,
     ports: Ports,
@@ -248,7 +249,9 @@ impl SocketBackend {
             heartbeat: Heartbeat::start(),
             unsaved: Vec::new(),
         };
-        (0..preset.nodes.count).for_each(|_| backend.add_node());
+        for _ in 0..preset.nodes.count {
+            backend.add_node();
+        }
         // Adding the nodes may have mined the chain that they start with, so the run starts only
         // now.
         Self { start: system_time(), ..backend }
@@ -265,9 +268,10 @@ impl SocketBackend {
             self.factory.neighbors(node).iter().filter_map(|peer| self.address(*peer)).collect();
         let Some(slot) = self.nodes.get_mut(node as usize) else { return Ok(()) };
         if let Some(previous) = slot.running.take() {
-            // It was shut down, but may not have ended yet.
+            // The previous instance was shut down, but may not have ended yet.
             previous.control(NodeAction::Command(Command::Shutdown));
-            // It downloads again whatever it has lost.
+            // An incomplete shutdown is ignored, because the node downloads again whatever it has
+            // lost.
             let _ = previous.wait(Instant::now() + STOP);
         }
         if slot.start.run == 0 {
@@ -286,10 +290,12 @@ impl SocketBackend {
             )
         };
         let (running, address) = match (slot.start.address, self.ports.address(node)) {
+            // A preferred port that is taken gives way to any free one.
             (None, Some(preferred)) if matches!(self.ports, Ports::Preferred(_)) => {
                 launch(Some(preferred)).or_else(|_| launch(None))
             }
-            (last, first) => launch(last.or(first)),
+            // A restarted node needs its previous address, which its peers dial.
+            (previous, assigned) => launch(previous.or(assigned)),
         }?;
         if slot.misconduct.is_some() {
             running.order(NodeOrder::Conduct(slot.misconduct));
@@ -323,6 +329,9 @@ impl Backend for SocketBackend {
 
     fn control(&mut self, node: u32, control: NodeAction) -> Result<(), String> {
         let Some(slot) = self.nodes.get_mut(node as usize) else { return Ok(()) };
+
+        // The slot remembers what the node's next start needs. A running node then gets the action
+        // too.
         match control {
             NodeAction::Start => return self.launch(node),
             NodeAction::Kill => {
@@ -435,7 +444,7 @@ impl Backend for SocketBackend {
         for (_, node) in &running {
             node.control(NodeAction::Command(Command::Shutdown));
         }
-        // They stop in parallel, so they share one deadline.
+        // The nodes stop in parallel, so they share one deadline.
         let deadline = Instant::now() + STOP;
         for (index, node) in running {
             if let Err(reason) = node.wait(deadline) {

@@ -88,10 +88,11 @@ pub fn read_setup() -> Result<ChildSetup, String> {
 fn read_requests(requests: &mpsc::UnboundedSender<Request>) {
     let (mut input, mut line) = (io::stdin().lock(), Vec::new());
     while let Ok(true) = read_line(&mut input, &mut line) {
-        // An unknown request does not come from this program. Skipping it would let the node's
-        // state differ from the launcher's.
+        // An unknown request ends the process. It cannot come from this program, and skipping it
+        // would let the node's state differ from the launcher's.
         let Ok(request) = serde_json::from_slice(&line) else { break };
-        // A node that has stopped needs no requests, but its last events are still being sent.
+        // A failed send is ignored: a node that has stopped needs no requests, but its last events
+        // are still being sent.
         let _ = requests.send(request);
     }
     exit(1);
@@ -114,7 +115,8 @@ fn send(response: &Response<'_>) {
 fn send_events(queue: &EventQueue, node: u32) {
     let mut lines = Vec::new();
     loop {
-        // Read before the queue is drained, so that events from before the end are sent.
+        // The flag is read before the queue is drained, so that all events from before the end are
+        // sent.
         let is_closed = queue.is_closed();
         queue.wait(Duration::MAX);
         let dropped = queue.drain(&mut lines);

@@ -57,7 +57,8 @@ impl Shared {
         if let Some(reason) = reason {
             lock(&self.exit_reason).get_or_insert(reason);
         }
-        // Fails if it has exited. Its process id is not reused before it is reaped.
+        // Killing fails harmlessly if the process has exited, because its id is not reused before
+        // it is reaped.
         let _ = lock(&self.child).kill();
     }
 }
@@ -72,6 +73,23 @@ impl Process {
         events: EventSink,
     ) -> Result<(Self, SocketAddr), String> {
         let first_line = to_line(setup).map_err(|error| error.to_string())?;
+        let mut process = Self::spawn(program, setup.start.node, stderr, events)?;
+        let _ = process.requests.try_send(first_line);
+
+        match process.start_result.recv_timeout(CHILD_START_TIMEOUT) {
+            Ok(Ok(address)) => Ok((process, address)),
+            Ok(Err(reason)) => Err(reason),
+            Err(RecvTimeoutError::Disconnected) => Err(process.reap().unwrap_or_default()),
+            Err(RecvTimeoutError::Timeout) => Err(format!(
+                "its process did not start within {} s; reduce the load on this machine",
+                CHILD_START_TIMEOUT.as_secs()
+            )),
+        }
+    }
+
+    /// Spawns the child process, a thread that reads its responses, and one that writes its
+    /// requests.
+    fn spawn(program: &Path, node: u32, stderr: &Path, events: EventSink) -> Result<Self, String> {
         let log = File::create(stderr)
             .map_err(|error| format!("cannot write {}: {error}", stderr.display()))?;
         let mut command = Command::new(program);
@@ -79,7 +97,9 @@ impl Process {
         let mut child = command
             .spawn()
             .map_err(|error| format!("cannot start {}: {error}", program.display()))?;
-        let (input, output) = (child.stdin.take(), child.stdout.take());
+        let input = child.stdin.take();
+        let output = child.stdout.take();
+
         let (id_sender, ids) = channel();
         let shared = Arc::new(Shared {
             child: Mutex::new(child),
@@ -103,12 +123,14 @@ impl Process {
         let (Some(mut input), Some(output)) = (input, output) else {
             return Err("it has no control channel".to_owned());
         };
+
         let thread_error = |error: std::io::Error| format!("cannot start a thread: {error}");
-        let (node, stderr) = (setup.start.node, stderr.to_owned());
+        let stderr = stderr.to_owned();
         let read = move || read_responses(output, node, &shared, &started, &events, &stderr);
         let reader = thread::Builder::new().name(format!("n{node} events")).spawn(read);
         process.reader = Some(reader.map_err(thread_error)?);
-        // Writes requests until the process exits or its [`Process`] is dropped.
+
+        // The writer runs until the process exits or its `Process` is dropped.
         let write = move || {
             drop(request_receiver.iter().try_for_each(|line: Vec<u8>| input.write_all(&line)))
         };
@@ -116,23 +138,14 @@ impl Process {
             .name(format!("n{node} requests"))
             .spawn(write)
             .map_err(thread_error)?;
-        let _ = process.requests.try_send(first_line);
-        match process.start_result.recv_timeout(CHILD_START_TIMEOUT) {
-            Ok(Ok(address)) => Ok((process, address)),
-            Ok(Err(reason)) => Err(reason),
-            Err(RecvTimeoutError::Disconnected) => Err(process.reap().unwrap_or_default()),
-            Err(RecvTimeoutError::Timeout) => Err(format!(
-                "its process did not start within {} s; reduce the load on this machine",
-                CHILD_START_TIMEOUT.as_secs()
-            )),
-        }
+        Ok(process)
     }
 
     /// Kills the process if it still runs, and waits for its end. Returns how it ended.
     fn reap(&mut self) -> Option<String> {
         self.shared.kill(None);
         if let Some(reader) = self.reader.take() {
-            // The panic hook has reported a panic in it.
+            // A panic of the reader is ignored, because the panic hook has reported it.
             let _ = reader.join();
         }
         lock(&self.shared.exit_reason).take()
@@ -175,7 +188,7 @@ impl RunningNode for Process {
     fn captured(&self, query: Query) -> Option<Vec<Entry>> {
         self.send(&Request::Captured(query));
 
-        // A late answer to the same query serves too.
+        // A late answer to an earlier request with the same query is accepted too.
         let is_missing = |answer: &mut Option<(Query, _)>| {
             answer.as_ref().is_none_or(|(asked, _)| *asked != query)
         };
@@ -206,7 +219,8 @@ impl RunningNode for Process {
     }
 
     fn wait(mut self: Box<Self>, deadline: Instant) -> Result<(), String> {
-        // Nothing more is sent: this returns when the other end is dropped, or at the deadline.
+        // Nothing more is sent on this channel, so the call waits until the process has ended, or
+        // until the deadline.
         let _ = self.start_result.recv_timeout(deadline.saturating_duration_since(Instant::now()));
         self.reap();
         lock(&self.shared.last_commit).take().unwrap_or_else(|| Err(UNFINISHED.to_owned()))
@@ -216,7 +230,8 @@ impl RunningNode for Process {
 impl Drop for Process {
     fn drop(&mut self) {
         self.reap();
-        // Needed if the reader thread, which reaps the child otherwise, could not be started.
+        // The reader thread normally reaps the child. This covers the case that it could not be
+        // started.
         let _ = lock(&self.shared.child).wait();
     }
 }
@@ -253,8 +268,8 @@ fn read_responses(
             Err(error) => break Some(format!("its process was killed: {error}")),
         }
     };
-    // A process without its channel is useless, and would not exit by itself if it only closed its
-    // output.
+    // The process is killed in any case: it is useless without its channel, and may only have
+    // closed its output.
     shared.kill(kill_reason);
     let status = lock(&shared.child).wait();
     let status = status.map_or_else(|error| error.to_string(), |status| status.to_string());

@@ -65,14 +65,19 @@ impl RunDirectory {
     fn is_abandoned(&self, path: &Path) -> bool {
         let has_prefix =
             path.file_name().is_some_and(|name| name.to_string_lossy().starts_with(PREFIX));
+        if !has_prefix || path == self.path {
+            return false;
+        }
+
+        let has_same_owner = owner(&self.path).is_some_and(|own| owner(path) == Some(own));
+        if !has_same_owner || !fs::symlink_metadata(path).is_ok_and(|entry| entry.is_dir()) {
+            return false;
+        }
+
         let lock = path.join(LOCK_FILE);
-        let is_own = || {
-            Some(owner(&self.path)? == owner(path)? && fs::symlink_metadata(path).ok()?.is_dir())
-        };
         let is_complete =
-            || fs::symlink_metadata(&lock).is_ok_and(|file| file.is_file() && file.len() > 0);
-        let is_unlocked = || File::open(&lock).is_ok_and(|file| file.try_lock_shared().is_ok());
-        has_prefix && path != self.path && is_own() == Some(true) && is_complete() && is_unlocked()
+            fs::symlink_metadata(&lock).is_ok_and(|file| file.is_file() && file.len() > 0);
+        is_complete && File::open(&lock).is_ok_and(|file| file.try_lock_shared().is_ok())
     }
 }
 
@@ -93,9 +98,9 @@ impl AsRef<Path> for RunDirectory {
 
 impl Drop for RunDirectory {
     fn drop(&mut self) {
-        // Some systems do not remove open files.
+        // The lock is released first, because some systems do not remove open files.
         self.lock = None;
-        // On failure, the next run tries again.
+        // A failure is ignored, because the next run tries again.
         let _ = fs::remove_dir_all(&self.path);
     }
 }
