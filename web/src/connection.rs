@@ -84,7 +84,8 @@ impl Connection {
         let credentials = Credentials::new(Transport::Noise, keys)?;
         let pipe = Pipe::default();
         let mut stream = pipe.clone();
-        // The page ends a connection that takes too long.
+        // The handshake has no timeout of its own, because the page ends a connection that takes
+        // too long.
         let handshake = async move {
             secure_until(&mut stream, &credentials, Direction::Outbound, pending()).await
         };

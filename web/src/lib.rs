@@ -24,7 +24,7 @@ use canvas::CanvasBuffer;
 use member::Member;
 use ratatui::layout::Rect;
 use rumormill_node::store::text_file::TextReader;
-use rumormill_scenario::recording::{Player, Reader};
+use rumormill_scenario::recording::{Player, Reader, RecordingError};
 use rumormill_scenario::state::model::{HostCommand, Load, LogLevel, PlaybackRequest, RunSnapshot};
 use rumormill_ui::{App, ColorDepth, Gesture, Input, Key, KeyCode, Options, ThemeName, TimeZone};
 use run::{Run, Settings};
@@ -54,9 +54,9 @@ pub struct Playground {
     snapshot: RunSnapshot,
     canvas: CanvasBuffer,
     /// When [`Playground::turn`] last advanced the run.
-    turned: Instant,
+    last_turn: Instant,
     /// When the dashboard last got a new snapshot.
-    shown: Instant,
+    last_snapshot: Instant,
     /// Whether the screen has changed since it was last drawn.
     needs_drawing: bool,
 }
@@ -96,7 +96,7 @@ impl Playground {
     /// Why it is not a recording.
     pub fn replay(recording: &[u8], theme: &str) -> Result<Self, String> {
         let mut text = Vec::new();
-        // Editors on Windows save UTF-16.
+        // The recording is decoded first, because editors on Windows save UTF-16.
         TextReader::new(recording)
             .and_then(|mut input| input.read_to_end(&mut text))
             .map_err(|error| error.to_string())?;
@@ -169,8 +169,8 @@ impl Playground {
             app,
             snapshot: RunSnapshot::default(),
             canvas: CanvasBuffer::default(),
-            turned: now,
-            shown: now,
+            last_turn: now,
+            last_snapshot: now,
             needs_drawing: true,
         };
         playground.show();
@@ -184,30 +184,30 @@ impl Playground {
     /// Fails if the rest of a recording cannot be read.
     pub fn turn(&mut self) -> Result<f64, String> {
         let now = Instant::now();
-        let passed = now - std::mem::replace(&mut self.turned, now);
-        let mut has_arrived = false;
+        let passed = now - self.last_turn;
+        self.last_turn = now;
+
+        // The end of a skip and a new slide are shown at once, without waiting for the interval.
+        let mut needs_snapshot = false;
         let wait = match &mut self.source {
             Source::Run(run) => {
                 run.approach_wanted_slide(&self.snapshot);
                 let simulation = &mut run.simulation;
                 let was_skipping = simulation.is_skipping();
                 let wait = simulation.turn();
-                has_arrived =
-                    was_skipping && !simulation.is_skipping() || simulation.has_new_slide();
+                let has_ended_skip = was_skipping && !simulation.is_skipping();
+                needs_snapshot = has_ended_skip || simulation.has_new_slide();
                 wait
             }
             Source::Replay(player) => {
-                player.advance(passed).map_err(|error| error.to_string())?;
-                // Checkpoints, for seeks to earlier moments.
-                let is_reading = player.is_seeking()
-                    || player.read_ahead().map_err(|error| error.to_string())?;
-                if is_reading { Duration::ZERO } else { REPLAY_WAIT }
+                advance_replay(player, passed).map_err(|error| error.to_string())?
             }
             Source::Member(member) => member.turn()?,
         };
-        if has_arrived || self.shown.elapsed() >= SNAPSHOT_INTERVAL {
+        if needs_snapshot || self.last_snapshot.elapsed() >= SNAPSHOT_INTERVAL {
             self.show();
         }
+
         self.needs_drawing |= self.app.animate(passed);
         if let Some(command) = self.app.due_command() {
             self.execute(command);
@@ -216,7 +216,7 @@ impl Playground {
     }
 
     fn show(&mut self) {
-        let interval = std::mem::replace(&mut self.shown, Instant::now()).elapsed();
+        let interval = std::mem::replace(&mut self.last_snapshot, Instant::now()).elapsed();
         self.snapshot = match &mut self.source {
             Source::Run(run) => run.simulation.run_snapshot(interval),
             Source::Replay(player) => {
@@ -313,7 +313,7 @@ impl Playground {
         match &mut self.source {
             _ if leaves => {}
             Source::Run(run) => run.simulation.perform(command),
-            // An error ends the replay with the next turn.
+            // An error is ignored here, because it ends the replay with the next turn.
             Source::Replay(player) => drop(player.perform(&command)),
             Source::Member(member) => member.execute(command),
         }
@@ -426,6 +426,18 @@ impl Playground {
     pub fn result(&self) -> String {
         if let Source::Run(run) = &self.source { run.result() } else { String::new() }
     }
+}
+
+/// Plays a recording for the real time `passed`, and returns how long to wait before the next turn.
+fn advance_replay(player: &mut Player, passed: Duration) -> Result<Duration, RecordingError> {
+    player.advance(passed)?;
+    if player.is_seeking() {
+        return Ok(Duration::ZERO);
+    }
+
+    // Idle time is used to read ahead, which creates the checkpoints for seeking.
+    let has_more_to_read = player.read_ahead()?;
+    Ok(if has_more_to_read { Duration::ZERO } else { REPLAY_WAIT })
 }
 
 fn time_zone() -> TimeZone {

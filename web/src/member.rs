@@ -1,15 +1,15 @@
 //! A node in the page. It is connected to one other node, and takes part in its network.
 //!
-//! The node runs in a simulation whose time is real. A second node there passes the messages on to
-//! the one outside.
+//! The node runs in a simulation whose time is real. A second simulated node, the *gateway*, stands
+//! in for the remote one, and passes messages between the simulation and the WebSocket.
 
 use crate::connection::Connection;
 use rumormill_node::Simulation;
 use rumormill_node::capture::Scope;
 use rumormill_node::chain::{ChainSpec, KeyPair, NodeId};
 use rumormill_node::proto::{
-    Command, Config, ConnectionId, Counters, Input, Mining, NodeBehavior, Output, Protocol, State,
-    Time,
+    BehaviorWrapper, Command, Config, ConnectionId, Counters, Input, Mining, NodeBehavior, Output,
+    Protocol, State, Time,
 };
 use rumormill_node::store::MemoryStore;
 use rumormill_node::util::lock;
@@ -39,8 +39,11 @@ const TURN_INTERVAL: Duration = Duration::from_millis(20);
 /// The message queues between the simulation's gateway node and the WebSocket connection.
 #[derive(Default)]
 struct Exchange {
+    /// The messages from the remote node, which the gateway has yet to pass on.
     received: VecDeque<Arc<Message>>,
+    /// The messages from the page's node, which have yet to go over the WebSocket.
     sent: Vec<Arc<Message>>,
+    /// Whether the simulated connection has closed, so that the WebSocket must close too.
     is_closed: bool,
 }
 
@@ -126,9 +129,40 @@ impl Feed for ClassFeed {
 /// Returns the socket address by which the page's node knows the remote node. A page cannot resolve
 /// a host name, so the loopback address stands for one.
 fn known_address(address: &str) -> Option<SocketAddr> {
-    let named =
-        || Some(SocketAddr::from((Ipv4Addr::LOCALHOST, address.rsplit_once(':')?.1.parse().ok()?)));
-    address.parse().ok().or_else(named)
+    if let Ok(address) = address.parse() {
+        return Some(address);
+    }
+    let (_, port) = address.rsplit_once(':')?;
+    Some(SocketAddr::from((Ipv4Addr::LOCALHOST, port.parse().ok()?)))
+}
+
+/// Returns the configuration of the page's node, which mines and tells its peers this name.
+fn node_config(name: &str) -> Config {
+    let mut config = Config {
+        mining: Some(Mining { tries_per_second: Mining::DEFAULT_TRIES }),
+        ..Config::default()
+    };
+    // The page reads the counters itself, so the node needn't report them.
+    config.timing.report = (Duration::ZERO, Duration::ZERO);
+    config.reports_transfers = true;
+    config.reports_peer_messages = true;
+    config.agent = agent_with_name(&config.agent, name);
+    config
+}
+
+/// Returns a wrapper that makes a node a class member, which sends `feed` to the class's dashboard.
+/// What that dashboard wants shown goes to `events`.
+fn with_reporter(feed: Arc<dyn Feed>, events: Arc<EventQueue>) -> BehaviorWrapper {
+    Arc::new(move |mut state| {
+        let events = Arc::clone(&events);
+        let reporter = Reporter::new(Arc::clone(&feed), None, move |instruction| {
+            if let Instruction::Show(control) = instruction {
+                events.control(system_time(), control);
+            }
+        });
+        state.add_protocol(Box::new(reporter.without_orders()) as Box<dyn Protocol>);
+        Box::new(state)
+    })
 }
 
 pub(crate) struct Member {
@@ -142,9 +176,10 @@ pub(crate) struct Member {
     /// The index of the simulated node that stands in for the remote node, with that node's id.
     gateway: Option<(usize, NodeId)>,
     events: Arc<EventQueue>,
-    lines: Arc<ClassFeed>,
+    feed: Arc<ClassFeed>,
     fold: EventFold,
-    counted: Time,
+    /// When the node's counters were last read.
+    counters_read_at: Time,
 }
 
 impl Member {
@@ -153,8 +188,10 @@ impl Member {
     pub(crate) fn start(name: &str, seed: [u8; 32], address: &str) -> Result<Self, String> {
         let address =
             known_address(address).ok_or_else(|| format!("{address:?} is no host with a port"))?;
-        let (start, keys) = (system_time(), KeyPair::from_seed(seed));
+        let start = system_time();
+        let keys = KeyPair::from_seed(seed);
         let name = if name.is_empty() { keys.node_id().short() } else { name.to_owned() };
+
         let info = RunInfo {
             title: name.clone(),
             start,
@@ -163,7 +200,7 @@ impl Member {
             ..RunInfo::default()
         };
         let events = EventQueue::new();
-        let lines = Arc::new(ClassFeed {
+        let feed = Arc::new(ClassFeed {
             header: info.to_json().into(),
             start,
             current: Mutex::default(),
@@ -171,52 +208,29 @@ impl Member {
         });
         let mut fold = EventFold::new(&info, Arc::clone(&events));
         fold.state.report(HostReport::Identity(Host::browser_node()));
-        let mut config = Config {
-            mining: Some(Mining { tries_per_second: Mining::DEFAULT_TRIES }),
-            ..Config::default()
-        };
-        // The page reads the counters itself, so the node needn't report them.
-        config.timing.report = (Duration::ZERO, Duration::ZERO);
-        config.reports_transfers = true;
-        config.reports_peer_messages = true;
-        config.agent = agent_with_name(&config.agent, &name);
-        let mut simulation = Simulation::new(
-            Arc::new(ChainSpec::lab()),
-            u64::from_le_bytes(*seed.first_chunk().unwrap_or(&[0; 8])),
-        );
+
+        let simulation_seed = u64::from_le_bytes(*seed.first_chunk().unwrap_or(&[0; 8]));
+        let mut simulation = Simulation::new(Arc::new(ChainSpec::lab()), simulation_seed);
         simulation.start_at(start);
         simulation.set_events(events.sink());
-        simulation.add_stopped(config, keys.clone(), Box::new(MemoryStore::default()));
+        simulation.add_stopped(node_config(&name), keys.clone(), Box::new(MemoryStore::default()));
         simulation.stop_listening(OWN);
         simulation.set_capture(OWN, Scope::All);
-        let (feed, shown): (Arc<dyn Feed>, _) = (lines.clone(), Arc::clone(&events));
-        simulation.set_behavior(
-            OWN,
-            Some(Arc::new(move |mut state| {
-                let shown = Arc::clone(&shown);
-                let reporter = Reporter::new(Arc::clone(&feed), None, move |instruction| {
-                    if let Instruction::Show(control) = instruction {
-                        shown.control(system_time(), control);
-                    }
-                });
-                state.add_protocol(Box::new(reporter.without_orders()) as Box<dyn Protocol>);
-                Box::new(state)
-            })),
-        );
+        simulation.set_behavior(OWN, Some(with_reporter(feed.clone(), Arc::clone(&events))));
         simulation.restart(OWN).map_err(|error| error.to_string())?;
-        let exchange = Arc::default();
+
         Ok(Self {
             simulation,
             keys,
             host: BrowserHost::new(name),
             address,
             connection: None,
-            exchange,
+            exchange: Arc::default(),
             gateway: None,
             events,
-            lines,
+            feed,
             fold,
-            counted: start,
+            counters_read_at: start,
         })
     }
 
@@ -283,17 +297,19 @@ impl Member {
             // Any input makes the gateway pass on the messages that have arrived.
             self.simulation.read(gateway, Counters::Traffic);
         }
-        if now.since(self.counted) >= COUNTER_INTERVAL {
-            self.counted = now;
+        if now.since(self.counters_read_at) >= COUNTER_INTERVAL {
+            self.counters_read_at = now;
             self.simulation.read(OWN, Counters::Traffic);
             self.simulation.read(OWN, Counters::Statistics);
         }
+
         let passed = now.since(self.simulation.now());
         // A page that the browser has suspended doesn't catch up on the mining that it missed.
         let was_suspended = passed >= SUSPENSION_GAP;
         self.simulation.set_paused(OWN, was_suspended);
         self.simulation.run_for(passed);
         self.simulation.set_paused(OWN, false);
+
         let exchange = &mut *lock(&self.exchange);
         if let Some(connection) = &mut self.connection {
             exchange.sent.drain(..).try_for_each(|message| connection.send(&message))?;
@@ -317,7 +333,7 @@ impl Member {
         {
             self.events.control(now, news);
         }
-        self.fold.catch_up(now, |line| self.lines.add(line));
+        self.fold.catch_up(now, |line| self.feed.add(line));
         self.fold.state.run_snapshot(now)
     }
 

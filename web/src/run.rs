@@ -166,10 +166,10 @@ impl Run {
     /// Returns the run's outcome as JSON, or an empty string if there is none yet. A lesson has
     /// none: it has no expectations, and its runs are better compared on its last slide.
     pub(crate) fn result(&self) -> String {
-        let Some(outcome) = self.simulation.outcome().filter(|_| !self.simulation.is_lesson())
-        else {
+        if self.simulation.is_lesson() {
             return String::new();
-        };
+        }
+        let Some(outcome) = self.simulation.outcome() else { return String::new() };
         let hash = outcome.trace_hash.map(|hash| hash.to_string());
         json!({
             "trace_hash": hash,

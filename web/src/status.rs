@@ -28,18 +28,6 @@ pub(crate) fn to_json(
         .as_ref()
         .map(|recording| recording.length)
         .or(run.map(|run| run.simulation.duration()));
-    let so_far = || {
-        snapshot
-            .story
-            .iter()
-            .filter(|moment| moment.scene.note.is_some())
-            .map(|moment| moment.at)
-            .collect()
-    };
-    let mut steps: Vec<Duration> =
-        snapshot.recording.as_ref().map_or_else(so_far, |recording| recording.notes.clone());
-    let end = snapshot.stage.as_ref().and_then(|stage| stage.end);
-    steps.retain(|at| end.is_none_or(|end| *at <= end));
     json!({
         "seconds": snapshot.clock.position().as_secs_f64(),
         // The length of the recording or the preset. A simulation goes on after it.
@@ -52,7 +40,7 @@ pub(crate) fn to_json(
         // A lesson has two runs, and so no single time.
         "isLesson": run.is_some_and(|run| run.simulation.is_lesson()),
         // The times of the notes so far, or of all notes in a recording.
-        "steps": steps.iter().map(Duration::as_secs_f64).collect::<Value>(),
+        "steps": note_times(snapshot).iter().map(Duration::as_secs_f64).collect::<Value>(),
         "hasStage": snapshot.stage.is_some(),
         "isOnStage": app.is_on_stage(),
         "hashedText": app.hashed_text(),
@@ -64,6 +52,22 @@ pub(crate) fn to_json(
         "account": is_member.then(|| account(snapshot)),
     })
     .to_string()
+}
+
+/// Returns the times of the story's notes up to its end: all of a recording's, or else those so
+/// far.
+fn note_times(snapshot: &Snapshot) -> Vec<Duration> {
+    let mut times = match &snapshot.recording {
+        Some(recording) => recording.notes.clone(),
+        None => {
+            let notes = snapshot.story.iter().filter(|moment| moment.scene.note.is_some());
+            notes.map(|moment| moment.at).collect()
+        }
+    };
+    if let Some(end) = snapshot.stage.as_ref().and_then(|stage| stage.end) {
+        times.retain(|at| *at <= end);
+    }
+    times
 }
 
 /// Describes the slide that is on the screen, as JSON for the page. It may be an earlier one than
@@ -171,7 +175,7 @@ pub(crate) fn payment(
         .find(|(_, id)| id == account)
         .cloned()
         .ok_or("Choose a receiver.")?;
-    // Many phones have only a comma on their keypad.
+    // A comma counts as a decimal point, because many phones have only that on their keypad.
     let amount = parse_coins(&amount.trim().replace(',', ".")).ok().filter(|amount| *amount > 0);
     let amount = amount.ok_or("Write an amount such as 5 or 2.50.")?;
     let balance = snapshot.nodes.first().map_or(0, |own| own.balance);

@@ -66,6 +66,8 @@ impl Ranking {
         places.shared_sort_by_key(|standing| {
             (Reverse((standing.blocks, standing.balance)), standing.node)
         });
+
+        // Members with the same blocks and balance share a place.
         let mut last = Standing::default();
         for (position, standing) in (1..).zip(&mut places) {
             let is_equal = (standing.blocks, standing.balance) == (last.blocks, last.balance)

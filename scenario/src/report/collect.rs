@@ -106,8 +106,8 @@ fn figures(facts: &RunFacts) -> Figures {
     let whole = |figure: Figure| scope.whole(figure.measure());
     let real = |figure: Figure| scope.real(figure.measure());
 
-    // Readings are not counted, because their number depends on who reads them. Programs that read
-    // reports still expect their keys.
+    // Readings are listed with a count of 0. Their number depends on who reads them, but programs
+    // that read reports still expect their keys.
     let events = Event::READINGS
         .iter()
         .filter(|kind| **kind != Event::TRACE)

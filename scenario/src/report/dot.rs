@@ -23,6 +23,7 @@ pub fn to_dot(runs: &[RunReport]) -> String {
             "digraph {} {{\n  // {origin}\n  rankdir=RL;\n  node [shape=box];",
             quote(&title)
         );
+
         let names = NameTable::new(run.names.as_deref().unwrap_or_default());
         for row in run.tree.iter().flatten() {
             let TreeRow::Block { height, id, parent, miner, at_ms, place } = row else { continue };
@@ -31,8 +32,8 @@ pub fn to_dot(runs: &[RunReport]) -> String {
                 Branch::Open => ", color=orange",
                 Branch::Lost => ", style=dashed",
             };
-            let (block, parent) =
-                (format!("{height} {id}"), format!("{} {parent}", height.saturating_sub(1)));
+            let block = format!("{height} {id}");
+            let parent = format!("{} {parent}", height.saturating_sub(1));
             let label = format!("{block}\n{}, {} s", names.of(*miner), *at_ms as f64 / 1e3);
             let _ = writeln!(graphs, "  {} [label={}{style}];", quote(&block), quote(&label));
             let _ = writeln!(graphs, "  {} -> {};", quote(&block), quote(&parent));

@@ -32,6 +32,7 @@ pub fn full_html(runs: &[(String, &FullReport)]) -> String {
     let mut shown = Vec::new();
     for (name, report) in runs {
         let mut fields = json!(report);
+        // A count of duplicates that means "unknown" must not appear as 0.
         if report.measured(Figure::Duplicates).is_none() {
             fields["figures"]["duplicates"] = Value::Null;
         }
@@ -51,8 +52,10 @@ pub(crate) fn html_page(runs: &[(String, impl Serialize)]) -> String {
         .iter()
         .map(|(name, report)| json!({ "name": name, "report": shown(json!(report)) }))
         .collect();
-    // A title could contain the end of the script.
+    // `<` is escaped, because a title could contain the tag that ends the script.
     let data = json!(runs).to_string().replace('<', "\\u003c");
+
+    // The page needs Student's t for each number of degrees of freedom that its runs can have.
     let student: Vec<_> = (1..runs.len()).map(|freedom| student_t(freedom as f64)).collect();
     with_scripts(PAGE, SCRIPTS)
         .replace("\"STUDENT\"", &json!(student).to_string())

@@ -47,7 +47,7 @@ pub fn from_full_json<T>(text: &str, keep: impl Fn(FullReport) -> T) -> Result<V
         if is_list { serde_json::from_str(text)? } else { vec![serde_json::from_str(text)?] };
     let read = |run: &&RawValue| {
         let run: Value = serde_json::from_str(run.get())?;
-        // All other fields may be missing.
+        // A report is recognized by its figures, because all other fields may be missing.
         if !run["figures"].is_object() {
             return Err(ReadError::NoRun);
         }

@@ -20,8 +20,9 @@ impl Report<'_> {
         let name = escape_xml(name);
         let lines = self.junit_lines();
         let count = |verdict| lines.iter().filter(|line| line.verdict == verdict).count();
-        let (tests, failures, skipped) =
-            (lines.len(), count(Verdict::Missed), count(Verdict::Pending));
+        let tests = lines.len();
+        let failures = count(Verdict::Missed);
+        let skipped = count(Verdict::Pending);
         let time = outcome.elapsed.as_secs_f64();
 
         let mut properties = property("seed", &self.preset.seed.to_string())
@@ -51,23 +52,28 @@ impl Report<'_> {
         )
     }
 
+    /// Returns a line for each test case: the expectations, the nodes' agreement if that decides
+    /// the verdict, and the skipped expectations.
     fn junit_lines(&self) -> Vec<ExpectationLine> {
         let outcome = self.outcome;
         let mut lines = outcome.lines.clone();
-        if lines.is_empty() || outcome.count(Verdict::Missed) == 0 && outcome.has_failed() {
-            let text = "the nodes agree at the end".to_owned();
+        let failed_by_disagreement = outcome.has_failed() && outcome.count(Verdict::Missed) == 0;
+        if lines.is_empty() || failed_by_disagreement {
             lines.push(ExpectationLine {
-                text,
+                text: "the nodes agree at the end".to_owned(),
                 verdict: outcome.verdict(),
                 measured: outcome.tips.describe(&self.plan.names),
             });
         }
+
+        // If the run has checked nothing, its cases count as skipped and not as passed.
         if self.has_checked_nothing() {
             for line in lines.iter_mut().filter(|line| line.verdict == Verdict::Met) {
                 line.verdict = Verdict::Pending;
                 NOTHING_CHECKED.clone_into(&mut line.measured);
             }
         }
+
         lines.extend(self.preset.skipped_expectations.iter().map(|text| skipped_line(text)));
         lines
     }
@@ -129,7 +135,8 @@ fn escape_xml(text: &str) -> String {
     let is_forbidden = |c: char| {
         (c.is_control() && !matches!(c, '\n' | '\t' | '\r')) || matches!(c, '\u{fffe}' | '\u{ffff}')
     };
-    // In an attribute, a parser would read line feeds and tabs as spaces.
+    // Line feeds and tabs are escaped too, because a parser would read them as spaces in an
+    // attribute.
     quick_xml::escape::escape(text.replace(is_forbidden, "?"))
         .replace('\n', "&#10;")
         .replace('\t', "&#9;")

@@ -7,31 +7,34 @@ use crate::preset::Preset;
 /// sentences. The list is empty if it had them all.
 pub fn load_limits(preset: &Preset, facts: &RunFacts) -> Vec<String> {
     let planned = &facts.planned_transfers;
-    let missing = planned.missing.iter();
-    let mut limits: Vec<_> = missing
-        .map(|(reason, count)| {
-            format!("{count} of {} payments were not submitted: {reason}", planned.count)
-        })
-        .collect();
+    let mut limits = Vec::new();
+    for (reason, count) in planned.missing.iter() {
+        limits.push(format!("{count} of {} payments were not submitted: {reason}", planned.count));
+    }
+
     let (messages, unpublished) = facts.planned_messages;
     if unpublished > 0 {
         limits.push(format!(
             "{unpublished} of {messages} messages were not published: their node was down"
         ));
     }
-    let (rate, capacity) = (preset.traffic.transactions_per_second, capacity(preset));
-    let (submitted, mined) = facts.transfers();
-    // Without miners, a protocol decides how many blocks there are.
-    if preset.nodes.mining.is_none() && facts.blocks.created > 0 {
+
+    // If a protocol makes the blocks instead of miners, the chain's capacity is unknown.
+    let has_protocol_blocks = preset.nodes.mining.is_none() && facts.blocks.created > 0;
+    if has_protocol_blocks || planned.count == 0 {
         return limits;
     }
-    if planned.count > 0 && capacity < rate && mined < submitted {
+
+    let rate = preset.traffic.transactions_per_second;
+    let capacity = capacity(preset);
+    let (submitted, mined) = facts.transfers();
+    if capacity < rate && mined < submitted {
         limits.push(format!(
             "{mined} of {submitted} submitted payments are on the main chain: with its \
              max_transactions and block_time, it has room for {capacity:.1} per second, not for \
              {rate}"
         ));
-    } else if planned.count > 0 {
+    } else {
         limits.extend(delayed_transfers(preset, facts));
     }
     limits
@@ -40,17 +43,21 @@ pub fn load_limits(preset: &Preset, facts: &RunFacts) -> Vec<String> {
 /// Returns a sentence on how many payments are not on the main chain, if those are more than just
 /// the latest ones and the blocks had room for them.
 fn delayed_transfers(preset: &Preset, facts: &RunFacts) -> Option<String> {
-    let ((submitted, mined), due) = (facts.measured_transfers(), facts.due_transfers());
+    let (submitted, mined) = facts.measured_transfers();
+    let due = facts.due_transfers();
     let streams = preset.chain.streams.iter().map(|stream| stream.max_transactions);
-    let room = streams.fold(preset.chain.max_transactions, u32::min);
-    let had_room = facts.chain_growth().saturating_mul(room.into()) >= due;
-    (had_room && mined < due - due / 10).then(|| {
-        format!(
-            "{} of {submitted} submitted payments are not on the main chain, although blocks had \
-             room for them: the likely cause is links that are slow, lossy or cut",
-            submitted - mined
-        )
-    })
+    let smallest_block = streams.fold(preset.chain.max_transactions, u32::min);
+
+    let had_room = facts.chain_growth().saturating_mul(smallest_block.into()) >= due;
+    let lacks_over_a_tenth = mined < due - due / 10;
+    if !had_room || !lacks_over_a_tenth {
+        return None;
+    }
+    Some(format!(
+        "{} of {submitted} submitted payments are not on the main chain, although blocks had room \
+         for them: the likely cause is links that are slow, lossy or cut",
+        submitted - mined
+    ))
 }
 
 /// Returns the number of transactions per second for which the preset's blocks have room.

@@ -41,34 +41,31 @@ fn cell_of<'a>(row: &'a [(String, String)], column: &str) -> &'a str {
 /// Flattens a report, or a part of one, into pairs of CSV column name and cell. The name of a
 /// nested value joins the names on its path: `blocks_p95_us`.
 pub fn csv_cells(report: &impl Serialize) -> Vec<(String, String)> {
-    let report = json!(report);
     let mut cells = Vec::new();
-    let mut open: Vec<(String, &Value)> = vec![(String::new(), &report)];
-    while let Some((name, value)) = open.pop() {
-        match value {
-            Value::Object(fields) => open.extend(fields.iter().rev().map(|(field, value)| {
-                let prefix = if name.is_empty() || name == "figures" {
-                    String::new()
-                } else {
-                    format!("{name}_")
-                };
-                (prefix + &field.replace('-', "_"), value)
-            })),
-            Value::Array(changes) if name == "set" || name == "drawn" => {
-                cells.push((
-                    name,
-                    text_cell(
-                        &changes.iter().filter_map(Value::as_str).collect::<Vec<_>>().join("; "),
-                    ),
-                ));
-            }
-            Value::Array(_) => {}
-            Value::Null => cells.push((name, String::new())),
-            Value::String(text) => cells.push((name, text_cell(text))),
-            value => cells.push((name, value.to_string())),
-        }
-    }
+    add_cells(String::new(), &json!(report), &mut cells);
     cells
+}
+
+/// Appends the cells for `value`, whose path in the report is `name`.
+fn add_cells(name: String, value: &Value, cells: &mut Vec<(String, String)>) {
+    match value {
+        Value::Object(fields) => {
+            let has_prefix = !name.is_empty() && name != "figures";
+            let prefix = if has_prefix { format!("{name}_") } else { String::new() };
+            for (field, value) in fields {
+                add_cells(format!("{prefix}{}", field.replace('-', "_")), value, cells);
+            }
+        }
+        // These two lists of settings fit into one cell. Other lists get no column.
+        Value::Array(items) if name == "set" || name == "drawn" => {
+            let texts: Vec<_> = items.iter().filter_map(Value::as_str).collect();
+            cells.push((name, text_cell(&texts.join("; "))));
+        }
+        Value::Array(_) => {}
+        Value::Null => cells.push((name, String::new())),
+        Value::String(text) => cells.push((name, text_cell(text))),
+        value => cells.push((name, value.to_string())),
+    }
 }
 
 /// Makes text safe as the content of a CSV cell: on one line, printable, and not mistakable for a
@@ -76,7 +73,7 @@ pub fn csv_cells(report: &impl Serialize) -> Vec<(String, String)> {
 pub fn text_cell(text: &str) -> String {
     // A row is one line, so that programs that read lines can join files.
     let mut text = escape_unprintable(&text.replace(['\r', '\n'], " ")).into_owned();
-    // A spreadsheet would take such a text for a formula.
+    // An apostrophe keeps a spreadsheet from taking the text for a formula.
     if text.starts_with(['=', '+', '-', '@', '\t']) && !text.parse().is_ok_and(f64::is_finite) {
         text.insert(0, '\'');
     }

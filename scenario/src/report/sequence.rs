@@ -3,6 +3,7 @@
 use crate::state::model::{Delivery, Mark, Sequence, SequenceEntry, SequenceRow};
 use crate::values::format;
 use serde::{Deserialize, Serialize};
+use std::time::Duration;
 
 /// How many rows before the failure a sequence diagram shows in full: some screens of a browser,
 /// and several seconds of a small cluster.
@@ -40,49 +41,63 @@ pub struct DiagramRow {
 /// Of the earlier part of the run, it has the faults, and the conflicting claims with what has led
 /// to them.
 pub(super) fn last_moments(sequence: &Sequence) -> Vec<DiagramRow> {
-    let failures =
-        sequence.rows.iter().enumerate().filter_map(|(position, row)| match &row.entry {
-            SequenceEntry::Failure(failure) => Some((!failure.is_of_protocol(), position)),
-            _ => None,
-        });
-    let Some((_, last)) = failures.min() else { return Vec::new() };
+    let Some(last) = main_failure(sequence) else { return Vec::new() };
     let repeats = sequence.repeats();
-    let shown: Vec<_> = (0..=last).filter(|position| !repeats[*position]).collect();
-
-    let mut is_detailed = vec![false; shown.len()];
-    is_detailed[shown.len().saturating_sub(DETAILED_ROWS)..].fill(true);
-    for (index, position) in shown.iter().enumerate() {
-        if matches!(
-            sequence.rows[*position].entry,
-            SequenceEntry::Mark { mark: Mark::Evidence(_), .. }
-        ) {
-            is_detailed[index.saturating_sub(ROWS_BEFORE_CLAIM)..=index].fill(true);
-        }
-    }
+    let positions: Vec<_> = (0..=last).filter(|position| !repeats[*position]).collect();
+    let is_detailed = detailed_rows(sequence, &positions);
 
     let mut rows = Vec::new();
     let mut was_detailed = true;
-    for (position, is_detailed) in shown.into_iter().zip(is_detailed) {
+    for (position, is_detailed) in positions.into_iter().zip(is_detailed) {
+        let SequenceRow { at, entry, .. } = &*sequence.rows[position];
         if is_detailed != was_detailed {
-            let text = if is_detailed {
-                "everything is shown from here on"
-            } else {
-                "only faults are shown from here on"
-            };
-            let time = format::seconds(sequence.rows[position].at);
-            rows.push(DiagramRow {
-                time,
-                kind: "gap".to_owned(),
-                text: text.to_owned(),
-                ..DiagramRow::default()
-            });
+            rows.push(gap_row(*at, is_detailed));
             was_detailed = is_detailed;
         }
-        if is_detailed || matches!(sequence.rows[position].entry, SequenceEntry::Fault(_)) {
+        if is_detailed || matches!(entry, SequenceEntry::Fault(_)) {
             rows.push(row(sequence, position));
         }
     }
     rows
+}
+
+/// Returns the position of the first failure of a protocol, or else of the first failure.
+fn main_failure(sequence: &Sequence) -> Option<usize> {
+    let rows = &sequence.rows;
+    let of_protocol = rows.iter().position(
+        |row| matches!(&row.entry, SequenceEntry::Failure(failure) if failure.is_of_protocol()),
+    );
+    of_protocol
+        .or_else(|| rows.iter().position(|row| matches!(row.entry, SequenceEntry::Failure(_))))
+}
+
+/// Returns whether each of the rows at `positions` is in a part that is shown in full: the end, or
+/// the rows before a claim that is evidence.
+fn detailed_rows(sequence: &Sequence, positions: &[usize]) -> Vec<bool> {
+    let mut is_detailed = vec![false; positions.len()];
+    is_detailed[positions.len().saturating_sub(DETAILED_ROWS)..].fill(true);
+    for (index, position) in positions.iter().enumerate() {
+        if let SequenceEntry::Mark { mark: Mark::Evidence(_), .. } = sequence.rows[*position].entry
+        {
+            is_detailed[index.saturating_sub(ROWS_BEFORE_CLAIM)..=index].fill(true);
+        }
+    }
+    is_detailed
+}
+
+/// Returns the row that announces a change in how much the diagram shows.
+fn gap_row(at: Duration, is_detailed: bool) -> DiagramRow {
+    let text = if is_detailed {
+        "everything is shown from here on"
+    } else {
+        "only faults are shown from here on"
+    };
+    DiagramRow {
+        time: format::seconds(at),
+        kind: "gap".to_owned(),
+        text: text.to_owned(),
+        ..DiagramRow::default()
+    }
 }
 
 fn delivery_name(delivery: Delivery) -> String {
@@ -96,35 +111,16 @@ fn delivery_name(delivery: Delivery) -> String {
 
 fn row(sequence: &Sequence, position: usize) -> DiagramRow {
     let SequenceRow { at, entry, .. } = &*sequence.rows[position];
-    let (kind, mut details) = match entry {
+    let mut details = match entry {
         SequenceEntry::Message(message) | SequenceEntry::Arrival(message) => {
-            let kind = match entry {
-                SequenceEntry::Arrival(_) => "late",
-                _ if !message.copies.is_empty() => "message",
-                _ if message.loss.is_some() => "lost",
-                _ if message.is_under_way() => "under-way",
-                _ => "message",
-            };
-            (kind, [vec![message.spaced_data()], message.history(&format::seconds)].concat())
+            [vec![message.spaced_data()], message.history(&format::seconds)].concat()
         }
-        SequenceEntry::Mark { mark: Mark::Values { before_restart, .. }, .. } => {
-            (if before_restart.is_some() { "restart" } else { "values" }, Vec::new())
-        }
-        SequenceEntry::Mark { mark: Mark::Report(_) | Mark::Note { .. }, .. } => {
-            ("report", Vec::new())
-        }
-        SequenceEntry::Mark { mark: Mark::Down(_), .. } => ("down", Vec::new()),
-        SequenceEntry::Mark { mark: Mark::Evidence(_), .. } => ("evidence", Vec::new()),
-        SequenceEntry::Mark { mark: Mark::Link { .. }, .. } => ("link", Vec::new()),
-        SequenceEntry::Mark { mark: Mark::Timer(_), .. } => ("timer", Vec::new()),
-        SequenceEntry::Fault(_) => ("fault", Vec::new()),
-        SequenceEntry::Gap(_) => ("gap", Vec::new()),
-        SequenceEntry::Failure(failure) => {
-            ("failure", failure.details.lines().map(str::to_owned).collect())
-        }
+        SequenceEntry::Failure(failure) => failure.details.lines().map(str::to_owned).collect(),
+        _ => Vec::new(),
     };
+
+    // Only two nodes show their values, because a published message can have a thousand receivers.
     let nodes: Vec<_> = entry.nodes().cloned().collect();
-    // A published message can have a thousand receivers.
     for node in nodes.iter().take(2) {
         let values = sequence.values_at(node, position).unwrap_or_default();
         let values: Vec<_> = sequence
@@ -132,21 +128,44 @@ fn row(sequence: &Sequence, position: usize) -> DiagramRow {
             .iter()
             .filter_map(|name| Some(format!("{name} {}", values.get(name)?)))
             .collect();
-        details.extend((!values.is_empty()).then(|| format!("{node}: {}", values.join(", "))));
+        if !values.is_empty() {
+            details.push(format!("{node}: {}", values.join(", ")));
+        }
     }
+
     let (label, data) = entry.label();
+    let deliveries = entry.message().into_iter().flat_map(|message| message.deliveries());
     DiagramRow {
         time: format::seconds(*at),
-        kind: kind.to_owned(),
+        kind: kind_name(entry).to_owned(),
         nodes,
         text: format!("{label} {data}").trim_end().to_owned(),
         details,
-        deliveries: entry
-            .message()
-            .into_iter()
-            .flat_map(|it| it.deliveries())
-            .map(|(_, it)| delivery_name(it))
-            .collect(),
+        deliveries: deliveries.map(|(_, delivery)| delivery_name(delivery)).collect(),
+    }
+}
+
+/// Returns the [`DiagramRow::kind`] for an entry.
+fn kind_name(entry: &SequenceEntry) -> &'static str {
+    match entry {
+        // A broadcast has a delivery state for each receiver instead.
+        SequenceEntry::Message(message) if !message.copies.is_empty() => "message",
+        SequenceEntry::Message(message) if message.loss.is_some() => "lost",
+        SequenceEntry::Message(message) if message.is_under_way() => "under-way",
+        SequenceEntry::Message(_) => "message",
+        SequenceEntry::Arrival(_) => "late",
+        SequenceEntry::Mark { mark, .. } => match mark {
+            Mark::Values { before_restart: Some(_), .. } => "restart",
+            Mark::Values { .. } => "values",
+            Mark::Report(_) | Mark::Note { .. } => "report",
+            Mark::Down(_) => "down",
+            Mark::Evidence(_) => "evidence",
+            Mark::Link { .. } => "link",
+            Mark::Timer(_) => "timer",
+        },
+        SequenceEntry::Fault(_) => "fault",
+        SequenceEntry::Gap(_) => "gap",
+        SequenceEntry::Failure(_) => "failure",
     }
 }
 

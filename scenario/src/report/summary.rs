@@ -27,11 +27,8 @@ impl Report<'_> {
     pub fn summary(&self, length: Duration) -> String {
         let has_gone_on = length > self.outcome.elapsed + SAME_END;
 
-        let mut lines =
-            vec![self.introduction(
-                if has_gone_on { length } else { self.outcome.elapsed },
-                self.ending(),
-            )];
+        let shown_length = if has_gone_on { length } else { self.outcome.elapsed };
+        let mut lines = vec![self.introduction(shown_length, self.ending())];
         lines.extend(self.on_screen().fault_and_figure_lines(length));
 
         lines.push(String::new());
@@ -118,7 +115,7 @@ impl Report<'_> {
         let nodes = plural(self.facts.node_count() as u64, "node", "nodes");
         let mut setting = format!("{}, seed {}", self.preset.engine.into_str(), self.preset.seed);
         if let Some(hash) = self.outcome.trace_hash {
-            // Enough to see that a run has repeated another.
+            // The start of the hash is enough to see that a run has repeated another.
             setting = format!("{setting}, trace {}", id_prefix(&hash.to_string()));
         }
         format!("{}: {nodes} ran for {}{end} ({setting}).", self.preset.title, run_time(length))
@@ -321,7 +318,7 @@ pub fn replay_summary(last: &Snapshot) -> String {
         format_duration(last.clock.position())
     )];
 
-    // An adversary can have a higher chain that no other node accepts.
+    // Adversaries are left out, because one can have a higher chain that no other node accepts.
     let honest = last.nodes.iter().filter(|node| node.adversary.is_none());
     if let Some(height @ 1..) = honest.map(|node| node.height).max() {
         let has_adversary = last.nodes.iter().any(|node| node.adversary.is_some());
@@ -348,7 +345,8 @@ pub fn replay_summary(last: &Snapshot) -> String {
     } else if expectations.is_empty() {
         "No expectations were checked.".to_owned()
     } else {
-        // A recording doesn't say whether the run was judged, and a protocol can still fail later.
+        // This doesn't say "Passed", because a recording doesn't say whether the run was judged,
+        // and a protocol can still fail later.
         format!("No failures: {}.", tally(expectations, Verdict::Met))
     };
     lines.extend([String::new(), verdict]);

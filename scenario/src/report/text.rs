@@ -258,15 +258,16 @@ impl Report<'_> {
 /// Returns a line for each value that a protocol has set: `round: mean 4.5, from 4 to 5 (8 nodes)`.
 pub(super) fn protocol_values(facts: &RunFacts) -> Vec<String> {
     let mut lines = Vec::new();
-    for (name, ValueTotals { nodes, distinct, min, mean, max, .. }, example) in
-        facts.values.totals()
-    {
-        let values = match (example, [min, mean, max].map(|number| number.map(ProtocolValue::from)))
-        {
-            (None, _) => continue,
-            (Some(value), _) if distinct == 1 => facts.format_value(value),
-            (_, [Some(min), Some(mean), Some(max)]) => format!("mean {mean}, from {min} to {max}"),
-            _ => format!("{distinct} different ones"),
+    for (name, totals, example) in facts.values.totals() {
+        let Some(example) = example else { continue };
+        let ValueTotals { nodes, distinct, min, mean, max, .. } = totals;
+        let numbers = [min, mean, max].map(|number| number.map(ProtocolValue::from));
+        let values = if distinct == 1 {
+            facts.format_value(example)
+        } else if let [Some(min), Some(mean), Some(max)] = numbers {
+            format!("mean {mean}, from {min} to {max}")
+        } else {
+            format!("{distinct} different ones")
         };
         lines.push(format!("{name}: {values} ({})", format::plural(nodes as u64, "node", "nodes")));
     }
@@ -304,7 +305,8 @@ fn format_items(items: &Propagation) -> String {
 /// Formats the number and the propagation of a run's transactions. It counts all that were
 /// `submitted`, as the summary does, although only those of honest nodes are `traced`.
 fn format_transactions(submitted: u64, traced: &Propagation) -> String {
-    // Nodes don't report the ids of those that they only get in a block.
+    // The spread is that "by relay", because nodes don't report the ids of transactions that they
+    // only get in a block.
     let mut text = format!("{submitted} created, {}", format_propagation(traced, " by relay"));
     if let untraced @ 1.. = submitted.saturating_sub(traced.created) {
         let _ = write!(text, "; {untraced} from adversaries weren't traced");
@@ -328,7 +330,7 @@ fn format_propagation(items: &Propagation, route: &str) -> String {
     if let Some(hops) = items.median_hops() {
         let _ = write!(text, ", {hops} {}", if hops == 1 { "hop" } else { "hops" });
     }
-    // Blocks that compete are not timed.
+    // The text says how many were timed if that isn't all, as happens when blocks compete.
     if (1..items.created).contains(&most.count) {
         let _ = write!(text, " (times of {})", most.count);
     }

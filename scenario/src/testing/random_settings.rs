@@ -38,12 +38,13 @@ fn random_value(schema: &Value, rng: &mut ChaCha8Rng) -> Option<String> {
         (None, Some("boolean")) => return Some(rng.random::<bool>().to_string()),
         _ => {}
     }
-    let (least, most) =
-        (schema["minimum"].as_f64().unwrap_or(0.0), schema["maximum"].as_f64().unwrap_or(1e9));
+
+    let least = schema["minimum"].as_f64().unwrap_or(0.0);
+    let most = schema["maximum"].as_f64().unwrap_or(1e9);
     let magnitude = match rng.random_range(0..6) {
         0 => least,
         1 => most,
-        // Small and large numbers are equally frequent.
+        // The distribution is log-uniform, so that small and large numbers are equally frequent.
         _ => (most / least.max(1e-3)).powf(rng.random()) * least.max(1e-3),
     };
     Some(match unit {

@@ -9,7 +9,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
         return Err("usage: bundle INPUT.wasm DIRECTORY".into());
     };
     let mut bindgen = wasm_bindgen_cli_support::Bindgen::new();
-    // The names of functions are a third of the file.
+    // The name section is removed, because the names of functions are a third of the file.
     bindgen
         .input_path(input)
         .web(true)?

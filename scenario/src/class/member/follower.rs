@@ -34,6 +34,7 @@ impl Follower {
         {
             node.set_link(*peer, *conditions);
         }
+        // With its arguments swapped, `added` yields the bans that have ended.
         for (peer, _) in added(&now.banned, &before.banned) {
             node.command(Command::Unban(*peer));
         }
@@ -46,7 +47,8 @@ impl Follower {
         }
 
         let ignored = now.ignores_dashboard.then_some(dashboard);
-        if std::mem::replace(&mut self.ignored, ignored) != ignored {
+        if self.ignored != ignored {
+            self.ignored = ignored;
             node.command(Command::Ignore(ignored.into_iter().collect()));
         }
         if now.neighbors != before.neighbors {

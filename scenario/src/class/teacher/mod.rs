@@ -45,6 +45,7 @@ struct Ban {
     /// The serial number of the ban, which lets members tell a new ban from repeated orders. See
     /// [`Orders::ban_numbers`].
     number: u64,
+    /// The member that must apply the ban, or `None` for all of them.
     by: Option<NodeId>,
     peer: NodeId,
     duration: Duration,
@@ -63,6 +64,7 @@ pub struct Class {
     paused: BTreeSet<u32>,
     /// The bans that the teacher has ordered, sorted by when they end.
     bans: Vec<Ban>,
+    /// The serial number of the latest ban.
     last_ban: u64,
     start: Time,
     /// The events that last described the faults and links to the dashboard, kept so that only
@@ -470,8 +472,9 @@ impl Class {
             .nodes
             .iter()
             .filter_map(|node| Some((self.member(node.index, snapshot)?, node.index)));
-        let (ids, ranking, node): (Vec<_>, _, _) =
-            (ids.collect(), Arc::clone(&self.ranking), node.clone());
+        let ids: Vec<_> = ids.collect();
+        let ranking = Arc::clone(&self.ranking);
+        let node = node.clone();
         async move { node.query(move |state| lock(&ranking).places(state, &ids)).await.ok() }
     }
 }
