@@ -40,7 +40,7 @@ const MINER_INTERVAL: usize = 20;
 const TRIES_PER_SECOND: u64 = 20;
 const BLOCK_TIME: Duration = Duration::from_secs(600);
 const PAYMENT_INTERVAL: Duration = Duration::from_secs(15);
-/// By then, the nodes have found each other.
+/// When faults begin. By then, the nodes have found each other.
 const FIRST_FAULTS: Duration = Duration::from_secs(120);
 
 /// One-way latencies in milliseconds between western Europe, eastern and western North America,
@@ -161,7 +161,8 @@ impl Reaction {
             )) => peer_was(&[Fault::Paused]),
             Self::Banned(_) | Self::Penalized(_) => false,
             Self::Disconnected(reason) => match reason {
-                // Slots, duplicates and connections made for one query.
+                // These reasons need no fault: free slots, duplicates and connections made for one
+                // query.
                 Reason::ShuttingDown
                 | Reason::Evicted
                 | Reason::NoFreeSlot
@@ -172,7 +173,7 @@ impl Reaction {
                 | Reason::QueryEvicted
                 | Reason::OwnAddress
                 | Reason::ClosedByPeer => true,
-                // The peer's own event is checked as well.
+                // Most goodbyes pass here, because the peer's own event is checked as well.
                 Reason::Goodbye(goodbye) => {
                     !matches!(goodbye, GoodbyeReason::Reputation | GoodbyeReason::Banned)
                 }
@@ -416,7 +417,8 @@ impl Network {
                 last_payment = self.sim.elapsed();
                 self.pay();
             }
-            // A short run may not draw any pause that outlasts a ping and its timeout.
+            // One pause that outlasts a ping and its timeout is forced, because a short run may not
+            // draw any.
             if self.sim.elapsed() == FIRST_FAULTS {
                 self.inject(Fault::Paused, (Timing::PUBLIC.ping + Timing::PUBLIC.pong) * 3 / 2);
             }

@@ -16,7 +16,7 @@ use std::sync::{Arc, Mutex, mpsc};
 use std::time::{Duration, Instant};
 use tokio::runtime::Runtime;
 
-/// That of [`lab::PRESET`].
+/// The seed of [`lab::PRESET`].
 const SEED: u64 = 7;
 
 /// Creates the stopped cluster `lab`, and returns its chain.

@@ -18,8 +18,8 @@ const BEGINNING: Duration = Duration::from_secs(12);
 /// `chaos` leaves its checks to a protocol. This one holds only if its faults end in time.
 const CALM_AFTER_CHAOS: &str = "expect = [{ what = 'connected', at_least = 2, from = '40s' }]";
 
-/// These notice a change that alters what the nodes do, or when. If yours is meant to, pin the new
-/// hashes in the same commit.
+/// Pinned trace hashes, which notice a change that alters what the nodes do, or when. If yours is
+/// meant to, pin the new hashes in the same commit.
 const TRACE_HASHES: [(&str, &str); 5] = [
     ("hello", "3b972b0a6f014dcaf6b2fd34616ce26ba7bede60e82a179d121a25e3f992edb0"),
     ("partition-heal", "a96767e6508582280c628b3f45f9ae72c1b9efcb7c47fccd48cd74ea8f8897ad"),

@@ -22,7 +22,7 @@ fn start(directory: &Path, arguments: &str) -> Terminal {
     Terminal::start(command)
 }
 
-/// The screen, once it shows the verdict.
+/// Runs the program, and returns the screen once it shows the verdict.
 fn ending(directory: &Path, arguments: &str, verdict: &str, code: u32) -> String {
     let mut terminal = start(directory, arguments);
     terminal.expect("", verdict);

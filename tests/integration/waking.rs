@@ -29,7 +29,8 @@ timeline = [
 ]
 "#;
 
-/// It sleeps for a night after its first minute, and notes what it is told to do from then on.
+/// A backend that sleeps for a night after its first minute, and notes what it is told to do from
+/// then on.
 #[derive(Default)]
 struct Laptop {
     elapsed: Duration,

@@ -43,7 +43,7 @@ impl Job {
         }
     }
 
-    /// Stops it as `timeout` does, and returns its last 20 lines.
+    /// Stops the process as `timeout` does, and returns its last 20 lines.
     fn stop(mut self) -> String {
         kill_process(Pid::from_child(&self.process.0), Signal::TERM).unwrap();
         assert!(self.process.0.wait().unwrap().success());

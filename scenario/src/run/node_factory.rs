@@ -324,7 +324,7 @@ impl NodeFactory {
             },
             // Adversaries relay whole blocks, because their attacks change those.
             relay: Relay { compact_blocks: !is_adversary, ..defaults.relay },
-            // An adversary addresses each peer separately, because its attack decides who gets a
+            // Automatic fan-out is off for an adversary, because its attack decides who gets a
             // block, and when.
             has_explicit_fan_out: is_adversary,
             preferred_miners: self.preferred_miners.get(&node).map(Arc::clone).unwrap_or_default(),

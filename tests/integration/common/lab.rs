@@ -36,7 +36,7 @@ pub(crate) fn json_of(home: &Path, line: &str) -> Value {
     serde_json::from_str(&output_of(home, line)).unwrap()
 }
 
-/// What a command writes to standard error, which must fail with this code.
+/// Runs a command that must fail with this exit code, and returns its standard error.
 pub(crate) fn error_of(home: &Path, line: &str, code: i32) -> String {
     let (found, output, errors) = run_in(home, line);
     assert_eq!(found, Some(code), "{line}: {output}{errors}");
@@ -69,7 +69,7 @@ pub(crate) fn forget_origin(directory: &Path) {
     edit_description(directory, |file| _ = file.as_object_mut().unwrap().remove("origin"));
 }
 
-/// For a process that has no server to ask.
+/// Waits until a file exists, for a process that has no server to ask.
 pub(crate) fn wait_for_file(path: &Path) {
     let deadline = Instant::now() + TIMEOUT;
     while !path.exists() {

@@ -63,11 +63,11 @@ struct Process {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Known {
     pub id: String,
-    /// Where it listens.
+    /// The address on which the node listens.
     pub address: String,
-    /// Its height when it started.
+    /// The node's height when it started.
     pub started_at: u64,
-    /// Its tip's id and height.
+    /// The id and height of the node's tip.
     pub tip: Option<(String, u64)>,
     /// Addresses of its peers by id.
     pub peers: BTreeMap<String, String>,
@@ -120,7 +120,7 @@ impl TestNodes {
         self.start_by(rumormill(), arguments)
     }
 
-    /// The same with a prepared command, for example with environment variables.
+    /// Starts a node with a prepared command, for example one with environment variables.
     pub(crate) fn start_by(&mut self, mut command: Command, arguments: &[&str]) -> usize {
         command.arg("node").args(arguments).arg("--json");
         let index = self.spawn(command);
@@ -168,7 +168,7 @@ impl TestNodes {
         self.wait_within(TIMEOUT, what, done);
     }
 
-    /// The same with another timeout.
+    /// Reads the nodes' output until `done` returns true, and panics after `timeout`.
     pub(crate) fn wait_within(
         &mut self,
         timeout: Duration,

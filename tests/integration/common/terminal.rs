@@ -11,13 +11,13 @@ use std::time::{Duration, Instant};
 
 pub(crate) const PROGRAM: &str = env!("CARGO_BIN_EXE_rumormill");
 
-/// The dashboard brackets each frame with these.
+/// The escape sequences with which the dashboard brackets each frame.
 const FRAME_START: &[u8] = b"\x1b[?2026h";
 const FRAME_END: &[u8] = b"\x1b[?2026l";
 
 /// A run in a terminal.
 pub(crate) struct Terminal {
-    /// `None` after the window was closed.
+    /// The pseudo-terminal, or `None` after the window was closed.
     pub pty: Option<PtyPair>,
     child: Option<Box<dyn Child + Send + Sync>>,
     process: Pid,
@@ -30,7 +30,8 @@ pub(crate) struct Terminal {
 
 impl Terminal {
     pub(crate) fn run(arguments: &[&str]) -> Self {
-        // Not the configuration of the user who runs the tests.
+        // The directory doesn't exist, so the configuration of the user who runs the tests isn't
+        // read.
         Self::run_with(arguments, "/nonexistent")
     }
 
@@ -47,7 +48,7 @@ impl Terminal {
             .unwrap();
         let modes = modes(&pty);
         command.env("TERM", "xterm-256color");
-        // Without it, the dashboard draws ASCII characters.
+        // Without a UTF-8 locale, the dashboard draws ASCII characters.
         command.env("LC_ALL", "C.UTF-8");
         command.env("RUST_BACKTRACE", "0");
         command.env_remove("NO_COLOR");
@@ -108,7 +109,7 @@ impl Terminal {
     pub(crate) fn close_window(&mut self) {
         self.pty = None;
         self.keys = Box::new(std::io::sink());
-        // The reader thread notices it with the next frame and closes its end too.
+        // Dropping the receiver makes the reader thread close its end too, with the next frame.
         self.output = channel().1;
     }
 

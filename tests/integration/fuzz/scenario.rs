@@ -14,7 +14,7 @@ use std::time::Duration;
 /// Tries per second of each miner. Every try is a real hash.
 const TRIES_PER_SECOND: u64 = 40;
 
-/// Several latencies long, so that forks are exceptions.
+/// The block time of all scenarios. It is several latencies long, so that forks are exceptions.
 pub(super) const BLOCK_TIME: Duration = Duration::from_secs(3);
 
 /// How long after the last fault the honest nodes may take to agree: the longest pause between
@@ -27,7 +27,7 @@ pub(super) const GRACE: Duration = Duration::from_secs(120);
 pub(super) struct Scenario {
     pub seed: u64,
     pub nodes: u32,
-    /// Sorted.
+    /// The indexes of the nodes that mine, sorted.
     pub miners: Vec<u32>,
     /// Sorted pairs of linked nodes, the smaller index first.
     pub edges: Vec<(u32, u32)>,
@@ -75,7 +75,7 @@ impl Scenario {
             && self.nodes >= 2
     }
 
-    /// The same scenario without one node. The indices of the nodes after it decrease by one.
+    /// Returns this scenario without one node. The indices of the nodes after it decrease by one.
     pub(super) fn without_node(&self, removed: u32) -> Self {
         let new_index = |node: u32| if node > removed { node - 1 } else { node };
         let remaining = |selection: &Selection| match selection {

@@ -62,7 +62,8 @@ causes! {
     /// Blocks go stale because others are found while they spread, which is rare with a long block
     /// time.
     lesson_2: rise(2, Stale, &["nodes.mining.block_time=60s"]) < rise(2, Stale, &[]) / 4.0;
-    /// The same, so a short block time does no harm if blocks spread at once.
+    /// Blocks go stale while they spread, so a short block time does no harm if they spread at
+    /// once.
     lesson_3: rise(3, StaleRate, &["links.latency=1ms", "links.jitter=0s"])
         < rise(3, StaleRate, &[]) / 2.0;
     /// Pushing saves a round trip, which is worth little on fast links.

@@ -113,7 +113,7 @@ fn check_demo(name: &str, subject: &[&str]) {
     }
 }
 
-/// It plays both runs, and ends with an answer from their figures.
+/// Checks that a lesson plays both runs, and ends with an answer from their figures.
 fn check_lesson(number: usize, subject: &[&str]) {
     let runs = lesson(number);
     assert!(

@@ -199,7 +199,7 @@ impl Presenter {
         self.app.text(&buffer)
     }
 
-    /// The same with the title and the note covered.
+    /// Returns the screen as text, with the title and the note covered.
     pub(super) fn picture(&mut self, size: Size) -> String {
         let buffer = without_head(self.draw(size));
         self.app.text(&buffer)

@@ -5,7 +5,7 @@ use super::{demo, lesson};
 use rumormill_scenario::preset::PanelKind;
 use strum::VariantArray as _;
 
-/// Their demos need a flood of messages, or a long chain.
+/// The panels whose demos need a flood of messages, or a long chain.
 const OF_HEAVY_DEMOS: [PanelKind; 4] =
     [PanelKind::Curve, PanelKind::Mempool, PanelKind::Peers, PanelKind::Download];
 

@@ -321,8 +321,8 @@ fn selfish_miner_above_a_third_earns_more_than_its_share() {
     assert!((42..60).contains(&percent), "{own} of {blocks} blocks: {percent} %");
 }
 
-/// How many blocks of one selfish miner the other one gets, and how many of them before any honest
-/// node. The two are linked.
+/// Returns how many blocks of one selfish miner the other one gets, and how many of them before any
+/// honest node. The two are linked.
 fn blocks_between_pools(operators: [Option<&str>; 2]) -> (usize, usize) {
     let mut net =
         Net::new(4, &operators.map(|operator| (selfish(operator, &[]), Some(2 * HASH_RATE))), 16);
@@ -351,8 +351,8 @@ fn only_pools_of_one_operator_share_secret_blocks() {
     assert!(all > 20 && secret == 0, "two pools: {secret} of {all}");
 }
 
-/// How many percent of the main chain an honest miner with 54 % of the hash power gets beside two
-/// selfish ones.
+/// Returns the percentage of the main chain that an honest miner with 54 % of the hash power gets
+/// beside two selfish ones.
 fn honest_share(operators: [&str; 2]) -> usize {
     let mut text = "title = \"T\"\nabout = \"A\"\nseed = 18\nengine = \
                     \"simulation\"\ntopology.kind = \"mesh\"\nlinks.latency = \

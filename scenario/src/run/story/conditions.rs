@@ -48,7 +48,8 @@ impl Occurrence {
 
     /// Returns whether this is the payment `payment` to `node`, waiting for its confirmations.
     fn is_payment(&self, payment: TxId, node: u32) -> bool {
-        matches!(self.status, Status::Confirming { id, receiver, .. } if id == payment && receiver == node)
+        let Status::Confirming { id, receiver, .. } = self.status else { return false };
+        id == payment && receiver == node
     }
 }
 

@@ -18,7 +18,7 @@ use strum::VariantArray;
 
 const SECOND: Duration = Duration::from_secs(1);
 
-/// Its blocks come as often as usual, for a twentieth of the hashing.
+/// Returns the preset `ring-8` with a twentieth of the hashing. Its blocks come as often as usual.
 fn ring() -> Preset {
     Preset::find_with("ring-8", &["nodes.mining.tries_per_second = 100".to_owned()]).unwrap()
 }

@@ -8,9 +8,9 @@ use rumormill_node::proto::{Bandwidth, Command, Config, Mining};
 use rumormill_node::testing::gossip::{Item, Load, Network, Outcome, random_links};
 use std::time::Duration;
 
-/// 256 kbit/s.
+/// The bandwidth of an uplink in bytes per second: 256 kbit/s.
 const UPLINK: u64 = 32_000;
-/// What a link carries during [`Fault::SlowLinks`].
+/// The bytes per second that a link carries during [`Fault::SlowLinks`].
 const SLOW_LINK: u64 = 500;
 const MINER: Mining = Mining { tries_per_second: Mining::DEFAULT_TRIES };
 

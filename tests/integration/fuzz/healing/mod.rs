@@ -56,8 +56,8 @@ fn seeds_from_environment() -> Option<Range<u64>> {
     Some(first.parse().unwrap()..end.parse().unwrap())
 }
 
-/// Between them, these lose payments, announcements, stored blocks and published messages. The last
-/// two have a long split, with failing reads and with pruning.
+/// Together, these seeds lose payments, announcements, stored blocks and published messages. The
+/// last two have a long split, with failing reads and with pruning.
 #[test]
 fn networks_heal() {
     check_seeds([1, 3, 4, 20, 29, 54]);
@@ -69,7 +69,7 @@ fn more_networks_heal() {
     check_seeds(0..60);
 }
 
-/// A single payer, whose network is split.
+/// Checks the first load trial: a single payer, whose network is split.
 #[test]
 fn load_is_carried_again_after_a_fault() {
     check_loads(load::Trial::all(load::MESH).into_iter().take(1));

@@ -119,7 +119,7 @@ impl<'a> Run<'a> {
         }
     }
 
-    /// A user pays a little. Now and then, a node spends nearly all that it has instead, which
+    /// Has a user pay a little. Now and then, a node spends nearly all that it has instead, which
     /// depends on its latest blocks.
     fn pay(&mut self) {
         let node = self.rng.random_range(self.trial.core.clone());
@@ -135,7 +135,7 @@ impl<'a> Run<'a> {
         self.player.command(node, command);
     }
 
-    /// A node acknowledges a user's payment once it's stored.
+    /// Notes the users' payments that nodes have stored, which is when they acknowledge them.
     fn note_acknowledged(&mut self) {
         for node in self.trial.core.clone() {
             let Some(stored) = self.player.store(node).clone().load_without_headers().unwrap()
@@ -153,8 +153,8 @@ impl<'a> Run<'a> {
         }
     }
 
-    /// Only a block of the main chain counts as pruned. Once a block is dropped, its node has to
-    /// return the payments first.
+    /// Notes the acknowledged payments whose block has been pruned. Only a block of the main chain
+    /// counts: once a block is dropped, its node has to return the payments first.
     fn note_pruned(&mut self) {
         for (id, block) in &self.mined_in {
             let (node, transfer) = self.acknowledged[id];

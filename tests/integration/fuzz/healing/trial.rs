@@ -21,8 +21,8 @@ const WARM_UP: Duration = MINUTE;
 /// Time after the long outage in which nodes can still stop, while they catch up.
 const AFTERMATH: Duration = Duration::from_secs(30);
 
-/// Each side of such a split mines more blocks than a node keeps when it prunes, or follows a
-/// payment for.
+/// The length of a long split. Each side then mines more blocks than a node keeps when it prunes,
+/// or follows a payment for.
 const LONG_OUTAGE: Duration = Duration::from_secs(1_200);
 
 /// The blocks that a pruning node is told to keep.
@@ -32,18 +32,18 @@ const KEPT_BLOCKS: u64 = 100;
 /// slower.
 const PUBLIC_PACE: u32 = 5;
 
-/// That of the worst links, which also lose 3% of their packets.
+/// The latency of the worst links, which also lose 3% of their packets.
 const WORST_LATENCY: Duration = Duration::from_millis(250);
 
-/// Enough for peers to take turns.
+/// The padding of large blocks, in bytes: enough that peers have to take turns on an uplink.
 const LARGE_BLOCK_BYTES: u64 = 40_000;
-/// 2 Mbit/s.
+/// The bandwidth of a shared uplink in bytes per second: 2 Mbit/s.
 const SHARED_UPLINK: u64 = 250_000;
 
-/// For how long after a fault a request that it has held up can still time out.
+/// How long after a fault a request that it has held up can still time out.
 const LATE_BLAME: Duration = Duration::from_secs(90);
 
-/// More would take too long to sign.
+/// The most payments in a trial. More would take too long to sign.
 const MOST_PAYMENTS: f64 = 3_000.0;
 
 pub(super) struct Trial {
@@ -52,22 +52,22 @@ pub(super) struct Trial {
     /// When the last fault of the core has ended.
     pub duration: Duration,
     pub core: Range<u32>,
-    /// By node.
+    /// The quirks of each node, by index.
     pub quirks: Vec<Quirks>,
     /// Whether the core has to agree on the best chain before anybody mines on it.
     pub pauses_mining: bool,
     /// Whether some nodes prune. All then use snapshots, because they may find no peer with the
     /// blocks that they lack.
     pub has_pruning: bool,
-    /// A flood is expensive to simulate, so few trials have one.
+    /// Whether the trial ends with a flood. Few do, because that is expensive to simulate.
     pub ends_with_flood: bool,
 }
 
-/// What a preset can't say about a node.
+/// The settings of a node that a preset can't express.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Quirks {
     pub disk_latency: Duration,
-    /// It misses all announcements for this long before the faults end.
+    /// How long before the faults end the node starts to miss all announcements.
     pub deafness: Duration,
     pub stops_after_reorg: bool,
     /// The node's disk fails to read blocks around the end of the long outage, when the reorgs
@@ -174,6 +174,8 @@ impl Trial {
         trial
     }
 
+    /// Decides which nodes prune, and whose disk fails to read.
+    ///
     /// One node that returns a payment hides that the others have lost it. So in a long split, the
     /// nodes of a half are alike: no disk can be read, or the upper half prunes, so that the lower
     /// one has to jump to a snapshot.
@@ -286,7 +288,8 @@ fn draw_faults(
     let side = Selection::of_nodes(0..end_of_side);
     faults.push(entry(WARM_UP, Fault::Partition { groups: vec![side.clone()] }, Some(outage)));
     if is_long || rng.random_ratio(1, 3) {
-        // The blocks that a reorg drops are then only on disk.
+        // One side restarts before the split ends, so the blocks that a reorg drops are only on
+        // disk.
         faults.push(entry(WARM_UP + outage - 5 * SECOND, Fault::Leave(side), Some(SECOND)));
     }
 

@@ -20,13 +20,13 @@ pub(super) struct Diary {
     pub handovers: u64,
     pub bans: Vec<(Time, NodeId)>,
     pub kills: Vec<Time>,
-    /// When it was asked to stop.
+    /// The times at which the node was asked to stop.
     pub stops: Vec<Time>,
-    /// With the number of blocks that left the main chain.
+    /// The time of each reorg, with the number of blocks that left the main chain.
     pub reorgs: Vec<(Time, u64)>,
-    /// What each of its own blocks had earned when it left the main chain.
+    /// When each of the node's own blocks left the main chain, and what it had earned.
     pub lost_rewards: Vec<(Time, u64)>,
-    /// The blocks that it has validated.
+    /// The blocks that the node has validated.
     pub bodies: BTreeMap<BlockId, Arc<Block>>,
     lines: BTreeMap<ConnectionId, Line>,
     started: Time,
@@ -38,7 +38,7 @@ pub(super) struct Diary {
 pub(super) struct Contact {
     pub at: Time,
     pub peer: NodeId,
-    /// `None` if it has joined.
+    /// How the last connection ended, or `None` if the peer has joined.
     pub end: Option<End>,
 }
 
@@ -46,7 +46,7 @@ pub(super) struct Contact {
 pub(super) struct End {
     pub by: Side,
     pub is_duplicate: bool,
-    /// This node has banned the peer.
+    /// Whether this node has banned the peer.
     pub is_ban: bool,
 }
 
@@ -67,7 +67,7 @@ impl End {
 struct Line {
     peer: NodeId,
     is_ready: bool,
-    /// The first sign of its end.
+    /// The first sign of the connection's end.
     end: Option<End>,
 }
 
@@ -133,6 +133,8 @@ impl Diary {
             }
         }
 
+        // The peer has joined if the input has completed the handshake of a connection that is
+        // still open.
         let Some(connection) = handshake else { return };
         let Some(&Line { peer, is_ready: false, end: None }) = self.lines.get(&connection) else {
             return;
@@ -145,7 +147,8 @@ impl Diary {
         }
     }
 
-    /// `old` was the tip before the last input.
+    /// Notes a reorg and its lost rewards, if the last input has caused one. `old` was the tip
+    /// before that input.
     pub(super) fn note_tip(&mut self, now: Time, old: Tip, node: &State) {
         let ledger = node.ledger();
         let mut id = old.id;
@@ -208,8 +211,8 @@ impl Diary {
         });
     }
 
-    /// Its contacts, without those that may yet turn out to be handovers, or whose run ended before
-    /// that was clear.
+    /// Returns the node's contacts, without those that may yet turn out to be handovers, or whose
+    /// run ended before that was clear.
     pub(super) fn settled_contacts(&self, now: Time) -> impl Iterator<Item = &Contact> {
         self.contacts.iter().filter(move |contact| {
             let run_ends = self.kills.iter().chain(&self.stops).filter(|end| **end >= contact.at);

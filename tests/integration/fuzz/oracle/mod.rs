@@ -71,8 +71,8 @@ fn check_scenario(scenario: &Scenario) -> Findings {
     );
 }
 
-/// Also fails if a claim never came up where it should have, because a check that never runs proves
-/// nothing.
+/// Checks the scenarios of these seeds. Also fails if a claim never came up where it should have,
+/// because a check that never runs proves nothing.
 fn check_seeds(seeds: Range<u64>) {
     let mut counts: BTreeMap<(Situation, Claim, Viewer), u64> = BTreeMap::new();
     for scenario in seeds.map(situations::generate) {

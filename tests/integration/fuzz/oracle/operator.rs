@@ -17,7 +17,7 @@ pub(super) struct Operator {
     pub state: RunState,
     sources: BTreeMap<u32, Source>,
     attached: BTreeSet<u32>,
-    /// The nodes whose end or silence it shows.
+    /// The nodes that the operator sees as ended or silent.
     away: BTreeSet<u32>,
 }
 
@@ -70,7 +70,7 @@ impl Operator {
         }
     }
 
-    /// Returns whether that is news.
+    /// Marks a node as away, and returns whether it wasn't already.
     fn leave(&mut self, node: u32) -> bool {
         self.attached.remove(&node);
         self.away.insert(node)

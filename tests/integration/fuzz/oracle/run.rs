@@ -78,9 +78,10 @@ pub(super) fn examine(scenario: &Scenario) -> Findings {
     if scenario.has_finality {
         factory.protocols = finality::protocols(scenario);
     }
-    let for_nodes = (scenario.clone(), tapes.clone());
+    let node_scenario = scenario.clone();
+    let node_tapes = tapes.clone();
     factory.adjust(move |node, plan| {
-        adjust(&for_nodes.0, node, Arc::clone(&for_nodes.1[node as usize]), plan)
+        adjust(&node_scenario, node, Arc::clone(&node_tapes[node as usize]), plan)
     });
 
     let mut backend = SimulationBackend::new(&factory);
@@ -88,6 +89,8 @@ pub(super) fn examine(scenario: &Scenario) -> Findings {
     let start = backend.start_time();
     let inbox = Arc::new(Inbox::default());
     let is_over = AtomicBool::new(false);
+    // Depending on the seed, watchers attach after one to four fifths of the scenario.
+    let watch_from = start + scenario.duration * (1 + scenario.seed % 4) as u32 / 5;
     let mut oracle = Oracle {
         scenario,
         backend,
@@ -97,11 +100,7 @@ pub(super) fn examine(scenario: &Scenario) -> Findings {
         timeline: Timeline::default(),
         overheard: Overheard::default(),
         inbox: Arc::clone(&inbox),
-        views: Views::new(
-            &preset,
-            start,
-            start + scenario.duration * (1 + scenario.seed % 4) as u32 / 5,
-        ),
+        views: Views::new(&preset, start, watch_from),
         findings: Findings::default(),
         next_check: INTERVAL,
         is_over: &is_over,
@@ -125,8 +124,8 @@ pub(super) fn examine(scenario: &Scenario) -> Findings {
     oracle.findings
 }
 
-/// A single node reports more than one in a cluster does. Large networks would take too long that
-/// way.
+/// Returns whether a node reports its transfers, as a single node does. In a large network only the
+/// first one does, or the test would take too long.
 pub(super) const fn reports_transfers(scenario: &Scenario, node: u32) -> bool {
     node == 0 || scenario.nodes < 6
 }
@@ -151,7 +150,8 @@ fn adjust(scenario: &Scenario, node: u32, tape: Arc<Mutex<Tape>>, plan: &mut Nod
 }
 
 impl Oracle<'_> {
-    /// In a cluster, only one end of a link dials it by itself.
+    /// Has a node dial all of its neighbors. In a cluster, only one end of a link dials it by
+    /// itself.
     fn dial_neighbors(&mut self, node: u32) -> Result<(), String> {
         for (one, other) in self.scenario.edges.iter().flat_map(|(a, b)| [(*a, *b), (*b, *a)]) {
             if one == node {

@@ -399,7 +399,7 @@ fn network(scenario: Scenario, nodes: u32, rng: &mut ChaCha8Rng) -> Scenario {
     }
 }
 
-/// The same with a link between each two nodes.
+/// Returns a scenario like that of `network`, but with a link between each two nodes.
 fn mesh(scenario: Scenario, nodes: u32, rng: &mut ChaCha8Rng) -> Scenario {
     let edges = (0..nodes).flat_map(|from| (from + 1..nodes).map(move |to| (from, to))).collect();
     Scenario { edges, ..network(scenario, nodes, rng) }

@@ -8,18 +8,18 @@ use std::collections::{BTreeMap, BTreeSet};
 /// One run of a node.
 #[derive(Default)]
 pub(super) struct Tally {
-    /// What the connections that have ended had carried.
+    /// The traffic of the connections that have ended.
     closed: Sums,
-    /// What all connections had carried when the node was last asked. Nobody can ask a node that is
-    /// paused.
+    /// The traffic of all connections when the node's counters were last read. Nobody can read
+    /// those of a paused node.
     pub asked: Sums,
-    /// The bytes that it had sent, each time that it was asked.
+    /// The bytes that the node had sent, at each reading of its counters.
     pub sent_by_time: BTreeMap<Time, u64>,
     /// The number of blocks that each reorg has dropped.
     pub reorgs: Vec<u64>,
-    /// Its own blocks that have been on its main chain, with their height.
+    /// The node's own blocks that have been on its main chain, with their heights.
     pub mined: BTreeMap<BlockId, u64>,
-    /// Those that haven't yet.
+    /// The node's own blocks that haven't been on its main chain yet.
     found: BTreeSet<BlockId>,
     /// The payments in each block that has joined its main chain, by the height and the id of that
     /// block.
@@ -57,7 +57,7 @@ impl Sums {
 }
 
 impl Tally {
-    /// All that its connections have carried, if `run` is its own.
+    /// Returns the traffic of all connections. `run` must be the run of this tally.
     fn sums(&self, run: &CurrentRun) -> Sums {
         let mut sums = Sums { kinds: run.kinds.clone(), ..self.closed.clone() };
         for wire in run.wires.values() {
@@ -106,7 +106,8 @@ impl Tally {
 }
 
 impl Tape {
-    /// Call it before the last run is forgotten.
+    /// Closes the tally of the last run, and begins a new one. Call it before that run is
+    /// forgotten.
     pub(super) fn tally_start(&mut self, node: &State) {
         if let Some(last) = self.tallies.last_mut() {
             last.closed = last.sums(&self.run);
@@ -114,7 +115,7 @@ impl Tape {
         self.tallies.push(Tally { tip: node.ledger().tip().id, ..Tally::default() });
     }
 
-    /// Call it before a connection that has ended is forgotten.
+    /// Adds an input to the current tally. Call it before a connection that has ended is forgotten.
     pub(super) fn tally_input(&mut self, now: Time, input: &Input) {
         let tally = self.tallies.last_mut().expect("the node has started");
         match input {

@@ -19,22 +19,22 @@ pub(super) enum Fact {
     Paused(u32),
     Alone(u32),
     DiskFull(u32),
-    /// Its tip, or the median time of its last blocks, is too far ahead of its own clock.
+    /// The node's tip, or the median time of its last blocks, is too far ahead of its own clock.
     ChainIsAhead(u32),
-    /// It has verified headers with more work than its tip.
+    /// The node has verified headers with more work than its tip.
     KnowsBetterChain(u32),
-    /// They are peers, both run, and no fault affects their link.
+    /// The two nodes are peers, both run, and no fault affects their link.
     InTouch(u32, u32),
     /// The second has a better chain, with a block that is too far ahead of the first one's clock.
     FromTheFuture(u32, u32),
     /// The second is on a branch without the first one's final block.
     Rival(u32, u32),
     ClocksDiffer(u32, u32),
-    /// Of those two clocks, the first is the slower one.
+    /// The two nodes' clocks differ by more than the limit, and the first is the slower one.
     ClockIsBehind(u32, u32),
 }
 
-/// When each fact was last seen to hold, and when it was last seen not to.
+/// When each fact was last seen to hold, and since when each current one has held.
 #[derive(Default)]
 pub(super) struct Timeline {
     last_true: BTreeMap<Fact, Time>,
@@ -56,7 +56,7 @@ pub(super) struct Truth<'a> {
     pub ids: &'a [NodeId],
     pub tapes: Vec<MutexGuard<'a, Tape>>,
     pub applied: &'a Applied,
-    /// No truth, but what the capture of one node claims.
+    /// What the capture of one node claims. Unlike the other fields, it is checked and not trusted.
     pub overheard: &'a Overheard,
     pub timeline: &'a mut Timeline,
 }

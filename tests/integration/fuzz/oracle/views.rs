@@ -20,7 +20,7 @@ const WATCHED: u32 = 0;
 pub(super) enum Viewer {
     Cluster,
     Node,
-    /// Of one node.
+    /// A watcher of one node.
     Watcher,
     /// A watcher of all nodes.
     Operator,
@@ -34,11 +34,11 @@ pub(super) struct View {
     pub past: Past,
     /// The sender of each rumor, by the key of its relay.
     pub rumor_senders: Arc<SmallMap<u64, String>>,
-    /// What `status` says that the first node has sent.
+    /// The bytes that `status` says the first node has sent.
     pub bytes_sent: u64,
-    /// The node that it shows, unless it shows all.
+    /// The only node that the view shows, or `None` if it shows all.
     pub only: Option<u32>,
-    /// The journal of that node.
+    /// The journal of the view's first node.
     pub journal: Vec<Incident>,
     /// What a watcher that has just attached showed before the history arrived.
     pub while_attaching: Option<Arc<Snapshot>>,
@@ -48,9 +48,9 @@ pub(super) struct Views {
     cluster: RunState,
     /// The state that each running node has of itself.
     own: BTreeMap<u32, RunState>,
-    /// What a node that has ended has left in its data directory.
+    /// The journal that each node that has ended has left in its data directory.
     journals: BTreeMap<u32, Vec<Incident>>,
-    /// What the watched node keeps for subscribers.
+    /// The events that the watched node keeps for new subscribers.
     current: CurrentEvents,
     watcher: Option<RunState>,
     operator: Option<Operator>,
@@ -163,8 +163,8 @@ impl Views {
         self.is_attached = true;
     }
 
-    /// `is_awake` tells whether a node's process gets any time. Otherwise it neither draws nor
-    /// answers a watcher.
+    /// Returns what each viewer sees now. `is_awake` tells whether a node's process gets any time;
+    /// if not, it neither draws nor answers a watcher.
     pub(super) fn look(&mut self, now: Time, is_awake: impl Fn(u32) -> bool) -> Vec<View> {
         if !self.is_attached && now >= self.watch_from && is_awake(WATCHED) {
             self.attach(now);
@@ -222,7 +222,7 @@ fn single_state(kind: RunKind, node: u32, start: Time) -> RunState {
     quiet_state(&RunInfo { kind, nodes: vec![format!("n{node}")], start, ..RunInfo::default() })
 }
 
-/// Writing log lines would take most of the time.
+/// Creates a state that keeps only warnings, because writing log lines would take most of the time.
 fn quiet_state(info: &RunInfo) -> RunState {
     let mut state = RunState::new(info);
     state.log_level = LogLevel::Warn;

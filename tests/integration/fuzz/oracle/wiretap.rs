@@ -12,10 +12,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-/// What a liar adds to its height.
+/// The number of blocks that a liar adds to its height.
 const BOAST: u64 = 1_000;
 
-/// The life of one node.
+/// Everything that the wiretap has recorded about one node, across its restarts.
 #[derive(Default)]
 pub(super) struct Tape {
     pub starts: Vec<Time>,
@@ -29,14 +29,14 @@ pub(super) struct Tape {
     /// The data of the published messages that have arrived.
     pub published: BTreeSet<Vec<u8>>,
     pub diary: Diary,
-    /// Its balance at the last of its tips.
+    /// The node's balance at its latest tip.
     pub balance: u64,
     pub run: CurrentRun,
-    /// One for each start.
+    /// One tally for each start of the node.
     pub tallies: Vec<Tally>,
 }
 
-/// What a restart forgets.
+/// The part of a [`Tape`] that begins afresh when the node restarts.
 #[derive(Default)]
 pub(super) struct CurrentRun {
     pub wires: BTreeMap<ConnectionId, Wire>,
@@ -55,7 +55,9 @@ pub(super) struct Wire {
     pub peer: NodeId,
     pub opened: Time,
     pub last_input: Time,
+    /// The bytes in and out.
     pub bytes: (u64, u64),
+    /// The messages in and out.
     pub messages: (u64, u64),
     /// The bytes in and out for each kind.
     pub kinds: BTreeMap<&'static str, (u64, u64)>,
@@ -73,7 +75,7 @@ pub(super) struct Wire {
     pub announced: u64,
 }
 
-/// What a node does to its own messages.
+/// How the wiretap changes a node's messages, so that it seems to be an older version or a liar.
 #[derive(Clone, Copy)]
 pub(super) struct Disguise {
     pub is_old: bool,

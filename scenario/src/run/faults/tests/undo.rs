@@ -108,7 +108,7 @@ fn power(node: u32, share: u32) -> HostCommand {
     HostCommand::inject(Fault::HashPower { share, node }, None)
 }
 
-/// It may name n4, which doesn't exist.
+/// Returns a random command. It may name n4, which doesn't exist.
 fn random_command(rng: &mut ChaCha8Rng, scheduler: &FaultScheduler) -> HostCommand {
     let node = rng.random_range(0..5);
     let other = rng.random_range(0..4);

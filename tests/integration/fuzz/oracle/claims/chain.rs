@@ -17,7 +17,8 @@ pub(super) fn lifecycle(exam: &mut Examination<'_>, index: u32, shown: &Node) {
     let is_running = truth.node(index).is_some();
     exam.expect_eq(Claim::Lifecycle, index, "running as", shown.is_running(), is_running);
     if !is_running {
-        // The claim about its condition checks that it was asked to stop.
+        // A clean stop needs no problem. The claim about the node's condition checks that it was
+        // asked to stop.
         if shown.state == NodeState::Down && !shown.has_stopped_cleanly {
             let is_reported = exam.has_problem(&ProblemKind::NodeDown, shown);
             exam.expect(Claim::FaultShown, is_reported, || {
@@ -90,7 +91,7 @@ struct Parting {
     is_recent: bool,
 }
 
-/// "fork since block 80"
+/// Checks the text "fork since block 80".
 pub(super) fn fork(exam: &mut Examination<'_>) {
     let snapshot = &exam.view.snapshot;
     let truth = exam.truth;
@@ -128,8 +129,8 @@ pub(super) fn fork(exam: &mut Examination<'_>) {
     }
 }
 
-/// "split into 2 parts". A link is there as long as one end has it and neither has banned the
-/// other, and a node without any is alone rather than a part.
+/// Checks the text "split into 2 parts". A link is there as long as one end has it and neither has
+/// banned the other, and a node without any is alone rather than a part.
 pub(super) fn split(exam: &mut Examination<'_>) {
     let truth = exam.truth;
     let is_cut = |from: u32, to: u32| truth.simulation.link(from as usize, to as usize).cut;

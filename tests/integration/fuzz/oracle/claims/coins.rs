@@ -28,7 +28,7 @@ pub(super) fn check(exam: &mut Examination<'_>, subject: Subject<'_>) {
     payments_are_listed(exam, subject, &payments);
 }
 
-/// Those on its main chain that are too large to be automatic.
+/// Returns the payments from or to a node on its main chain that are too large to be automatic.
 fn own_payments(exam: &Examination<'_>, Subject { index, real, .. }: Subject<'_>) -> Vec<Transfer> {
     let bodies = exam.truth.tape(index).diary.bodies.iter();
     let main =
@@ -42,7 +42,8 @@ fn own_payments(exam: &Examination<'_>, Subject { index, real, .. }: Subject<'_>
         .collect()
 }
 
-/// "You lost 150.00 in rewards: a chain with more work replaced 3 of your blocks"
+/// Checks events such as "You lost 150.00 in rewards: a chain with more work replaced 3 of your
+/// blocks".
 fn loss_is_exact(exam: &mut Examination<'_>, subject: Subject<'_>, event: &RecentEvent) {
     let words: Vec<&str> = event.text.split(' ').collect();
     let ["You", "lost", amount, "in", "rewards:" | "rewards", .., blocks, "of", "your", "blocks"] =
@@ -90,7 +91,7 @@ fn losses_are_listed(exam: &mut Examination<'_>, subject: Subject<'_>, events: &
     }
 }
 
-/// ":8080 paid you 12.50 in 2 payments"
+/// Checks events such as ":8080 paid you 12.50 in 2 payments".
 fn income_is_in_the_chain(
     exam: &mut Examination<'_>,
     subject: Subject<'_>,

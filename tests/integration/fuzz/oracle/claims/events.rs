@@ -1,4 +1,8 @@
 //! Claims about the list of events. The oracle reads its sentences as a user does.
+//!
+//! Each listed event is parsed into a [`Row`], and the nodes that its sentence names or counts into
+//! a [`Party`]. These are compared with what the wiretap has seen, such as the [`Sighting`]s of
+//! connections that began or ended.
 
 use super::super::diary::{Contact, HANDOVER, Side};
 use super::{Claim, Examination, SAMPLE};
@@ -10,10 +14,11 @@ use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
-/// A row about several nodes has the time of the first. The others follow within this time.
+/// How long after the first node of a row the others may follow. The row has the time of the first.
 const TOGETHER: Duration = Duration::from_secs(3);
-/// The same for the nodes that give up on one peer, and for those that ban one or follow one reorg.
+/// How long after the first node the others may give up on the same peer.
 const ONE_LOSS: Duration = Duration::from_secs(15);
+/// How long after the first node the others may ban the same peer, or follow the same reorg.
 const ONE_CAUSE: Duration = Duration::from_secs(60);
 /// A node that is asked to stop has this long to say goodbye.
 const SHUTDOWN: Duration = Duration::from_secs(2);
@@ -28,7 +33,8 @@ struct Party {
 }
 
 impl Party {
-    /// `n1`, `n1, n2 and n3` or `4 nodes`. No words mean the viewer's own node.
+    /// Parses words such as `n1`, `n1, n2 and n3` or `4 nodes`. No words mean the viewer's `own`
+    /// node.
     fn read(words: &str, own: Option<u32>) -> Self {
         let mut named: Vec<u32> = words
             .split([' ', ','])
@@ -49,7 +55,8 @@ impl Party {
         self.named.is_empty() || self.named.contains(&node)
     }
 
-    /// Whether there are such nodes among those of which the sentence is true.
+    /// Returns whether `real`, the nodes of which the sentence is true, has the party's nodes, or
+    /// enough nodes if it only counts them.
     fn is_among(&self, real: impl IntoIterator<Item = u32>) -> bool {
         let real: BTreeSet<u32> = real.into_iter().filter(|node| self.allows(*node)).collect();
         self.count > 0 && real.len() >= self.count
@@ -66,7 +73,8 @@ struct Row<'a> {
 }
 
 impl Row<'_> {
-    /// When its repeats happened. `spread` is how much later they may be for further nodes.
+    /// Returns the period in which the row's repeats happened. For several `nodes`, it lasts
+    /// `spread` longer.
     fn period(&self, nodes: usize, spread: Duration) -> RangeInclusive<Time> {
         self.event.since..=self.event.time + if nodes > 1 { spread } else { Duration::ZERO }
     }
@@ -90,7 +98,7 @@ impl Row<'_> {
     }
 }
 
-/// `n1 dropped n2`
+/// The parts of a sentence about the end of a connection, such as `n1 dropped n2`.
 struct Departure<'a> {
     subject: &'a str,
     /// Who ended the connection, as the reporting node sees it.
@@ -98,7 +106,7 @@ struct Departure<'a> {
     object: &'a str,
 }
 
-/// A contact of one of the nodes in the view.
+/// The beginning or end of a connection, as the wiretap of one of the view's nodes has seen it.
 #[derive(Debug)]
 struct Sighting {
     node: u32,
@@ -149,11 +157,12 @@ pub(super) fn check(exam: &mut Examination<'_>) {
     }
 }
 
+/// Returns the nodes that the view shows.
 fn observed(exam: &Examination<'_>) -> impl Iterator<Item = u32> + use<> {
     exam.view.only.map_or(0..exam.truth.scenario.nodes, |node| node..node + 1)
 }
 
-/// Oldest first.
+/// Returns the sightings of all nodes in the view, oldest first.
 fn sightings(exam: &Examination<'_>) -> Vec<Sighting> {
     let truth = exam.truth;
     let mut sightings = Vec::new();
@@ -166,7 +175,7 @@ fn sightings(exam: &Examination<'_>) -> Vec<Sighting> {
     sightings
 }
 
-/// What a single node may call each of the others.
+/// Returns the names that a single node may use for the others, each with that node's index.
 pub(super) fn aliases(exam: &Examination<'_>) -> Vec<(String, usize)> {
     let mut aliases = Vec::new();
     if exam.view.only.is_some() {
@@ -179,6 +188,7 @@ pub(super) fn aliases(exam: &Examination<'_>) -> Vec<(String, usize)> {
     aliases
 }
 
+/// Parses a listed event, replacing the aliases of nodes by `n` and their index.
 fn read<'a>(event: &'a RecentEvent, aliases: &[(String, usize)]) -> Row<'a> {
     let rename = |word: &str| {
         let name = word.trim_end_matches([',', ':', ';']);
@@ -196,49 +206,49 @@ fn read<'a>(event: &'a RecentEvent, aliases: &[(String, usize)]) -> Row<'a> {
     Row { event, statement: statement.to_owned(), times, text }
 }
 
-/// The claim that a row makes, and whether it is true.
+/// Returns the claim that a row makes and whether it is true, or `None` if the oracle doesn't know
+/// its kind of sentence.
 fn judge(exam: &Examination<'_>, row: &Row<'_>, sightings: &[Sighting]) -> Option<(Claim, bool)> {
-    let before = |verbs: &[&str]| {
+    let truth = exam.truth;
+    let subject_of = |verbs: &[&str]| {
         let (subject, _) = verbs.iter().find_map(|verb| row.statement.split_once(verb))?;
         Some(Party::read(subject, exam.view.only))
     };
-    let truth = exam.truth;
 
-    Some(if let Some(departure) = row.departure() {
-        (Claim::Departure, has_departed(exam, row, &departure, sightings))
-    } else if before(&["joined", "is back", "are back", "connected", "came up"]).is_some() {
-        (Claim::Arrival, has_arrived(exam, row, sightings))
-    } else if let Some(nodes) = before(&["started"]) {
-        // Only the first start is no restart.
+    if let Some(departure) = row.departure() {
+        return Some((Claim::Departure, has_departed(exam, row, &departure, sightings)));
+    }
+    if subject_of(&["joined", "is back", "are back", "connected", "came up"]).is_some() {
+        return Some((Claim::Arrival, has_arrived(exam, row, sightings)));
+    }
+
+    if let Some(nodes) = subject_of(&["started"]) {
+        // "Started again" can't refer to a node's first start.
         let skipped = usize::from(row.statement.contains("again"));
         let starts = |node| truth.tape(node).starts.iter().skip(skipped).copied().collect();
-        (Claim::StartsAndEnds, has_happened(exam, row, &nodes, TOGETHER, &starts))
-    } else if let Some(nodes) = before(&["crashed", "is down", "are down", "went down"]) {
-        (
-            Claim::StartsAndEnds,
-            has_happened(exam, row, &nodes, TOGETHER, &|node| truth.tape(node).diary.kills.clone()),
-        )
-    } else if let Some(nodes) = before(&["stopped"]) {
-        (Claim::StartsAndEnds, has_stopped(exam, row, &nodes))
-    } else if let Some((peer, by)) = row.statement.split_once(" was banned") {
+        return Some((Claim::StartsAndEnds, has_happened(exam, row, &nodes, TOGETHER, &starts)));
+    }
+    if let Some(nodes) = subject_of(&["crashed", "is down", "are down", "went down"]) {
+        let kills = |node| truth.tape(node).diary.kills.clone();
+        return Some((Claim::StartsAndEnds, has_happened(exam, row, &nodes, TOGETHER, &kills)));
+    }
+    if let Some(nodes) = subject_of(&["stopped"]) {
+        return Some((Claim::StartsAndEnds, has_stopped(exam, row, &nodes)));
+    }
+
+    if let Some((peer, by)) = row.statement.split_once(" was banned") {
         let peer = truth.ids[*Party::read(peer, None).named.first()? as usize];
         let bans = |node| {
-            truth
-                .tape(node)
-                .diary
-                .bans
-                .iter()
-                .filter(|ban| ban.1 == peer)
-                .map(|ban| ban.0)
-                .collect()
+            let all = truth.tape(node).diary.bans.iter();
+            all.filter(|(_, banned)| *banned == peer).map(|(at, _)| *at).collect()
         };
         let nodes = Party::read(by.trim_start_matches(" by "), exam.view.only);
-        (Claim::ListedBan, has_happened(exam, row, &nodes, ONE_CAUSE, &bans))
-    } else if row.statement.contains("reorg") {
-        (Claim::ListedReorg, has_reorganized(exam, row))
-    } else {
-        return None;
-    })
+        return Some((Claim::ListedBan, has_happened(exam, row, &nodes, ONE_CAUSE, &bans)));
+    }
+    if row.statement.contains("reorg") {
+        return Some((Claim::ListedReorg, has_reorganized(exam, row)));
+    }
+    None
 }
 
 /// Whether the nodes did something exactly as often as the row says. `real` returns when a node did
@@ -253,7 +263,8 @@ fn has_happened(
     let period = row.period(nodes.count, spread);
     nodes.is_among(observed(exam).filter(|node| {
         let times = real(*node).into_iter().filter(|at| period.contains(at)).count();
-        // The next time can fall into the spread.
+        // A row about several nodes may count too few, because the next time can fall into its
+        // spread.
         times == row.times || nodes.count > 1 && times > row.times
     }))
 }
@@ -267,6 +278,7 @@ fn has_stopped(exam: &Examination<'_>, row: &Row<'_>, nodes: &Party) -> bool {
     }))
 }
 
+/// Returns whether nodes dropped as many blocks as a row about a reorg says.
 fn has_reorganized(exam: &Examination<'_>, row: &Row<'_>) -> bool {
     let Some((subject, object)) = row.statement.split_once("dropped ") else { return false };
     let Some(depth) = object.split(' ').find_map(|word| word.parse::<u64>().ok()) else {
@@ -297,6 +309,7 @@ fn has_reorganized(exam: &Examination<'_>, row: &Row<'_>) -> bool {
     has_nodes && switches >= row.times
 }
 
+/// Returns whether as many links came up, as often, as a row about new connections says.
 fn has_arrived(exam: &Examination<'_>, row: &Row<'_>, sightings: &[Sighting]) -> bool {
     let (subject, object) =
         row.statement.split_once(" connected to ").unwrap_or((&row.statement, ""));
@@ -335,6 +348,7 @@ fn has_arrived(exam: &Examination<'_>, row: &Row<'_>, sightings: &[Sighting]) ->
             >= links
 }
 
+/// Returns whether as many links went down as a row says, as often, and ended by the same side.
 fn has_departed(
     exam: &Examination<'_>,
     row: &Row<'_>,
@@ -380,7 +394,8 @@ fn has_departed(
     links > 0 && real.len() >= links && subject.is_among(real.iter().map(|(actor, _)| *actor))
 }
 
-/// A link drops when the first of its ends notices. A ban has its own row.
+/// Returns how often a link may be said to have dropped in a period. It drops when the first of its
+/// ends notices. A ban has its own row.
 ///
 /// A failed handover is known only after [`HANDOVER`]. If the other end loses the link meanwhile,
 /// it's as true to count one drop as two.
@@ -403,8 +418,8 @@ fn count_drops(on_link: &[&Sighting], period: &RangeInclusive<Time>) -> RangeInc
     drops.len() - drops.windows(2).filter(may_be_one).count()..=drops.len()
 }
 
-/// No scenario is long enough for a second row about the drops of one link, or about the crashes of
-/// one node.
+/// Checks that the drops of one link, and the crashes of one node, share a row. No scenario is long
+/// enough for a second one.
 fn repeats_are_folded(exam: &mut Examination<'_>, rows: &[Row<'_>]) {
     let mut seen = BTreeSet::new();
     for row in rows {
@@ -430,7 +445,8 @@ fn repeats_are_folded(exam: &mut Examination<'_>, rows: &[Row<'_>]) {
     }
 }
 
-/// A link that has gone down and stayed down has a row: its departure, or the ban that caused it.
+/// Checks that a link that has gone down and stayed down has a row: its departure, or the ban that
+/// caused it.
 fn departures_are_listed(exam: &mut Examination<'_>, rows: &[Row<'_>], sightings: &[Sighting]) {
     let own = exam.view.only;
     // A watcher knows nothing of a run that ended before it could attach.
@@ -439,39 +455,41 @@ fn departures_are_listed(exam: &mut Examination<'_>, rows: &[Row<'_>], sightings
     }
 
     for (position, sighting) in sightings.iter().enumerate().rev().take(REMEMBERED) {
+        let (earlier, later) = sightings.split_at(position);
         let is_same_link = |other: &&Sighting| other.link() == sighting.link();
-        let is_first = sightings[..position]
-            .iter()
-            .rfind(is_same_link)
-            .is_some_and(|before| before.contact.end.is_none());
-        let has_lasted = sightings[position..]
-            .iter()
-            .filter(is_same_link)
-            .all(|later| later.contact.end.is_some());
-        let Sighting { node, peer, contact } = *sighting;
-        if !is_first || !has_lasted || exam.truth.now().since(contact.at) < SAMPLE {
+        let was_up =
+            earlier.iter().rfind(is_same_link).is_some_and(|before| before.contact.end.is_none());
+        let has_stayed_down = later.iter().filter(is_same_link).all(|it| it.contact.end.is_some());
+        let is_too_recent = exam.truth.now().since(sighting.contact.at) < SAMPLE;
+        if !was_up || !has_stayed_down || is_too_recent {
             continue;
         }
 
-        let is_listed = rows.iter().any(|row| {
-            let is_about_both = match own {
-                Some(_) => {
-                    row.text.contains(" peers")
-                        || Party::read(&row.statement, None).named.contains(&peer)
-                }
-                None => row.event.nodes.contains(&node) && row.event.nodes.contains(&peer),
-            };
-            let spread = if row.departure().is_some() { ONE_LOSS } else { ONE_CAUSE };
-            let is_end = row.departure().is_some() || row.statement.contains("was banned");
-            is_about_both
-                && is_end
-                && (row.event.since..=row.event.time + spread).contains(&contact.at)
-        });
+        let is_listed = rows.iter().any(|row| tells_of_end(row, sighting, own));
         exam.expect(Claim::DepartureListed, is_listed, || {
-            format!(
-                "nothing says {sighting:?}: {:?}",
-                rows.iter().map(|row| &row.text).collect::<Vec<_>>()
-            )
+            let texts: Vec<_> = rows.iter().map(|row| &row.text).collect();
+            format!("nothing says {sighting:?}: {texts:?}")
         });
     }
+}
+
+/// Returns whether a row is about the end of a sighted connection. `own` is the node of a view that
+/// has only one.
+fn tells_of_end(row: &Row<'_>, sighting: &Sighting, own: Option<u32>) -> bool {
+    let Sighting { node, peer, contact } = *sighting;
+    let spread = if row.departure().is_some() {
+        ONE_LOSS
+    } else if row.statement.contains("was banned") {
+        ONE_CAUSE
+    } else {
+        return false;
+    };
+
+    let is_about_both = match own {
+        Some(_) => {
+            row.text.contains(" peers") || Party::read(&row.statement, None).named.contains(&peer)
+        }
+        None => row.event.nodes.contains(&node) && row.event.nodes.contains(&peer),
+    };
+    is_about_both && (row.event.since..=row.event.time + spread).contains(&contact.at)
 }

@@ -7,7 +7,7 @@ use super::{Claim, Examination, SAMPLE};
 use rumormill_scenario::preset::StageFigure::{self, *};
 use std::collections::BTreeSet;
 
-/// Those on the stage of every scenario.
+/// The figures on the stage of every scenario.
 pub(in super::super) const FIGURES: [StageFigure; 15] = [
     Height,
     LowestHeight,
@@ -34,7 +34,8 @@ pub(super) fn check(exam: &mut Examination<'_>) {
     let expected = exam.elapsed.as_secs() / BLOCK_TIME.as_secs();
     expect(exam, ExpectedBlocks, (!truth.scenario.miners.is_empty()).then_some(expected));
     expect_within(exam, Claim::StageFigure, "Waiting", shown(exam, Waiting), waiting(truth));
-    // An adversary mines and sends without its own node.
+    // Blocks and traffic are checked only without adversaries, which mine and send past their own
+    // node.
     if truth.scenario.adversaries.is_empty() {
         blocks(exam);
         traffic(exam);
@@ -54,7 +55,8 @@ fn shown(exam: &Examination<'_>, figure: StageFigure) -> Option<u64> {
     exam.view.snapshot.stage.as_ref()?.numbers.get(&figure).copied()
 }
 
-/// `None`: there is nothing to measure, so the stage must have no number.
+/// Expects the stage to show `real` for a figure. With `None` there is nothing to measure, so it
+/// must show no number.
 fn expect(exam: &mut Examination<'_>, figure: StageFigure, real: Option<u64>) {
     let shown = shown(exam, figure);
     exam.expect(Claim::StageFigure, shown == real, || {
@@ -62,7 +64,7 @@ fn expect(exam: &mut Examination<'_>, figure: StageFigure, real: Option<u64>) {
     });
 }
 
-/// In parts per million.
+/// Returns `part / whole` in parts per million.
 fn share(part: u64, whole: u64) -> Option<u64> {
     (part * 1_000_000 + whole / 2).checked_div(whole)
 }
@@ -151,7 +153,8 @@ fn traffic(exam: &mut Examination<'_>) {
         carried.range(|sums| sums.bytes_out),
     );
 
-    // A node that was paused reports the bytes of several seconds at once.
+    // The rate is checked only without faults, because a node that was paused reports the bytes of
+    // several seconds at once.
     if truth.scenario.timeline.is_empty() {
         let tallies = || truth.tapes.iter().flat_map(|tape| &tape.tallies);
         let sent = |time| tallies().filter_map(|tally| tally.sent_by_time.get(&time)).sum::<u64>();

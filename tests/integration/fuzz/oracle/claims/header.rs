@@ -21,7 +21,7 @@ pub(super) fn check(exam: &mut Examination<'_>) {
     exam.expect(Claim::Header, !is_calm || worst.is_none(), || {
         format!("\"{text}\" hides {worst:?}")
     });
-    // That is what `status` and RPC say.
+    // The health that `status` and RPC report must agree with the header.
     if view.viewer == Viewer::Node {
         let (severity, health) = health(&view.snapshot);
         let is_healthy = is_calm
@@ -51,7 +51,7 @@ fn honest_nodes(exam: &Examination<'_>) -> Vec<u32> {
         .collect()
 }
 
-/// "n2 is down", or "3 nodes are down"
+/// Checks that the header names the nodes that are down: "n2 is down", or "3 nodes are down".
 fn names_the_dead(exam: &mut Examination<'_>, text: &str) {
     let truth = exam.truth;
     let has_stopped =
@@ -69,7 +69,7 @@ fn names_the_dead(exam: &mut Examination<'_>, text: &str) {
     exam.expect(Claim::Header, is_true, || format!("the nodes {dead:?} are down: \"{text}\""));
 }
 
-/// "all 8 nodes agree on block 120"
+/// Checks a header such as "all 8 nodes agree on block 120".
 fn agreement(exam: &mut Examination<'_>, text: &str) {
     let truth = exam.truth;
     let Some((who, rest)) = text.split_once(" nodes agree on block ") else { return };

@@ -8,7 +8,8 @@ use rumormill_scenario::state::diagnosis::{Condition, ProblemGroup};
 use rumormill_scenario::state::model::{ProblemKind, RecentEvent, Severity};
 use std::time::Duration;
 
-/// What 80 columns have room for, beside a symbol and a key hint.
+/// The most characters in a headline: what 80 columns have room for, beside a symbol and a key
+/// hint.
 const HEADLINE: usize = 68;
 /// The first links have come up by this time.
 const SETTING_UP: Duration = Duration::from_secs(5);
@@ -36,7 +37,8 @@ fn events<'a>(exam: &Examination<'a>) -> Vec<&'a RecentEvent> {
     exam.view.past.events.iter().map(|group| &*group.event).collect()
 }
 
-/// Miners race and nodes pay at any time, and a cluster lists what its timeline does.
+/// Returns whether an event is unrelated to the incident under test: miners race and nodes pay at
+/// any time, and a cluster lists what its timeline does.
 fn is_aside(event: &str) -> bool {
     ["reorg", " in rewards", " paid you "].iter().any(|words| event.contains(words))
         || event.starts_with("The preset ")
@@ -85,7 +87,7 @@ fn short_events(exam: &mut Examination<'_>) {
     }
 }
 
-/// "n2 and n4 banned n3 for spamming"
+/// Checks events such as "n2 and n4 banned n3 for spamming".
 fn sanctions(exam: &mut Examination<'_>) {
     let truth = exam.truth;
     for event in events(exam) {
@@ -94,7 +96,7 @@ fn sanctions(exam: &mut Examination<'_>) {
         else {
             continue;
         };
-        // A single node calls its peers by their addresses.
+        // The culprit can be unknown, because a single node calls its peers by their addresses.
         let culprit = numbered(rest).next().map(|node| truth.ids[node as usize]);
         for judge in numbered(judges) {
             let mut bans = truth.tape(judge).diary.bans.iter();
@@ -114,7 +116,7 @@ fn numbered(words: &str) -> impl Iterator<Item = u32> {
 
 fn headlines(exam: &mut Examination<'_>) {
     for group in exam.view.assessment.problems() {
-        // These quote a node's own words.
+        // The headline of a failure may be longer, because it quotes the node's own words.
         if !matches!(group.problem.kind, ProblemKind::Failure(_)) {
             let fits = group.headline.chars().count() <= HEADLINE;
             exam.expect(Claim::Headline, fits, || format!("{:?} is too long", group.headline));
@@ -126,7 +128,7 @@ fn restarts(exam: &mut Examination<'_>) {
     let truth = exam.truth;
     let events = events(exam);
     let starts = |node| &truth.tape(node).starts;
-    // Until all have found the last one again, its links may be missing.
+    // The check waits until all nodes have found the last restarted one again.
     let is_over = (0..truth.scenario.nodes)
         .all(|node| starts(node).len() == 2 && truth.now().since(starts(node)[1]) >= NEWS);
     if !is_over {
@@ -160,7 +162,7 @@ fn restarts(exam: &mut Examination<'_>) {
     }
 }
 
-/// `n0` and `n1` have banned all others.
+/// Checks that the split is told once, after `n0` and `n1` have banned all others.
 fn split(exam: &mut Examination<'_>) {
     if !(BAN_TIME + LASTING..BAN_TIME + BAN).contains(&exam.elapsed)
         || exam.view.snapshot.clock.position() < LASTING

@@ -10,7 +10,8 @@ use std::time::Duration;
 
 /// A link is silent once an overdue pong has taken this long.
 const SILENCE: Duration = Duration::from_secs(3);
-/// It keeps dropping after this many losses within the window, until it has held for a while.
+/// The number of losses within [`WINDOW`] from which a link keeps dropping, until it has held for
+/// [`RECOVERY`].
 const LOSSES: usize = 3;
 const WINDOW: Duration = Duration::from_secs(300);
 const RECOVERY: Duration = Duration::from_secs(60);
@@ -32,7 +33,7 @@ pub(super) fn check(exam: &mut Examination<'_>) {
     }
 }
 
-/// What is shown about the link between two nodes, in a view of all.
+/// Returns the trouble that a view of all nodes shows for the link between two of them.
 fn trouble(exam: &Examination<'_>, one: u32, other: u32) -> Option<LinkTrouble> {
     exam.view.assessment.link_trouble(&Link {
         from: one.min(other),
@@ -41,7 +42,7 @@ fn trouble(exam: &Examination<'_>, one: u32, other: u32) -> Option<LinkTrouble> 
     })
 }
 
-/// How long ago a node has lost a peer, each time within the window.
+/// Returns how long ago a node lost a peer, for each time within [`WINDOW`].
 fn losses(truth: &Truth<'_>, node: u32, peer: u32) -> Vec<Duration> {
     let tape = truth.tape(node);
     let of_this_run =
@@ -75,7 +76,8 @@ fn dropping(exam: &mut Examination<'_>, index: u32, other: u32) {
         });
     }
 
-    // Here, only the network ends connections.
+    // The problem must be shown only with lossy links, where nothing but the network ends
+    // connections.
     let keeps_dropping = own.len() >= LOSSES && own.last().is_some_and(|age| *age < RECOVERY);
     if truth.scenario.situation == Situation::LossyLinks && keeps_dropping {
         let is_shown = shown >= Some(own.len()) && is_warned(exam);
@@ -85,8 +87,8 @@ fn dropping(exam: &mut Examination<'_>, index: u32, other: u32) {
     }
 }
 
-/// How long a node has waited on each connection to a peer, since its ping or since the last input
-/// after that.
+/// Returns how long a node has waited on each connection to a peer, since its ping or since the
+/// last input after that.
 fn waits(truth: &Truth<'_>, node: u32, peer: u32) -> Vec<Duration> {
     let wires = truth.tape(node).run.wires.values().filter(|wire| truth.index(&wire.peer) == peer);
     wires
@@ -145,7 +147,7 @@ fn is_warned(exam: &Examination<'_>) -> bool {
     is_listed && exam.view.assessment.status().severity >= Some(Severity::Warning)
 }
 
-/// "n0 has banned n2 for another 50 s"
+/// Checks that a separation names its cause: "n0 has banned n2 for another 50 s".
 fn bans(exam: &mut Examination<'_>) {
     let scenario = exam.truth.scenario;
     let bans = scenario.situation.bans(scenario.nodes);
@@ -167,13 +169,14 @@ fn bans(exam: &mut Examination<'_>) {
     }
 }
 
-/// [`Claim::Bans`] checks the bans that a node shows.
+/// Returns whether the view shows that `node` has banned `other`. [`Claim::Bans`] checks those
+/// bans.
 pub(super) fn has_banned(view: &View, node: u32, other: u32) -> bool {
     let nodes = view.snapshot.node(node).zip(view.snapshot.node(other));
     nodes.is_some_and(|(node, other)| node.bans.iter().any(|ban| ban.id == other.id))
 }
 
-/// The cell of the matrix for each two running nodes.
+/// Checks the cell of the link matrix for each pair of running nodes.
 fn cells(exam: &mut Examination<'_>) {
     let truth = exam.truth;
     let snapshot = &exam.view.snapshot;

@@ -32,17 +32,18 @@ use std::fmt;
 use std::time::Duration;
 use strum::VariantArray;
 
-/// The oracle looks once a second, and nodes report their condition as often.
+/// The interval at which the oracle takes snapshots, and at which nodes report their condition.
 const SAMPLE: Duration = Duration::from_secs(1);
-/// Until a peer's news has arrived: a ping interval with its jitter, a round trip of the worst link
-/// in which packets are lost several times, and a [`SAMPLE`].
+/// The longest that a peer's news takes to arrive: a ping interval with its jitter, a round trip of
+/// the worst link in which packets are lost several times, and a [`SAMPLE`].
 const NEWS: Duration = Duration::from_secs(8);
-/// A download counts as stalled after ten seconds, and a claim as unproven.
+/// The time after which a download counts as stalled, and a peer's claimed height as unproven.
 const PATIENCE: Duration = Duration::from_secs(10);
-/// Until a node has fetched or refused a peer's chain: its [`PATIENCE`] with another peer, and then
-/// the [`NEWS`] from this one.
+/// The longest that a node takes to fetch or refuse a peer's chain: its [`PATIENCE`] with another
+/// peer, and then the [`NEWS`] from this one.
 const CATCHING_UP: Duration = PATIENCE.saturating_add(NEWS);
 
+/// A kind of statement that a view makes, and that the oracle checks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, VariantArray)]
 pub(super) enum Claim {
     Tip,
@@ -59,7 +60,7 @@ pub(super) enum Claim {
     RumorSent,
     Peers,
     PeerHeight,
-    /// The same while the peer has recently moved to a lower height.
+    /// A peer's height is right even if that peer has recently moved to a lower one.
     LowerPeerHeight,
     HeightBound,
     Ping,
@@ -72,7 +73,7 @@ pub(super) enum Claim {
     Traffic,
     TrafficByKind,
     Rate,
-    /// The same for a watcher that has a single reading so far.
+    /// A traffic rate is right even for a watcher that has a single reading so far.
     FirstRate,
     Conversation,
     AddressBook,
@@ -146,7 +147,7 @@ pub(super) enum Claim {
 }
 
 impl Claim {
-    /// Those for whom it must come up.
+    /// Returns the viewers for whom this claim must come up at least once.
     pub(super) const fn viewers(self) -> &'static [Viewer] {
         match self {
             Self::StageFigure | Self::Curve | Self::AskedFor => &[Viewer::Cluster],
@@ -186,9 +187,9 @@ impl Claim {
 
 #[derive(Default)]
 pub(super) struct Findings {
-    /// How often each claim was checked.
+    /// How often each claim was checked for each viewer.
     pub checked: BTreeMap<(Claim, Viewer), u64>,
-    /// The first time that each one was false.
+    /// A description of the first time that each claim was false.
     pub false_claims: BTreeMap<Claim, String>,
 }
 
@@ -239,7 +240,7 @@ impl Examination<'_> {
         });
     }
 
-    /// The index in the scenario of a node in the snapshot.
+    /// Converts a node's index in the view's snapshot to its index in the scenario.
     fn index(&self, shown: u32) -> u32 {
         self.view.only.unwrap_or(shown)
     }
@@ -248,7 +249,7 @@ impl Examination<'_> {
         self.truth.index(&peer.id.parse().unwrap())
     }
 
-    /// Whether the view has such a problem about a node or one of its peers.
+    /// Returns whether the view has a problem of this kind about a node or one of its peers.
     fn has_problem(&self, kind: &ProblemKind, node: &Node) -> bool {
         self.view
             .snapshot
@@ -275,7 +276,8 @@ pub(super) fn check<'a>(
     incidents::check(exam);
     problems::end_with_their_causes(exam);
     totals::block_interval(exam);
-    // The rest of what an operator sees of each node is what the watcher of a single node sees.
+    // The remaining checks are skipped for an operator, who sees of each node what its watcher
+    // sees.
     if view.viewer == Viewer::Operator {
         return;
     }

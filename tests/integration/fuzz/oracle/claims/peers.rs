@@ -80,7 +80,8 @@ fn height(exam: &mut Examination<'_>, index: u32, peer: &Peer, wire: &Wire) {
         return;
     }
 
-    // Without a pong since, the ping's own check requires that the peer is marked as silent.
+    // The height may be as old as the last answered ping. If that was long ago, `ping` checks that
+    // the peer is marked as silent.
     let heights = wire
         .round_trip
         .map_or(since_hello, |(pinged, _)| heights_since(pinged.min(truth.ago(NEWS))));
@@ -107,12 +108,13 @@ fn ping(exam: &mut Examination<'_>, index: u32, peer: &Peer, wire: &Wire) {
         return;
     }
 
-    // A node doesn't count the time in which it was paused itself.
     let longest = peer
         .rtt_history
         .iter()
         .max()
         .map_or(Duration::ZERO, |micros| Duration::from_micros(*micros));
+
+    // A node doesn't count the time in which it was paused itself.
     let pinged = wire.round_trip.map_or(wire.opened, |(sent, _)| sent);
     if truth.held_within(Fact::Paused(index), truth.now().since(pinged) + SAMPLE) {
         return;
@@ -154,7 +156,8 @@ fn absences(exam: &mut Examination<'_>, Subject { index, shown, .. }: Subject<'_
     }
 }
 
-/// A cluster adds up all nodes and all their runs, and custom protocols have their own kinds.
+/// Checks a single node's counts of messages by kind. A cluster is skipped, because it adds up all
+/// nodes and runs, and so are custom protocols, which have their own kinds.
 fn message_kinds(exam: &mut Examination<'_>, index: u32) {
     if exam.view.viewer == Viewer::Cluster {
         return;

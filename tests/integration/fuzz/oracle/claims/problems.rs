@@ -64,7 +64,8 @@ pub(super) fn end_with_their_causes(exam: &mut Examination<'_>) {
     }
 }
 
-/// A new kind doesn't compile until it has a rule here.
+/// Returns whether a problem's cause exists, or ended only recently. The match is exhaustive, so
+/// that a new kind of problem doesn't compile without a rule.
 fn has_recent_cause(exam: &Examination<'_>, problem: &Problem) -> bool {
     use ProblemKind::*;
     let truth = exam.truth;
@@ -79,7 +80,7 @@ fn has_recent_cause(exam: &Examination<'_>, problem: &Problem) -> bool {
         NoMiner | ChainStalled | TipsDisagree => cluster_has_cause(exam, problem) == Some(true),
         Partition => was_disturbed(exam, NEWS),
         LinkDropping(_) | SlowLinks => was_disturbed(exam, RECOVERY) || has_unanswered_ping(exam),
-        // It reports nothing new.
+        // A paused node reports nothing new, so its other problems may stay.
         _ if truth.held_within(Fact::Paused(node), NEWS) => true,
         Banned(ref id) => !id.parse().is_ok_and(|id| truth.peers(node).contains(&truth.index(&id))),
         LowReputation | FullOutbox | PeerFlooding => {
@@ -129,11 +130,12 @@ pub(super) fn keeps_crashing(exam: &Examination<'_>, node: u32) -> bool {
     tape.diary.kills.len() >= 3 && tape.starts.last() >= Some(&exam.truth.ago(RECOVERY))
 }
 
-/// `None` if other claims cover the problem, or it is dated and says nothing about the present.
+/// Returns whether a problem about a node has a cause. Returns `None` if other claims cover the
+/// problem, or if it is dated and says nothing about the present.
 fn node_has_cause(exam: &Examination<'_>, problem: &Problem, shown: u32) -> Option<bool> {
     let truth = exam.truth;
     let index = exam.index(shown);
-    // These outlast their node.
+    // Bans and reversed payments stay listed even after their node has gone.
     if matches!(problem.kind, ProblemKind::Banned(_) | ProblemKind::PaymentReversed(_)) {
         return None;
     }
@@ -195,6 +197,8 @@ fn node_has_cause(exam: &Examination<'_>, problem: &Problem, shown: u32) -> Opti
     })
 }
 
+/// Returns whether a problem about the whole cluster has a cause, or `None` if other claims cover
+/// it.
 fn cluster_has_cause(exam: &Examination<'_>, problem: &Problem) -> Option<bool> {
     let truth = exam.truth;
     let seen =
@@ -304,7 +308,7 @@ pub(super) fn faults_are_shown(
     }
 }
 
-/// "n2 reports a clock 5m 00s ahead of n0's"
+/// Checks a problem such as "n2 reports a clock 5m 00s ahead of n0's".
 fn clock_offset(exam: &mut Examination<'_>, index: u32, shown: &Node, peer: &Peer) {
     let truth = exam.truth;
     let other = exam.peer_index(peer);

@@ -13,9 +13,10 @@ const SECONDS: u32 = 5;
 const WARM_UP: Duration = Duration::from_secs(7);
 /// The time left appears a few batches later, once they have confirmed the speed.
 const ESTIMATE_DELAY: Duration = Duration::from_secs(25);
-/// It ignores small changes of the speed, and is rounded by up to this many seconds even near the
-/// end.
+/// The share by which the time left may be off, because the estimate ignores small changes of the
+/// speed.
 const ESTIMATE_ERROR: f64 = 0.5;
+/// The seconds by which the time left may be rounded, even near the end.
 const ESTIMATE_ROUNDING: f64 = 5.0;
 /// The share by which a smoothed speed may differ from the mean, because the first batch has
 /// another size than the rest.

@@ -70,13 +70,13 @@ fn in_sync(exam: &mut Examination<'_>, subject: Subject<'_>) {
     let Subject { index, shown, .. } = subject;
     let text = describe_sync(&exam.view.snapshot, shown);
     for peer in steady_peers(exam, index, CATCHING_UP) {
-        // `refused_chains` checks those.
+        // `refused_chains` checks the peers whose chain the node has refused.
         if is_refused(exam, index, peer, CATCHING_UP) {
             continue;
         }
 
-        // A peer announces only to lower nodes while it downloads, so the node only has its word,
-        // and has to say so.
+        // A peer that is downloading announces only to lower nodes. The node then has only its
+        // word, and is excused if it says so.
         let is_excused = exam.truth.held_within(Fact::KnowsBetterChain(peer), CATCHING_UP)
             && !text.contains("in sync");
         let is_true = is_excused || !has_been_better(exam, subject, peer, CATCHING_UP);
@@ -145,10 +145,10 @@ fn stalled(exam: &mut Examination<'_>, Subject { index, shown, real }: Subject<'
         Some(_) => truth.scenario.situation == Situation::PrunedSource,
         None => truth.tape(index).blocks_since(truth.ago(PATIENCE - SAMPLE)) == 0,
     };
-    // A cluster also knows of the blocks whose headers haven't arrived.
     let is_outrun =
         truth.running().any(|(_, other)| other.ledger().tip().height > real.ledger().tip().height);
-    // So does a node that has never received a block, from what its peers report.
+    // A cluster needs no headers to see that the node is behind. Neither does a node that has never
+    // received a block, which goes by what its peers report.
     let needs_no_proof = exam.view.viewer == Viewer::Cluster || truth.tape(index).blocks.is_empty();
     let is_behind =
         truth.held_within(Fact::KnowsBetterChain(index), SAMPLE) || needs_no_proof && is_outrun;
@@ -157,8 +157,8 @@ fn stalled(exam: &mut Examination<'_>, Subject { index, shown, real }: Subject<'
     });
 }
 
-/// An average can't exceed the busiest of the last seconds, and means nothing once the blocks have
-/// stopped.
+/// Checks the speed of a download. An average can't exceed the busiest of the last seconds, and
+/// means nothing once the blocks have stopped.
 fn speed(exam: &mut Examination<'_>, Subject { index, shown, .. }: Subject<'_>) {
     let truth = exam.truth;
     let sync = &shown.sync;
@@ -189,7 +189,7 @@ fn speed(exam: &mut Examination<'_>, Subject { index, shown, .. }: Subject<'_>) 
     });
 }
 
-/// "downloaded 120 blocks in 4 s"
+/// Checks an incident such as "downloaded 120 blocks in 4 s".
 fn downloaded(exam: &mut Examination<'_>, index: u32) {
     let truth = exam.truth;
     let view = exam.view;
@@ -201,8 +201,8 @@ fn downloaded(exam: &mut Examination<'_>, index: u32) {
     {
         let Happening::Downloaded { blocks, time } = incident.what else { continue };
         let after = |at: Time| tape.blocks_since(at + Duration::from_micros(1));
-        // Blocks of its first and its last moment may have come before or after it, and it may have
-        // been interrupted.
+        // The count is a range: blocks of the download's first and last moment may lie outside it,
+        // and it may have been interrupted.
         let in_that_time = after(Time(0) + incident.at.since(Time(0) + time))
             .saturating_sub(tape.blocks_since(incident.at));
         let in_this_run = tape.blocks_since(*tape.starts.last().unwrap()) - after(incident.at);

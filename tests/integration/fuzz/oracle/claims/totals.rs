@@ -12,8 +12,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
-/// The traffic of some runs of some nodes. The two differ only by what a node did after it could
-/// last be asked.
+/// The traffic of some runs of some nodes, as a lower and an upper bound. They differ only by what
+/// a node did after it could last be asked.
 #[derive(Default)]
 pub(super) struct Carried {
     asked: Sums,
@@ -103,7 +103,8 @@ pub(super) fn check(exam: &mut Examination<'_>) {
                 waiting(truth),
             );
         }
-        // An adversary keeps its own node from learning what it sends and ignores.
+        // The sums are checked only without adversaries, which hide what they send and ignore from
+        // their own node.
         if truth.scenario.adversaries.is_empty() {
             sums(exam, &all_runs(truth));
         }
@@ -114,7 +115,6 @@ pub(super) fn check(exam: &mut Examination<'_>) {
     let mempool = node.mempool().len() as u64;
     expect_within(exam, Claim::Waiting, "the number of pending payments", shown, mempool..=mempool);
 
-    // A watcher adds up the runs that it has seen, and the oracle doesn't know which those are.
     let run = truth.tape(index).tallies.len() - 1;
     if exam.view.viewer == Viewer::Node {
         let sent = Carried::new(truth, &[(index, run)]).range(|sums| sums.bytes_out);
@@ -126,6 +126,9 @@ pub(super) fn check(exam: &mut Examination<'_>) {
             sent,
         );
     }
+
+    // A watcher is checked only in the first run. It adds up the runs that it has seen, and the
+    // oracle doesn't know which those are.
     if exam.view.viewer == Viewer::Node || run == 0 {
         sums(exam, &[(index, run)]);
     }
