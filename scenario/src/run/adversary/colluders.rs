@@ -56,11 +56,7 @@ impl Colluders {
                 self.peers.remove(connection);
             }
             Output::Send { to, message, .. } => match Arc::make_mut(message) {
-                Message::FindNode { own, .. } => {
-                    if let Some(record) = own {
-                        self.add_record(record);
-                    }
-                }
+                Message::FindNode { own: Some(record), .. } => self.add_record(record),
                 Message::Nodes { own, records, .. } => {
                     if let Some(record) = own {
                         self.add_record(record);
