@@ -303,6 +303,8 @@ impl Run {
         );
     }
 
+    /// Feeds in the events of a node receiving block `number`, which becomes its tip at `height`.
+    /// `from` is the peer that sent the block, and the connection to that peer.
     pub fn received(&mut self, millis: u64, node: u32, number: u64, height: u64, from: (u32, u64)) {
         self.body(millis, node, number, height, from);
         self.tip(millis, node, number, height);

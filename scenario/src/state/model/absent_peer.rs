@@ -8,7 +8,7 @@ use std::time::Duration;
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct AbsentPeer {
     pub name: String,
-    /// The peer's id as 64 hex digits, or `None` if the node was never connected to it.
+    /// The peer's id as 64 hex digits, or `None` if the node has never learned it.
     pub id: Option<String>,
     pub address: String,
     pub absence: Absence,

@@ -10,6 +10,23 @@ use rumormill_node::proto::{
 };
 use std::time::Duration;
 
+/// The number of the block that most tests follow.
+const BLOCK: u64 = 7;
+/// The height of [`BLOCK`].
+const HEIGHT: u64 = 1;
+
+/// One step of [`BLOCK`] between two neighbors in the [`row`].
+struct Hop {
+    from: u32,
+    to: u32,
+    at_millis: u64,
+}
+
+fn pass_block(run: &mut Run, hop: Hop) {
+    let connection = u64::from(hop.from.min(hop.to));
+    run.received(hop.at_millis, hop.to, BLOCK, HEIGHT, (hop.from, connection));
+}
+
 /// Five nodes in a row. The connection of a node to the next one has its index.
 fn row() -> Run {
     let mut run = Run::new(5);
@@ -27,19 +44,19 @@ fn blocks(run: &mut Run, millis: u64) -> Vec<Arc<Relay>> {
 #[test]
 fn path_leads_from_the_miner_to_the_last_receiver() {
     let mut run = row();
-    run.mined(1_000, 2, 7, 1);
-    run.received(1_030, 1, 7, 1, (2, 1));
-    run.received(1_040, 3, 7, 1, (2, 2));
-    run.received(1_084, 0, 7, 1, (1, 0));
+    run.mined(1_000, 2, BLOCK, HEIGHT);
+    pass_block(&mut run, Hop { from: 2, to: 1, at_millis: 1_030 });
+    pass_block(&mut run, Hop { from: 2, to: 3, at_millis: 1_040 });
+    pass_block(&mut run, Hop { from: 1, to: 0, at_millis: 1_084 });
     let relay = &blocks(&mut run, 2_000)[0];
     assert_eq!(relay.path, ["n2", "n1", "n0"]);
     assert_eq!(relay.took, Duration::from_millis(84));
     assert_eq!(relay.seen, (4, 5));
     assert_eq!((relay.height, relay.at), (Some(1), Duration::from_secs(1)));
-    assert_eq!(relay.id, block(7).short());
-    run.received(1_090, 4, 7, 1, (3, 3));
+    assert_eq!(relay.id, block(BLOCK).short());
+    pass_block(&mut run, Hop { from: 3, to: 4, at_millis: 1_090 });
     // Duplicates are ignored.
-    run.body(1_200, 0, 7, 1, (1, 0));
+    run.body(1_200, 0, BLOCK, HEIGHT, (1, 0));
     let relay = &blocks(&mut run, 2_100)[0];
     assert_eq!(relay.path, ["n2", "n3", "n4"]);
     assert_eq!((relay.seen, relay.took), ((5, 5), Duration::from_millis(90)));
@@ -87,7 +104,7 @@ fn rumor_written_after_a_peer_fell_silent_has_not_reached_it() {
 #[test]
 fn snapshots_share_what_has_not_changed() {
     let mut run = row();
-    run.mined(1_000, 2, 7, 1);
+    run.mined(1_000, 2, BLOCK, HEIGHT);
     run.mined(2_000, 2, 8, 2);
     let before = run.snapshot(3_000);
     run.received(3_010, 1, 8, 2, (2, 1));
@@ -107,13 +124,19 @@ fn snapshots_share_what_has_not_changed() {
 fn node_that_restarts_later_does_not_prolong_the_spread() {
     let mut run = row();
     run.event(500, 4, Event::Stopped);
-    run.mined(1_000, 0, 7, 1);
+    run.mined(1_000, 0, BLOCK, HEIGHT);
     for node in 1..4 {
-        run.received(1_000 + 10 * u64::from(node), node, 7, 1, (node - 1, u64::from(node) - 1));
+        run.received(
+            1_000 + 10 * u64::from(node),
+            node,
+            BLOCK,
+            HEIGHT,
+            (node - 1, u64::from(node) - 1),
+        );
     }
     run.started(5_000, 4, 0);
     run.connect(5_000, 3, 4, 9);
-    run.received(6_000, 4, 7, 1, (3, 9));
+    run.received(6_000, 4, BLOCK, HEIGHT, (3, 9));
     let relay = &blocks(&mut run, 7_000)[0];
     assert_eq!(
         (relay.took, relay.p95, relay.seen.0),
@@ -126,7 +149,7 @@ fn node_that_restarts_later_does_not_prolong_the_spread() {
 fn stored_blocks_are_no_news() {
     let mut run = row();
     let stored = StoredBlock {
-        id: block(7),
+        id: block(BLOCK),
         parent: block(6),
         height: 1,
         difficulty: 1,
@@ -137,7 +160,7 @@ fn stored_blocks_are_no_news() {
         header: None,
     };
     run.event(10, 0, Event::StoredBlocks { blocks: vec![stored] });
-    run.received(1_000, 1, 7, 1, (0, 0));
+    pass_block(&mut run, Hop { from: 0, to: 1, at_millis: 1_000 });
     assert!(blocks(&mut run, 2_000).is_empty());
 }
 
@@ -145,9 +168,9 @@ fn stored_blocks_are_no_news() {
 #[test]
 fn events_that_arrive_late_complete_the_path() {
     let mut run = row();
-    run.received(1_020, 2, 7, 1, (1, 1));
-    run.received(1_010, 1, 7, 1, (0, 0));
-    run.mined(1_000, 0, 7, 1);
+    pass_block(&mut run, Hop { from: 1, to: 2, at_millis: 1_020 });
+    pass_block(&mut run, Hop { from: 0, to: 1, at_millis: 1_010 });
+    run.mined(1_000, 0, BLOCK, HEIGHT);
     let relay = &blocks(&mut run, 2_000)[0];
     assert_eq!((&relay.path[..], relay.seen), (&["n0", "n1", "n2"].map(String::from)[..], (3, 5)));
     let hops: Vec<_> = relay.hops.iter().map(|hop| (hop.node, hop.from)).collect();
@@ -160,13 +183,13 @@ fn first_arrivals_are_recorded_as_hops() {
     for (connection, (a, b)) in (1..).zip([(0, 1), (1, 2), (0, 3)]) {
         run.connect(10, a, b, connection);
     }
-    run.mined(1_000, 0, 7, 1);
-    run.received(1_040, 3, 7, 1, (0, 3));
-    run.received(1_050, 1, 7, 1, (0, 1));
+    run.mined(1_000, 0, BLOCK, HEIGHT);
+    run.received(1_040, 3, BLOCK, HEIGHT, (0, 3));
+    run.received(1_050, 1, BLOCK, HEIGHT, (0, 1));
     run.event(1_060, 3, Event::Stopped);
-    run.received(1_090, 2, 7, 1, (1, 2));
+    run.received(1_090, 2, BLOCK, HEIGHT, (1, 2));
     // Duplicates are ignored.
-    run.body(1_200, 2, 7, 1, (1, 2));
+    run.body(1_200, 2, BLOCK, HEIGHT, (1, 2));
     let snapshot = run.snapshot(1_300);
     let relay = snapshot.relays.iter().find(|relay| relay.height == Some(1)).unwrap();
     let hops: Vec<_> =
@@ -185,8 +208,8 @@ fn first_arrivals_are_recorded_as_hops() {
 fn only_running_nodes_are_expected_to_receive_a_block() {
     let mut run = row();
     run.apply(500, RunEvent::Down { node: 4, reason: "killed manually".to_owned() });
-    run.mined(1_000, 0, 7, 1);
-    run.received(1_010, 1, 7, 1, (0, 0));
+    run.mined(1_000, 0, BLOCK, HEIGHT);
+    pass_block(&mut run, Hop { from: 0, to: 1, at_millis: 1_010 });
     assert_eq!(blocks(&mut run, 2_000)[0].seen, (2, 4));
 }
 
@@ -209,7 +232,7 @@ fn transaction_is_traced_by_its_connections() {
 fn path_starts_at_an_external_peer() {
     let mut run = Run::new(1);
     run.connect_end(0, 0, id(70), 1, Direction::Outbound);
-    run.received(1_000, 0, 7, 1, (70, 1));
+    run.received(1_000, 0, BLOCK, HEIGHT, (70, 1));
     let from = Some(ConnectionId(1));
     run.event(1_100, 0, Event::TransactionAccepted { id: transaction(3), from });
     let snapshot = run.snapshot(2_000);
@@ -243,7 +266,7 @@ fn each_receiver_of_a_relayed_payment_is_listed_once() {
 #[test]
 fn transactions_do_not_displace_blocks() {
     let mut run = row();
-    run.mined(1, 0, 7, 1);
+    run.mined(1, 0, BLOCK, HEIGHT);
     for _ in 0..1_000 {
         let connection = ConnectionId(0);
         let (count, known) = (3, 5);
@@ -318,9 +341,9 @@ fn percentiles_count_all_arrivals() {
     let nodes = BLOCK_HOPS as u32 + 100;
     let mut run = Run::new(nodes);
     (1..nodes).for_each(|node| run.connect(900, 0, node, node.into()));
-    run.mined(1_000, 0, 7, 1);
+    run.mined(1_000, 0, BLOCK, HEIGHT);
     for node in 1..nodes {
-        run.received(1_000 + u64::from(node), node, 7, 1, (0, node.into()));
+        run.received(1_000 + u64::from(node), node, BLOCK, HEIGHT, (0, node.into()));
     }
     let relay = &blocks(&mut run, 2_200)[0];
     let last = u64::from(nodes - 1);
