@@ -101,9 +101,7 @@ impl Serialize for PeerAddress {
 fn parse_port(text: &str) -> Result<u16, String> {
     match text.parse::<u32>() {
         Ok(port @ 1..=65_535) => Ok(port as u16),
-        Ok(port) => {
-            Err(format!("the port {port} is out of range: a peer's port is from 1 to 65535"))
-        }
+        Ok(_) => Err(format!("the port {text} is out of range: a peer's port is from 1 to 65535")),
         Err(_) => Err(format!("the port {text:?} is not a number: {PEER_FORMAT}")),
     }
 }
@@ -165,6 +163,19 @@ fn missing_brackets(text: &str) -> Option<String> {
         Some((host, port)) => Some(format!("{BRACKETS}: write [{host}]:{port}")),
         None => {
             is_address.then(|| format!("{BRACKETS} and followed by a port: write [{text}]:8080"))
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn port_out_of_range_is_quoted_as_typed() {
+        for text in ["00", "065536"] {
+            let error = parse_port(text).unwrap_err();
+            assert!(error.starts_with(&format!("the port {text} is out of range")), "{error}");
         }
     }
 }
