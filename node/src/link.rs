@@ -62,8 +62,9 @@ const MAX_SIMULATED_PACKETS: u64 = 12_000;
 /// How long a datagram may wait for a link with limited bandwidth. Later ones are dropped, as by a
 /// router whose queue is full.
 pub(crate) const DATAGRAM_QUEUE: Duration = Duration::from_secs(1);
-/// Longest additional delay of a reordered datagram, unless four times the latency is longer. Later
-/// ones have to overtake it, also if they are sent at the usual intervals of a protocol.
+/// The longest additional delay of a reordered datagram, unless four times the latency is longer.
+/// It is long enough for later datagrams to overtake, even when they are sent at a protocol's usual
+/// intervals.
 const DATAGRAM_REORDERING: Duration = Duration::from_millis(200);
 
 /// The outcome of sending a message over a simulated link: when it arrives, and whether it is
@@ -94,7 +95,7 @@ pub struct Shaper {
     /// The link's random number generator. This kind takes only 16 bytes, which matters with
     /// thousands of links, and nobody gains anything by predicting it.
     rng: Xoshiro128PlusPlus,
-    /// When the next transmission can start.
+    /// When the link is free to start its next transmission.
     free: Time,
     /// When the last transmission arrives. Later ones do not overtake it.
     last_arrival: Time,
@@ -118,7 +119,7 @@ impl Shaper {
         }
     }
 
-    /// When the next transmission can start.
+    /// Returns when the link is free to start its next transmission.
     pub fn free(&self) -> Time {
         self.free
     }

@@ -229,8 +229,8 @@ fn is_printable_ascii(text: &str) -> bool {
     text.bytes().all(|byte| matches!(byte, b' '..=b'~'))
 }
 
-/// Makes whole output safe for a terminal: writes [unprintable](is_unprintable) characters as
-/// `\u001b`, except for tabs and the ends of lines. JSON has the same value afterwards.
+/// Makes a whole output safe for a terminal by escaping [unprintable](is_unprintable) characters in
+/// the form `\u001b`, except for tabs and line endings. JSON text still parses to the same value.
 pub fn escape_unprintable(text: &str) -> Cow<'_, str> {
     if is_printable_ascii(text) {
         return text.into();

@@ -101,7 +101,7 @@ impl Frame {
         }
     }
 
-    /// Builds the record of a received frame of `size` bytes whose payload was skipped.
+    /// Builds the captured form of a received frame of `size` bytes whose payload was skipped.
     #[cfg_attr(not(feature = "tcp"), allow(dead_code))]
     pub(crate) fn skipped(code: u8, size: usize) -> Self {
         Self::from_start(FrameDirection::Received, &[&header(code, size)])

@@ -25,7 +25,7 @@ const _: () = assert!(
 );
 const _: () = assert!(size_of::<Note>() + NOTE_TEXT <= FRAME_START);
 
-/// How many entries each connection may keep.
+/// How many captured entries each connection's log may keep.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) struct EntryLimits {
     first: usize,
@@ -34,7 +34,8 @@ pub(super) struct EntryLimits {
 
 impl EntryLimits {
     /// Returns each connection's entry limits when `count` connections are captured. The limits
-    /// change by halves, so that a new connection seldom makes all others drop entries.
+    /// only ever halve or double, so that a new connection seldom makes all the others drop
+    /// entries.
     pub(super) fn for_connections(count: usize) -> Self {
         let divisor = count.div_ceil(NODE_BYTES / CONNECTION_BYTES).next_power_of_two();
         Self { first: (FIRST_ENTRIES / divisor).max(1), latest: (LATEST_ENTRIES / divisor).max(1) }
@@ -65,8 +66,8 @@ impl ConnectionLog {
         }
     }
 
-    /// Returns whether the connection is being captured. If it is, its log always begins with a
-    /// note.
+    /// Returns whether the connection is being captured. The log of a captured connection is never
+    /// empty, because it always begins with a note.
     pub(super) const fn is_captured(&self) -> bool {
         !self.first.is_empty()
     }
@@ -99,7 +100,8 @@ impl ConnectionLog {
         self.latest.push_back(entry);
     }
 
-    /// Drops the entries in the middle for which there is no room.
+    /// Trims the log to `limits`, keeping its first and latest entries and dropping those in
+    /// between.
     pub(super) fn trim(&mut self, limits: EntryLimits) {
         for entry in self.first.drain(limits.first.min(self.first.len())..).rev() {
             self.latest.push_front(entry);

@@ -32,7 +32,7 @@ pub enum ExecutionError {
     WrongNonce {
         /// Nonce of the transfer.
         found: u64,
-        /// Nonce of the account.
+        /// The account's next nonce, which the transfer should have had.
         expected: u64,
     },
     /// The payer has less than the transfer costs.
@@ -158,7 +158,7 @@ pub enum PoolError {
     Stale {
         /// Nonce of the transaction.
         nonce: u64,
-        /// Nonce of the account.
+        /// The account's next nonce on the main chain.
         account: u64,
     },
     /// The transaction's nonce is too far ahead: the pool holds at most 10,000 consecutive nonces
@@ -167,7 +167,7 @@ pub enum PoolError {
     TooFarAhead {
         /// Nonce of the transaction.
         nonce: u64,
-        /// Nonce of the account.
+        /// The account's next nonce on the main chain.
         account: u64,
     },
     /// The balance does not cover all pending transactions of the account.

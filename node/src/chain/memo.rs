@@ -38,7 +38,7 @@ fn slot(transaction: &Transaction) -> usize {
     usize::from(u16::from_le_bytes([low, high])) % SLOTS
 }
 
-/// The id of a transaction that was shared recently.
+/// Returns a transaction's id from the thread's cache of recent transactions, or `None` on a miss.
 pub(super) fn known_id(transaction: &Transaction) -> Option<TxId> {
     RECENT.with_borrow(|recent| {
         let known = recent.get(slot(transaction))?.as_ref()?;
@@ -46,7 +46,7 @@ pub(super) fn known_id(transaction: &Transaction) -> Option<TxId> {
     })
 }
 
-/// The shared copy of a transaction with this id.
+/// Returns the thread's shared copy of a transaction, adding it to the cache on a miss.
 pub(super) fn share(id: TxId, transaction: Transaction) -> Arc<CachedTransaction> {
     RECENT.with_borrow_mut(|recent| {
         recent.resize(SLOTS, None);

@@ -27,7 +27,8 @@ pub(crate) struct Turn {
 pub(crate) struct Planner {
     given_plot: Option<Arc<dyn PlotSource>>,
     memory_plot: Option<Plot>,
-    /// The parent of the current job, and the time since 1970 at which the miner began with it.
+    /// The parent block of the current job, and when the miner began mining on it, as time since
+    /// the Unix epoch.
     began: Option<(BlockId, Duration)>,
 }
 
@@ -50,7 +51,8 @@ impl Planner {
         Self { given_plot, ..Self::default() }
     }
 
-    /// Begins a job. `now` is the time since 1970. Computing a new plot can take seconds.
+    /// Starts planning for a mining job. `now` is the time since the Unix epoch. This can take
+    /// seconds if a new proof-of-space plot has to be computed.
     pub(crate) fn start(&mut self, job: &MiningJob, now: Duration) {
         let has_same_parent = self.began.is_some_and(|(parent, _)| parent == job.parent_id);
         if !has_same_parent {

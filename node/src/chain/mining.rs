@@ -13,11 +13,11 @@ use std::sync::Arc;
 pub struct MiningJob {
     /// Parameters of the chain.
     pub spec: Arc<ChainSpec>,
-    /// The tip, which becomes the parent.
+    /// The header of the tip, which becomes the new block's parent.
     pub parent: Header,
     /// The parent's id.
     pub parent_id: BlockId,
-    /// State after the parent.
+    /// The account state after the parent block.
     pub state: State,
     /// Difficulty of the new block in each stream.
     pub difficulties: Vec<u64>,

@@ -40,8 +40,8 @@ pub struct Payment {
 pub enum PaymentStatus {
     /// The payment waits to be mined.
     Pending,
-    /// The payment waits for one of the same account with a lower nonce, which the node does not
-    /// have.
+    /// The payment is waiting for an earlier payment of the same account, with a lower nonce, that
+    /// the node doesn't have.
     Queued,
     /// The payment is in a block of the main chain.
     Confirmed {
@@ -154,7 +154,7 @@ pub struct PaymentChanges {
 }
 
 impl PaymentChanges {
-    /// Whether nothing changes.
+    /// Returns whether there are no changes to the payments or the mempool.
     pub fn is_empty(&self) -> bool {
         self.payments.is_empty() && self.mempool.is_none()
     }

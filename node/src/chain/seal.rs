@@ -33,7 +33,7 @@ pub enum Seal {
         /// The index of the plot entry that proves the space.
         index: u64,
     },
-    /// The miner waited as long as a lottery among the accounts demands.
+    /// A lottery seal: the miner waited for as long as a lottery among the accounts told it to.
     Clock,
 }
 
@@ -188,8 +188,8 @@ fn exponential(uniform: u64) -> u128 {
 /// Turns a uniformly distributed number into the tries that a search for a proof of work takes:
 /// geometrically distributed, with the difficulty as their mean.
 pub(crate) fn tries_until_found(difficulty: u64, uniform: u64) -> u128 {
-    /// The difficulty from which on -ln(1 - p) differs from the chance per try, p, by less than
-    /// [`exponential`] can resolve.
+    /// The difficulty at and above which -ln(1 - p) can be replaced by p, the chance per try,
+    /// because they differ by less than [`exponential`] can resolve.
     const LARGE: u64 = 1 << 16;
     let chance = u64::MAX / difficulty.max(1);
     let per_try = if difficulty < LARGE { exponential(u64::MAX - chance) } else { chance.into() };

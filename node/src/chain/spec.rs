@@ -20,8 +20,9 @@ use super::{Account, AccountId, Block, BlockId, Header, KeyPair, Seal, SealKind,
 )]
 pub struct ChainId(pub u32);
 
-/// Parameters of a stream: a class of blocks within one chain that has its own seal, difficulty and
-/// reward. Every block follows the last one of any stream.
+/// The parameters of a stream: a class of blocks within one chain that has its own seal, difficulty
+/// and reward. Each block builds on the previous block of the chain, whichever stream that belongs
+/// to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Stream {
     /// The consensus mechanism that seals the stream's blocks.
@@ -69,8 +70,9 @@ pub struct ChainSpec {
     pub genesis_time: u64,
     /// Initial balances, sorted by account.
     pub allocation: Vec<(AccountId, u64)>,
-    /// The chain's further streams of blocks, besides the first one that the other fields describe.
-    /// A chain has at most [`MAX_STREAMS`](super::limits::MAX_STREAMS) in all.
+    /// The chain's additional streams: classes of blocks with their own seal, difficulty and
+    /// reward. The other fields describe the first stream. A chain has at most
+    /// [`MAX_STREAMS`](super::limits::MAX_STREAMS) in all.
     pub more_streams: Vec<Stream>,
     /// Weights in the lottery of [`Seal::Clock`], sorted by account. If it is empty, all accounts
     /// have a weight of 1.

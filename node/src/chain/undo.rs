@@ -7,13 +7,13 @@
 use super::{Account, AccountId, Block, ChainSpec, Hash256, State};
 use std::collections::BTreeMap;
 
-/// How many empty accounts are tried, when a block is undone, as the one that existed before it.
-/// Such an account is rare, and each try takes as long as the block.
+/// The maximum number of guesses, when undoing a block, at which empty account already existed
+/// before that block. Such accounts are rare, and each guess takes as long as executing the block.
 const GUESSES: usize = 16;
 
-/// Computes the state before a block from the state after it. Returns `None` if no state with this
-/// root is found: the block doesn't belong to the state, or it has paid several accounts that
-/// existed without coins.
+/// Computes the state before a block from the state after it. Returns `None` if the result doesn't
+/// have the root hash `root`: either the block doesn't belong to `after`, or it paid several
+/// accounts that already existed without coins.
 pub(super) fn state_before(
     spec: &ChainSpec,
     block: &Block,

@@ -25,7 +25,7 @@ pub struct ValidationJob {
     pub block: Arc<Block>,
     /// The block's id. Nodes of one process share verdicts by id.
     pub id: BlockId,
-    /// State after the parent.
+    /// The account state after the parent block.
     pub parent_state: State,
     /// Whether to verify the signatures. It is false if the block was validated before and only its
     /// state is needed.

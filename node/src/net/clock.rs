@@ -40,8 +40,8 @@ pub fn node_time() -> Time {
     PROCESS.now()
 }
 
-/// Sets [`node_time`] forward to that of another process of the same run, which may have started
-/// before the system clock was set back.
+/// Advances [`node_time`] to `time`, the node time of another process of the same run. That process
+/// may be ahead if it started before the system clock was set back.
 pub fn catch_up_with(time: Time) {
     PROCESS.catch_up(time);
 }

@@ -44,7 +44,7 @@ struct SharedState {
     last_turn: Time,
     backlog: BacklogReport,
     close: Option<CloseReason>,
-    /// Link conditions that the task has not seen yet.
+    /// New link conditions that the connection's task hasn't picked up yet.
     new_conditions: Option<LinkConditions>,
     packets: Packets,
     /// The shaper that loses, delays and duplicates datagrams, if the link has conditions.
@@ -92,10 +92,11 @@ impl SharedState {
 /// The state of reporting a connection's send backlog to the node task.
 #[derive(Default)]
 struct BacklogReport {
-    /// Whether the uplink has refused a frame in the connection task's current round.
+    /// Whether the node's total bandwidth limit has held back a frame during the connection task's
+    /// current attempt to send.
     is_refused_by_uplink: bool,
-    /// Whether the connection task's last round left frames in the outbox for a reason other than
-    /// the node's total bandwidth limit.
+    /// Whether frames were left in the outbox when the connection task last tried to send, for a
+    /// reason other than the node's total bandwidth limit.
     is_link_full: bool,
     /// The backlog that the node task read last.
     taken: Backlog,
@@ -105,7 +106,7 @@ struct BacklogReport {
 
 /// Limits what a node sends to all peers together.
 pub struct Uplink {
-    /// The zero point of the pacers' time.
+    /// The instant from which the bandwidth limiters count their time.
     started: Instant,
     bandwidth: Bandwidth,
     state: Mutex<UplinkState>,
@@ -118,8 +119,8 @@ pub struct Uplink {
 /// that one doesn't show up, no bandwidth is lost.
 struct UplinkState {
     pacer: Pacer,
-    /// For each priority, when the longest-waiting connection last used the uplink. Only
-    /// connections that were refused since the priority's last frame count.
+    /// For each priority, when the longest-waiting connection last used the uplink. This only
+    /// considers connections that have been held back since a frame of that priority was last sent.
     longest_waiting: [Option<Time>; Priority::ALL.len()],
 }
 
@@ -165,8 +166,8 @@ pub struct ConnectionHandle {
     written: AtomicU64,
     /// The received bytes of incomplete messages that the node hasn't counted yet.
     arriving: AtomicUsize,
-    /// Whether the timeouts of arriving frames should restart, because the node's own download has
-    /// slowed them down.
+    /// Whether the timeouts of partly received frames should restart, because the node's own
+    /// download has slowed those frames down.
     restarts_frame_timeouts: AtomicBool,
     /// The peer's [`Capabilities`].
     capabilities: AtomicU64,
@@ -236,8 +237,8 @@ impl ConnectionHandle {
         Capabilities(self.capabilities.load(Ordering::Relaxed)).has(feature)
     }
 
-    /// Whether messages to the peer are compressed: without a limited bandwidth, that would only
-    /// take time.
+    /// Returns whether messages to the peer are compressed. That requires the peer's support and a
+    /// bandwidth limit, since compression would otherwise only cost time.
     pub fn compresses(&self) -> bool {
         self.uplink.bandwidth != Bandwidth::default() && self.supports(Capabilities::COMPRESSION)
     }

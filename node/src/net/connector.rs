@@ -28,7 +28,7 @@ pub(super) struct Connector {
     pub quic: Option<super::quic::Endpoints>,
 }
 
-/// A node's bound port, which it takes before it has loaded its keys.
+/// The sockets of a node's listening port, which is bound before the node has loaded its keys.
 pub(super) struct Listener {
     pub address: SocketAddr,
     tcp: TcpListener,
@@ -68,7 +68,7 @@ impl Listener {
     }
 }
 
-/// A listener that has all that it needs to accept connections.
+/// A listening port that is ready to accept connections.
 pub(super) struct Acceptor {
     pub address: SocketAddr,
     tcp: TcpListener,

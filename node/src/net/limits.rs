@@ -87,9 +87,9 @@ pub const TRANSIT_BYTES: usize = 8 << 20;
 /// How long before a simulated link is free it already accepts the next frame. Timers tick in
 /// milliseconds, and a link that waits for one loses bandwidth.
 pub const TRANSIT_AHEAD: Duration = Duration::from_millis(5);
-/// How much longer a connection waits for a limited uplink if another one has waited longer: two
-/// ticks of the timers, and less than the eighth of
-/// [`SEND_BURST`](crate::proto::limits::SEND_BURST) that separates the priorities.
+/// How much longer a connection waits for a bandwidth-limited uplink if another connection has
+/// waited longer. It is two timer ticks, and less than the gap between priorities, which is an
+/// eighth of [`SEND_BURST`](crate::proto::limits::SEND_BURST).
 pub(super) const TURN_DELAY: Duration = Duration::from_millis(2);
 /// The longest duration for which a timer is set. Tasks that wait longer set it again.
 pub const MAX_TIMER: Duration = Duration::from_secs(3_600);
@@ -117,11 +117,12 @@ pub const INPUT_BATCH: usize = 256;
 pub const PENDING_CHECKS: usize = 10_000;
 const _: () = assert!(PENDING_CHECKS + INBOX_SHARE / Transaction::SIZE < TRANSACTIONS_CHECKING);
 
-/// Maximum number of inbound connections whose handshake is not complete: bounds their memory and
-/// time. A class of 150 joins at once.
+/// The maximum number of inbound connections with an incomplete handshake, which bounds their
+/// memory and time. It leaves room for a class of 150 students who join at once.
 pub const PENDING_INBOUND: usize = 256;
 /// The rate at which a node without a free slot still accepts connections, to refer them to other
-/// nodes. A class of 150 joins at once. A flood costs 2 % of a core.
+/// nodes. It allows for a class of 150 students who join at once, while a flood costs only 2 % of a
+/// core.
 pub const REFERRALS: Rate = Rate { burst: 128, count: 32, per: Duration::from_secs(1) };
 /// How long a pending connection is safe from eviction: two and a half round trips of 200 ms, the
 /// duration of a handshake.

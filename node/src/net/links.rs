@@ -133,7 +133,7 @@ struct FrameInTransit {
 /// The queue is bounded. Further frames wait in the outbox, where urgent ones overtake others.
 pub(super) struct DelayQueue {
     pub shaper: Shaper,
-    /// The origin of the shaper's time.
+    /// The instant from which the traffic shaper counts its time.
     anchor: Instant,
     queue: VecDeque<FrameInTransit>,
     bytes: usize,

@@ -31,7 +31,7 @@ pub(super) struct Accepted<S = TcpStream> {
     pub address_slot: AddressSlot,
 }
 
-/// Binds `address`, and returns the bound address too.
+/// Binds a TCP listener to `address`, and returns it with the address that it actually got.
 pub(super) fn bind(address: SocketAddr) -> Result<(TcpListener, SocketAddr), StartError> {
     let failed = |source| StartError::Listen { address, source };
     let listener = bind_tcp(address).and_then(TcpListener::from_std).map_err(failed)?;

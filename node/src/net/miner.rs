@@ -40,7 +40,8 @@ impl Default for MinerOptions {
 
 /// A mining job that the miner's threads share.
 struct Assignment {
-    /// The generation in which the job is current.
+    /// The value of the miner's generation counter while this job is current. A new job or a found
+    /// block increments the counter.
     generation: u64,
     job: Box<MiningJob>,
     /// When the node handed out the job, and how long it had been paused in total by then.
@@ -57,9 +58,9 @@ pub(super) struct Miner {
     threads: Vec<Sender<Option<Arc<Assignment>>>>,
     /// The number of jobs that were set plus the number of blocks that the threads have reported.
     generation: Arc<AtomicU64>,
-    /// How many times a job was set.
+    /// How many times the miner's job has been set.
     jobs_set: u64,
-    /// How many blocks the node has received from the threads.
+    /// How many blocks the node has received from the mining threads.
     blocks_received: u64,
     /// How many blocks the threads had reported when a job was last withdrawn. Any of those that
     /// the node has yet to receive is discarded.
@@ -128,15 +129,16 @@ impl Miner {
         self.withdrawn_up_to = self.generation.load(Ordering::Relaxed) - self.jobs_set;
     }
 
-    /// Counts a block that has arrived from the threads. Returns false if it was withdrawn.
+    /// Counts a block that has arrived from the mining threads. Returns false if the block must be
+    /// discarded because its job was withdrawn.
     pub(super) fn receive(&mut self) -> bool {
         self.blocks_received += 1;
         self.blocks_received > self.withdrawn_up_to
     }
 }
 
-/// Returns the token-bucket rate that limits a thread's hashing. A machine that is too slow makes
-/// up for the tries of a tenth of a second, and skips the others.
+/// Returns the token-bucket rate that limits a thread's hashing. A thread that falls behind can
+/// catch up on a tenth of a second's worth of hashes, and skips the rest.
 fn rate(tries_per_second: u64) -> Rate {
     let burst = if tries_per_second == 0 { 0 } else { tries_per_second / 10 + 2 };
     Rate { burst, count: tries_per_second, per: Duration::from_secs(1) }
@@ -288,8 +290,8 @@ impl<R: Fn(Input)> MinerThread<R> {
         all / self.threads + u64::from(self.thread < all % self.threads)
     }
 
-    /// Postpones the miner's turns by any new pauses, given the node's total paused time. Returns
-    /// whether there were any.
+    /// Postpones the miner's turns by the time that the node was paused since the last call, and
+    /// returns whether it was. `paused` is the node's total paused time.
     fn note_pauses(&mut self, paused: Duration) -> bool {
         let new = paused.saturating_sub(self.paused);
         self.paused += new;
@@ -310,7 +312,8 @@ impl<R: Fn(Input)> MinerThread<R> {
         turn.and_then(|turn| Some((turn.time, self.planner.seal(job, turn.stream)?)))
     }
 
-    /// Reports a block, unless another thread was faster or there is another job.
+    /// Passes a mined block to the node, unless another thread found one first or the job has been
+    /// replaced.
     fn report(&self, assignment: &Assignment, block: Block) {
         let own = assignment.generation;
         let claim =

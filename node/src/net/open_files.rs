@@ -1,7 +1,7 @@
 //! The limit on open files. A shell on macOS allows 256, although the system permits far more.
 
-/// The limit on open files that the program and the tests ask for, because the connections of a
-/// server cannot be foreseen. macOS refuses more with its default settings.
+/// The limit on open files that the program and the tests ask for, because a server can't know in
+/// advance how many connections it will have. macOS refuses more with its default settings.
 pub const USUAL: u64 = 10_240;
 /// The file descriptors that a node needs besides its peers' connections: for the database, lock,
 /// log, terminal, DNS lookups, query connections and the runtime.

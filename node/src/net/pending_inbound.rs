@@ -41,7 +41,8 @@ pub(super) struct PendingInbound {
     freed: Notify,
 }
 
-/// A slot of a pending connection, freed when it is dropped.
+/// The slot that an inbound connection holds while its handshake is pending. Dropping it frees the
+/// slot.
 pub struct PendingSlot {
     list: Arc<PendingInbound>,
     id: u64,
@@ -55,7 +56,8 @@ impl PendingInbound {
         Self { pause, ..Self::default() }
     }
 
-    /// Waits until a slot is free or its connection can be evicted.
+    /// Waits until there is a free slot for a pending handshake, or until a pending connection can
+    /// be evicted to free one.
     pub(super) async fn slot_available(&self) {
         loop {
             let grace = {
@@ -124,8 +126,8 @@ impl PendingConnections {
 }
 
 impl PendingSlot {
-    /// Waits until the connection is evicted. After [`Self::set_handle`] the handle is closed
-    /// instead.
+    /// Waits until the connection is evicted. After [`Self::set_handle`], eviction closes that
+    /// handle instead of waking this future.
     pub async fn evicted(&self) {
         self.evicted.notified().await;
     }

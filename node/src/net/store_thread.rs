@@ -17,7 +17,7 @@ pub(super) enum StoreRequest {
     Store(Box<Batch>),
     /// Loads blocks for the state machine, and is answered by [`Input::Loaded`].
     Load(u64, Vec<BlockId>),
-    /// Loads one block for a query of the handle.
+    /// Loads one block to answer a query from a node client.
     Read(BlockId, oneshot::Sender<Option<Arc<Block>>>),
     SaveAddresses(Box<SavedAddresses>),
     /// Calls a function once everything before it is committed, with `false` if that has failed.
@@ -98,7 +98,7 @@ impl StoreThread {
     }
 }
 
-/// Blocks that wait for a commit.
+/// The store thread's queue of changes that are waiting to be committed.
 #[derive(Default)]
 struct Queue {
     batches: WriteQueue,

@@ -22,7 +22,8 @@ pub enum Stream {
     Quic(Box<QuicStream>),
 }
 
-/// Evaluates an expression with the stream inside, which has another type in each variant.
+/// Evaluates an expression on the inner stream of a `Stream`, whose type differs from variant to
+/// variant.
 macro_rules! with_inner {
     ($stream:expr, $inner:ident => $expression:expr) => {
         match $stream {

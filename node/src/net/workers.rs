@@ -39,7 +39,7 @@ struct PoolState {
     signatures: Mutex<RecentMap<[u8; 64], Transfer>>,
 }
 
-/// A bounded cache that drops the oldest verdicts first.
+/// A bounded cache of block validation results, which drops the oldest first.
 #[derive(Default)]
 struct Verdicts {
     slots: HashMap<BlockId, Slot>,

@@ -18,7 +18,8 @@ impl Default for Agenda {
 }
 
 impl Agenda {
-    /// Builds the tree from the time of each node's next event, in the order of the nodes' indexes.
+    /// Builds the agenda from the time of each node's next event, in the order of the nodes'
+    /// indexes.
     pub(super) fn new(times: impl ExactSizeIterator<Item = Time>) -> Self {
         let leaves = times.len().next_power_of_two();
         let mut tree = vec![Time::MAX; leaves];

@@ -62,11 +62,11 @@ impl Host {
         self.connections.insert(connection, ConnectionEnd { peer, phase, link });
     }
 
-    /// Sends a message over an open connection. The node learns what the outbox drops, so the
-    /// caller must update the deadline.
+    /// Sends a message over an open connection. The node is told about any messages that the outbox
+    /// drops, so the caller must update the node's deadline afterwards.
     ///
     /// # Errors
-    /// [`OutboxFull`] if the peer does not read. The caller closes the connection.
+    /// Returns [`OutboxFull`] if the peer isn't reading. The caller then closes the connection.
     pub(super) fn send(
         &mut self,
         id: ConnectionId,
@@ -140,15 +140,15 @@ impl Host {
         (copies.count(), is_cut)
     }
 
-    /// Sends what the link can take and schedules the rest. Then starts the uploads whose lane has
-    /// become free.
+    /// Sends as much as the connection's link can take, and schedules the rest. Then starts any
+    /// waiting uploads whose turn has come.
     fn transmit(&mut self, id: ConnectionId, cx: &mut Context<'_>) {
         self.drain_link(id, cx);
         self.start_next_uploads(cx);
     }
 
-    /// Sends what one link can take, like [`Host::transmit`], but passes no lane on to another
-    /// connection.
+    /// Sends as much as one link can take, like [`Host::transmit`], but doesn't start the waiting
+    /// uploads of other connections.
     pub(super) fn drain_link(&mut self, id: ConnectionId, cx: &mut Context<'_>) {
         while let Some(connection) = self.connections.get_mut(&id) {
             let taken: Lanes<bool> =
@@ -365,8 +365,8 @@ impl Host {
         self.uplink.as_deref().filter(|uplink| uplink.is_limited())
     }
 
-    /// Records that a payload was sent. With sequential uploads, a long message holds its lane from
-    /// its first chunk to its last.
+    /// Records that a payload was sent. With sequential uploads, a long message blocks the others
+    /// in its upload queue from its first chunk to its last.
     pub(super) fn on_upload(&mut self, id: ConnectionId, payload: &Payload) {
         if !self.sequential_uploads {
             return;
@@ -391,8 +391,9 @@ impl Host {
         }
     }
 
-    /// Gives a lane to the connection whose upload has waited longest, and returns that connection.
-    /// Returns `None` if the current upload goes on, or none waits.
+    /// Gives the next turn in an upload queue to the connection that has waited longest, and
+    /// returns that connection. Returns `None` if the current upload isn't finished, or none is
+    /// waiting.
     fn pass_on_lane(&mut self, lane: Lane) -> Option<ConnectionId> {
         let uplink = self.limited_uplink();
         let transfer = |connection: &ConnectionEnd| connection.link.waiting_transfer(lane, uplink);

@@ -11,7 +11,7 @@ struct Backlog {
     /// The payloads that wait for the downlink. The queue has no limits, because they have left
     /// their sender and must not be lost.
     queue: Outbox<Payload>,
-    /// The end of the connection, which follows everything else.
+    /// The payload that closes the connection, which is delivered after all queued data.
     end: Option<Payload>,
 }
 
@@ -33,10 +33,11 @@ impl Backlog {
     }
 }
 
-/// A node's incoming link with limited bandwidth. The connections take turns, a chunk at a time.
+/// A simulated node's incoming link with limited bandwidth. The connections take turns, a chunk at
+/// a time.
 ///
-/// With TCP, data that has no room on the link waits at its sender, whose outbox decides the order.
-/// Here it waits in the same order.
+/// With real TCP, data that doesn't fit on the link waits at the sender, whose outbox decides the
+/// order. The simulation queues that data at the receiver instead, in the same order.
 pub(super) struct Downlink {
     /// The downlink's bandwidth in bytes per second.
     bandwidth: u64,
@@ -90,8 +91,8 @@ impl Downlink {
         }
     }
 
-    /// Starts a chunk of the connection that follows `last` in round-robin order, and returns when
-    /// it will have passed.
+    /// Starts passing a chunk through the downlink, from the connection that follows `last` in
+    /// round-robin order. Returns when the chunk will be through.
     fn start_after(&mut self, last: ConnectionId, now: Time) -> Option<Time> {
         let mut following =
             self.waiting.iter().skip_while(|(id, _)| **id <= last).chain(&self.waiting);

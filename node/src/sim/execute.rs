@@ -14,7 +14,8 @@ use std::hash::Hasher;
 use std::sync::Arc;
 
 impl Host {
-    /// Executes all outputs in order, and then the outputs for their answers.
+    /// Executes the node's outputs in order. Then feeds any immediate answers back to the node, and
+    /// executes the resulting outputs too.
     pub(super) fn execute_all(&mut self, mut outputs: Vec<Output>, cx: &mut Context<'_>) {
         loop {
             let mut stopped = false;

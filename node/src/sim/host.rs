@@ -59,7 +59,8 @@ pub(super) struct Host {
     pub(super) downlink: Option<Box<Downlink>>,
     /// Whether long messages are sent to one peer after the other, rather than to all at once.
     pub(super) sequential_uploads: bool,
-    /// For each lane of sequential uploads, the connection that is using it.
+    /// The connection that is currently uploading in each queue of long messages, when uploads are
+    /// sequential.
     pub(super) uploading: Lanes<Option<ConnectionId>>,
     /// When the peers that wait for an upload were last sent a keepalive.
     pub(super) last_upload_notice: Time,
@@ -76,7 +77,8 @@ pub(super) struct Host {
     pub(super) capture: Option<Box<Capture>>,
     /// The number of messages delivered to this node.
     pub(super) delivered: u64,
-    /// The hash of everything sent, delivered, started and killed, with its time and in order.
+    /// A running hash of the node's history: every message sent or delivered and every start and
+    /// kill, in order and with its time.
     pub(super) trace: FixedHasher,
 }
 
@@ -193,7 +195,8 @@ impl Host {
         Ok((ledger, non_chain_data))
     }
 
-    /// Ends the node's process. Only its store and the system's connections remain.
+    /// Ends the simulated node's process. Only its store and its connections, which belong to the
+    /// operating system, remain.
     pub(super) fn stop(&mut self) {
         let state = self.node.take().and_then(NodeBehavior::into_state);
         self.stored_ledger = state.and_then(State::into_stored_ledger).map(Box::new);

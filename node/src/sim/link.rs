@@ -72,8 +72,9 @@ fn clamped(bytes: usize) -> u32 {
     u32::try_from(bytes).unwrap_or(u32::MAX)
 }
 
-/// A queue in which long messages wait for each other if uploads are sequential. Low priority has
-/// its own, so that it gets its share during an upload, and holds up no block.
+/// A queue in which long messages wait for each other when a node uploads to one peer at a time.
+/// Low-priority messages have a separate queue, so that they get their share of bandwidth during an
+/// upload and never hold up a block.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Lane {
     Main,
@@ -88,12 +89,12 @@ impl Lane {
     }
 }
 
-/// A value for each [`Lane`].
+/// An array with one value for each upload queue; see [`Lane`].
 pub(super) type Lanes<T> = [T; Lane::ALL.len()];
 
 /// The next step of a simulated link: it delivers a payload, or is busy for a while.
 pub(super) enum Sent {
-    /// This payload arrives at this time.
+    /// The link has sent a payload, which arrives at the given time.
     Arrives(Time, Payload),
     /// The link is busy until this time.
     Wait(Time),
@@ -199,8 +200,8 @@ impl SimLink {
         }
     }
 
-    /// Returns when the lane's oldest message that takes several chunks was queued, if there is one
-    /// and the link isn't cut.
+    /// Returns when the oldest multi-chunk message in this upload queue was queued, or `None` if
+    /// there is none or the link is cut.
     pub(super) fn waiting_transfer(&self, lane: Lane, uplink: Option<&Pacer>) -> Option<Time> {
         let priorities = Priority::ALL.into_iter().filter(|priority| Lane::of(*priority) == lane);
         priorities.filter_map(|priority| self.waiting_chunks(priority, uplink)).min()
@@ -288,11 +289,11 @@ impl SimLink {
         self.next_check.take_if(|at| *at <= now).is_some()
     }
 
-    /// Sends the next message or chunk, or returns when the link is free. Returns `None` if nothing
-    /// can be sent, a check is scheduled already, or the link is cut.
+    /// Sends the next message or chunk, or else reports when the link will be free. Returns `None`
+    /// if nothing can be sent, a wake-up is already scheduled, or the link is cut.
     ///
-    /// `uplink` limits what the sender sends to all peers together. Long messages stay in the
-    /// outbox while another link has `taken` their lane.
+    /// `uplink` limits what the sender sends to all peers together. `taken` marks the upload queues
+    /// that other links are using, and long messages of those queues stay in the outbox.
     pub(super) fn next(
         &mut self,
         now: Time,

@@ -3,15 +3,17 @@
 use super::queue::RemoteEvent;
 use crate::proto::{NodeEvent, Time};
 
-/// The events that one partition of the simulation exchanges with the others. Its buffers are
-/// reused, because new ones would have to grow in each run.
+/// The events that one group of simulated nodes, which runs on one thread, exchanges with the other
+/// groups. The buffers are reused, because new ones would have to grow in each run.
 #[derive(Default)]
 pub(super) struct Mailbox {
-    /// Events for other nodes, by partition: the index of the node modulo the number of partitions.
+    /// The outgoing events for other nodes, with one list for each group of nodes that runs on a
+    /// thread. A node's group is its index modulo the number of groups.
     pub(super) sent: Vec<Vec<RemoteEvent>>,
-    /// When the earliest of the events sent to other nodes is due.
+    /// When the earliest of the events that were sent to other nodes is due.
     pub(super) first_sent: Time,
-    /// Events from other nodes since the last window, by the partition that they come from.
+    /// The events that other nodes have sent since the last time step, with one list for each group
+    /// of nodes that runs on a thread.
     pub(super) received: Vec<Vec<RemoteEvent>>,
     /// Events for the [`EventSink`](crate::proto::EventSink).
     pub(super) reported: Vec<NodeEvent>,

@@ -52,8 +52,8 @@ impl Miner {
         self.task.as_ref().and_then(Task::turn).map_or(Time::MAX, |(time, _)| time)
     }
 
-    /// Begins a job. If it has the parent and the odds of the one before it, the time of the block
-    /// stays the same.
+    /// Starts a mining job. If it has the same parent, hash rate and difficulties as the previous
+    /// job, the time at which its proof of work is found stays the same.
     pub(super) fn start(&mut self, job: Box<MiningJob>, now: Time) {
         self.planner.start(&job, now.since(Time(0)));
         let previous = self.task.take().filter(|task| task.job.parent_id == job.parent_id);

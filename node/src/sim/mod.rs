@@ -63,8 +63,9 @@ use windows::Load;
 use worker::Worker;
 use world::{PORT, World};
 
-/// Replaces the default agent of simulated nodes. Handshakes are part of the trace and of the byte
-/// counts, which a new version number alone must not change.
+/// The user agent of simulated nodes, which replaces the default one. It is fixed because
+/// handshakes affect the trace hash and the byte counts, which a new version number alone must not
+/// change.
 const AGENT: &str = "rumormill/0.1.0";
 
 /// A simulated network of nodes, which runs in virtual time. The same seed always gives the same
@@ -397,8 +398,9 @@ impl Simulation {
         }
     }
 
-    /// Cuts all links between nodes of different groups, and heals those within a group. Nodes
-    /// without a group form one more. Without groups, it heals all links.
+    /// Partitions the network: cuts all links between nodes of different groups, and heals those
+    /// within a group. The nodes that aren't listed form one more group, so an empty `groups` heals
+    /// all links.
     pub fn partition(&mut self, groups: &[&[usize]]) {
         let group_of = |index: usize| groups.iter().position(|group| group.contains(&index));
         for (a, b) in (0..self.len()).flat_map(|a| (0..a).map(move |b| (a, b))) {

@@ -20,27 +20,28 @@ use std::time::Duration;
 /// waking the threads and moving nodes between the caches of their cores costs more than it saves.
 const MIN_THREADED: u64 = 200;
 
-/// The number of partitions of nodes for each thread, so that a thread that is done early can take
-/// another.
+/// How many groups of nodes there are per thread. With several, a thread that finishes early can
+/// take over another group.
 const PARTITIONS: usize = 4;
 
-/// The limit on the length of a simulation window multiplied by the number of nodes. Such a window
-/// takes about 20 ms of processor time.
+/// The limit on the virtual duration of one time step, multiplied by the number of nodes. A step of
+/// that size takes about 20 ms of processor time.
 const MAX_WINDOW: Duration = Duration::from_secs(200);
 
-/// An estimate of how busy the simulation's last windows were, which decides whether to use several
-/// threads. A block keeps a quiet network busy for only a few windows, so it has to follow quickly.
+/// An estimate of how busy the simulation has been in its latest time steps, which decides whether
+/// to use several threads. The estimate has to adapt quickly, because a block keeps a quiet network
+/// busy for only a few steps.
 #[derive(Default)]
 pub(super) struct Load {
-    /// A moving average of the number of events per window.
+    /// A moving average of the number of events per time step of the simulation.
     events: u64,
     /// Whether the load is high enough for several threads to pay off.
     is_high: bool,
 }
 
 impl Load {
-    /// Records the number of events in a window. Returns whether the number of threads should
-    /// change.
+    /// Records the number of events in one time step of the simulation. Returns whether the number
+    /// of threads should change.
     fn add(&mut self, events: u64) -> bool {
         self.events = (self.events * 3 + events) / 4;
         // Starting the threads takes time too, so they outlast a short lull.
@@ -50,23 +51,23 @@ impl Load {
     }
 }
 
-/// A subset of the simulated nodes, which runs on one thread at a time.
+/// A group of simulated nodes that is run as a unit, on one thread at a time.
 struct Partition<'a> {
     index: usize,
-    /// When the next event of each node is due. Most nodes have none in a window, and their memory
-    /// is not read.
+    /// When each node's next event is due. Most nodes have no event in a given time step, and this
+    /// list avoids reading their memory.
     next: Vec<Time>,
     hosts: Vec<&'a mut Host>,
     mailbox: &'a mut Mailbox,
-    /// When the partition's earliest event is due, not counting those that still wait in its
-    /// mailbox.
+    /// When the earliest event of this group of nodes is due, not counting the events that still
+    /// wait in its mailbox.
     first: Time,
     /// Number of events in the last window.
     events: u64,
 }
 
 impl<'a> Partition<'a> {
-    /// Creates the partition `index` of `count`, without any hosts yet.
+    /// Creates an empty group of simulated nodes, number `index` out of `count`.
     fn new(index: usize, count: usize, mailbox: &'a mut Mailbox) -> Self {
         mailbox.set_partitions(count);
         Self { index, next: Vec::new(), hosts: Vec::new(), mailbox, first: Time::MAX, events: 0 }
@@ -100,14 +101,14 @@ impl<'a> Partition<'a> {
     }
 }
 
-/// The partitions that no thread has run yet in the current window.
+/// The groups of nodes that no thread has run yet in the simulation's current time step.
 type Waiting<'a> = Mutex<VecDeque<Partition<'a>>>;
 
 /// The channels to a simulation thread.
 struct Thread<'a> {
     /// Makes the thread run a window, which ends at the time that is sent.
     start: Sender<Time>,
-    /// Returns the partitions that the thread has run in that window.
+    /// Receives the groups of nodes that the thread has run in the latest time step.
     results: Receiver<Vec<Partition<'a>>>,
 }
 
@@ -129,7 +130,7 @@ fn spawn<'scope, 'a: 'scope>(
     Thread { start, results }
 }
 
-/// Runs the partitions that `take` returns.
+/// Runs each group of nodes that `take` yields up to `end`, and returns those groups.
 fn run_waiting<'a>(
     mut take: impl FnMut() -> Option<Partition<'a>>,
     end: Time,
@@ -165,8 +166,8 @@ fn split<'a>(
     partitions
 }
 
-/// Returns the first moment after the window that begins at `start`. The last window includes
-/// `end`.
+/// Returns the exclusive end of the time step that begins at `start` and lasts at most `window`.
+/// The last step includes `end`.
 fn window_end(start: Time, window: Duration, end: Time) -> Time {
     (start + window).min(end + Duration::from_micros(1))
 }
@@ -212,8 +213,8 @@ impl Simulation {
         proceeds
     }
 
-    /// Processes events up to `end` on this thread alone, until the load changes. A node without
-    /// events takes no time. Returns false if `proceed` stopped it.
+    /// Processes events up to `end` on this thread alone, until the load calls for more threads. A
+    /// node without events takes no time. Returns false if `proceed` stopped the run.
     fn run_alone(
         &mut self,
         end: Time,

@@ -18,7 +18,7 @@ const CHECKS: usize = 16_384;
 pub(super) struct Worker {
     /// Outputs of the current input. The buffer is reused.
     pub(super) outputs: Vec<Output>,
-    /// Results of the node's own outputs, which are its next inputs.
+    /// The immediate answers to the node's own outputs, which it handles as its next inputs.
     pub(super) answers: VecDeque<Input>,
     /// A reusable buffer for the message that is being encoded.
     pub(super) encoded: Vec<u8>,

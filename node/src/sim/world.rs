@@ -100,8 +100,8 @@ impl World {
         self.lookahead = None;
     }
 
-    /// Makes a node stand in for one outside of the simulation, with its id and address. It
-    /// replaces any earlier node at this address.
+    /// Makes a simulated node stand in for a real one outside the simulation, taking the real
+    /// node's id and address. It replaces any earlier node at this address.
     pub(super) fn set_outside(&mut self, index: usize, id: NodeId, address: SocketAddr) {
         if let Some(own) = self.ids.get_mut(index) {
             *own = id;
@@ -116,7 +116,7 @@ impl World {
         if message.has_whole_block() { self.block_padding } else { 0 }
     }
 
-    /// Reports events of all nodes, ordered by time and node.
+    /// Drains `events` into the event sink, if there is one, ordered by time and then by node.
     pub(super) fn report(&self, events: &mut Vec<NodeEvent>) {
         let Some(sink) = &self.events else { return };
         // Events are large, and this sort moves each of them only once.

@@ -29,7 +29,8 @@ impl Chain {
         Self { ids: vec![genesis.id()], parent: genesis.header, state, miner: 1, spec }
     }
 
-    /// A fork that starts after the last block.
+    /// Returns a copy of the chain that another miner continues, so that it forks off after the
+    /// last block.
     pub(crate) fn fork(&self, miner: u8) -> Self {
         Self { miner, ..self.clone() }
     }
@@ -74,12 +75,12 @@ impl Chain {
         block
     }
 
-    /// The next block as a batch.
+    /// Mines the next block, and returns it as a batch for a store.
     pub(crate) fn batch(&mut self) -> Batch {
         self.batch_of(1)
     }
 
-    /// The next `count` blocks as a batch.
+    /// Mines the next `count` blocks, and returns them as a batch for a store.
     pub(crate) fn batch_of(&mut self, count: usize) -> Batch {
         let blocks: Vec<_> = (0..count).map(|_| self.block()).collect();
         Batch::new(blocks, self.parent.id(), self.state.clone())

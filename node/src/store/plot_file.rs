@@ -143,10 +143,11 @@ fn check_sample(file: &mut File, miner: &AccountId, runs: u64) -> io::Result<()>
     Ok(())
 }
 
-/// The first entry of a run at or above a value; the lowest one if there is none.
+/// Returns the first entry at or above `value` in one sorted run of a plot file, or the run's
+/// lowest entry if there is none.
 ///
-/// Damaged entries lead the search to a distant place. Its end is right if the entries on both
-/// sides of it are intact.
+/// Damaged entries can lead the binary search far astray. Its result is correct if the entries on
+/// both sides of where it ends are intact, so those two are checked.
 fn closest_in(file: &mut File, miner: &AccountId, run: u64, value: u64) -> io::Result<PlotEntry> {
     let mut low = 0;
     let mut high = RUN_ENTRIES;

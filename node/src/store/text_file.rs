@@ -43,8 +43,8 @@ pub fn text_of(input: impl Read, limit: u64) -> io::Result<String> {
 /// A function that reads a UTF-16 code unit from its two bytes, in one byte order.
 type Unit = fn([u8; 2]) -> u16;
 
-/// Reads a text as UTF-8 without a byte-order mark and without CR as the end of lines, however it
-/// was saved. CRLF remains.
+/// A reader that converts text to UTF-8, however it was saved. It drops a byte-order mark and
+/// converts line endings that are a lone CR, but leaves CRLF as it is.
 pub struct TextReader<R> {
     input: BufReader<Chain<Cursor<Vec<u8>>, R>>,
     /// The function that decodes a UTF-16 code unit, or `None` if the input is UTF-8.
@@ -53,8 +53,8 @@ pub struct TextReader<R> {
     ends_with_cr: bool,
     /// Converted bytes that did not fit into the last buffer.
     rest: Vec<u8>,
-    /// Whether the reader changes the input, because that is UTF-16, has a byte-order mark, or ends
-    /// its lines with CR.
+    /// Whether the reader converts its input, which it does if the input is UTF-16, has a
+    /// byte-order mark, or ends its lines with CR.
     pub is_converted: bool,
 }
 

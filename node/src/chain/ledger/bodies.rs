@@ -17,7 +17,7 @@ pub(super) enum BodyStatus {
 struct Body {
     block: Arc<Block>,
     status: BodyStatus,
-    /// Number of the body in the order of arrival.
+    /// The block body's sequence number, in order of arrival.
     number: u64,
 }
 
@@ -45,12 +45,13 @@ pub(super) struct Bodies {
     /// How many times a body was inserted or changed its status. It serves as the clock for
     /// eviction.
     inserted: u64,
-    /// The memory usage of the bodies in each status, indexed by [`BodyStatus`].
+    /// The memory usage of the block bodies, with one entry for each [`BodyStatus`].
     usage: [Usage; 3],
     /// The maximum number of bodies in memory, which applies separately to unvalidated and to
     /// stored ones.
     max_blocks: usize,
-    /// The maximum size of the bodies in each status, in bytes. Stored bodies get half of it.
+    /// The maximum total size of the block bodies with one status, in bytes. For bodies that are
+    /// already stored, the limit is half of this.
     max_bytes: usize,
 }
 
@@ -105,7 +106,7 @@ impl Bodies {
         (stored.blocks, stored.bytes) = (stored.blocks + 1, stored.bytes + size);
     }
 
-    /// Whether unvalidated bodies take half of their limit in bytes.
+    /// Returns whether the bodies of unvalidated blocks take up at least half of their byte limit.
     pub(super) fn is_half_full(&self) -> bool {
         self.usage[BodyStatus::Unvalidated as usize].bytes >= self.max_bytes / 2
     }

@@ -14,7 +14,8 @@ use crate::chain::{BlockId, Tip};
 use crate::shared_sort::SharedSort;
 use std::collections::{BTreeSet, VecDeque};
 
-/// The unvalidated blocks from a validated one up to a header that nothing builds on; never empty.
+/// A branch of unvalidated blocks, from the child of a validated block up to a header that nothing
+/// builds on. It is never empty.
 pub(super) struct Path {
     blocks: VecDeque<Index>,
     /// Whether more headers are expected, in which case the path is kept even if it has less work
@@ -66,8 +67,8 @@ impl Paths {
         self.0.iter()
     }
 
-    /// Adds a header to the path that ends with its parent. If there is none, starts a path if the
-    /// header passes the threshold.
+    /// Appends a header to the unvalidated branch that ends with its parent. If there is none,
+    /// starts a new branch, provided that the header passes `threshold`.
     pub(super) fn add(&mut self, tree: &Tree, index: Index, threshold: &Threshold) {
         let entry = tree.get(index);
         if !may_be_chosen(tree, index) {
@@ -98,14 +99,15 @@ impl Paths {
         }
     }
 
-    /// Starts a path to a block, unless it is validated or on a path.
+    /// Starts tracking the unvalidated branch that leads to this block, unless the block is
+    /// validated or already on a tracked branch.
     pub(super) fn include(&mut self, tree: &Tree, index: Index) {
         if self.0.iter().all(|path| path.position(tree, index).is_none()) {
             self.begin(tree, index);
         }
     }
 
-    /// Sets whether more headers are expected after this one.
+    /// Sets whether more headers are expected after `last`.
     pub(super) fn set_growing(&mut self, tree: &Tree, last: Index, growing: bool) {
         if growing && self.0.iter().all(|path| path.last() != last) {
             self.begin(tree, last);
@@ -125,14 +127,14 @@ impl Paths {
         self.0.retain(|path| path.first() != index);
     }
 
-    /// Drops the paths that can't beat the main chain, unless they are still growing or contain a
-    /// wanted block.
+    /// Drops the unvalidated branches that can't beat the main chain, unless they expect more
+    /// headers or contain a block that a custom protocol has asked for.
     pub(super) fn drop_hopeless(&mut self, tree: &Tree, threshold: &Threshold) {
         self.0.retain(|path| path.is_worth_keeping(tree, threshold));
     }
 
-    /// Truncates each path before its first block for which `passes` is false. If a block passes,
-    /// its unvalidated ancestors must pass too.
+    /// Truncates each unvalidated branch before its first block for which `passes` is false. If a
+    /// block passes, its unvalidated ancestors must pass too.
     pub(super) fn truncate(
         &mut self,
         tree: &Tree,
@@ -151,7 +153,7 @@ impl Paths {
         }
     }
 
-    /// Positions of all paths, the most promising first.
+    /// Returns the positions of all unvalidated branches, the one with the most work first.
     pub(super) fn heaviest_first(&self, tree: &Tree) -> Vec<usize> {
         let mut order: Vec<usize> = (0..self.0.len()).collect();
         order.shared_sort_by_key(|position| download_order(tree, self.0[*position].last()));
@@ -163,7 +165,7 @@ impl Paths {
     }
 }
 
-/// A branch of unvalidated blocks, for the synchronization.
+/// A view of one branch of unvalidated blocks, which chain sync uses to decide what to download.
 pub struct Branch<'a> {
     ledger: &'a Ledger,
     path: &'a Path,
@@ -195,7 +197,8 @@ impl Branch<'_> {
         Some(self.ledger.tree.height(index))
     }
 
-    /// Id and height of the next `window` blocks, lowest first, and whether their bodies are known.
+    /// Iterates over the branch's next `window` blocks, lowest first, yielding each one's id, its
+    /// height and whether its body is known.
     pub fn blocks(&self, window: usize) -> impl Iterator<Item = (BlockId, u64, bool)> + '_ {
         let entries = self.path.blocks().take(window).map(|index| self.ledger.tree.get(index));
         entries.map(|entry| (entry.id, entry.header.height, entry.has_body()))
@@ -257,16 +260,16 @@ impl Ledger {
         Some(Branch { ledger: self, path })
     }
 
-    /// Whether a branch has a body among its next `window` blocks that is neither known nor
-    /// requested.
+    /// Returns whether any unvalidated branch has a block among its next `window` blocks whose body
+    /// is missing and not yet requested.
     pub(crate) fn wants_bodies(&self, window: usize) -> bool {
         self.paths
             .iter()
             .any(|path| Branch { ledger: self, path }.wanted_bodies(window).next().is_some())
     }
 
-    /// Returns the number of known blocks that are left to validate on the chain that contains
-    /// `member`.
+    /// Returns the number of known blocks that are left to validate on the chain that contains the
+    /// block `member`.
     pub fn headers_ahead(&self, member: &BlockId) -> usize {
         let Some(member) = self.tree.find(member) else { return 0 };
         let is_on_main = self.main.contains(&self.tree, member);
@@ -310,8 +313,8 @@ impl Ledger {
             || self.paths.0.len() > BRANCHES / divisor
     }
 
-    /// Removes unvalidated blocks, except the ancestors of `offered` and of wanted blocks, and
-    /// those that can be validated immediately.
+    /// Removes unvalidated blocks. It keeps the ancestors of `offered` and of the blocks that
+    /// custom protocols have asked for, and the blocks that can be validated immediately.
     pub fn prune(&mut self, offered: impl IntoIterator<Item = BlockId>) {
         if self.tree.unvalidated_len() == 0 {
             return;

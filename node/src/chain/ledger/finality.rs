@@ -95,7 +95,8 @@ impl Ledger {
         self.paths.drop_hopeless(&self.tree, &threshold);
     }
 
-    /// The wanted blocks that are validated, but whose states are not kept.
+    /// Returns the validated blocks that custom protocols have asked for, but whose states aren't
+    /// cached.
     pub(super) fn wanted_states(&self) -> Vec<Index> {
         let known = self.choice.wanted.iter().filter_map(|id| self.tree.find(id));
         known
@@ -104,7 +105,7 @@ impl Ledger {
     }
 
     /// Returns the validated blocks that the store has lost, and that are needed to compute the
-    /// state of a wanted block.
+    /// state of a block that a custom protocol has asked for.
     pub(crate) fn lost_bodies(&self) -> impl Iterator<Item = BlockId> + '_ {
         // The first block without a state is the next one that a replay needs.
         let next_to_replay = |last| {
@@ -163,7 +164,7 @@ impl Ledger {
     }
 
     /// Returns whether starting from the snapshot after this block would skip the validation of a
-    /// block that a protocol wants, or leave its branch.
+    /// block that a custom protocol has asked for, or abandon that block's branch.
     pub(super) fn skips_wanted(&self, snapshot: Index) -> bool {
         let height = self.tree.height(snapshot);
         let descends_from_snapshot = |index: Index| {

@@ -22,12 +22,12 @@ pub(super) struct ForkChoice {
     preferred: Arc<[AccountId]>,
     /// The last final block, which is on the main chain; genesis if there is none.
     pub(super) finalized: Index,
-    /// Blocks that are validated whatever their work, because they may become final, or the parent
-    /// of a requested block.
+    /// The blocks that are validated regardless of their work, because they may become final or the
+    /// parent of a block that is mined on demand.
     pub(super) wanted: Vec<BlockId>,
 }
 
-/// Decides which unvalidated blocks are worth their download and validation.
+/// The criteria that decide which unvalidated blocks are worth downloading and validating.
 pub(super) struct Threshold {
     /// The total work that a branch must exceed to become the main chain.
     work: u128,
@@ -64,8 +64,8 @@ impl Ledger {
         self.choice.preferred.binary_search(&self.tree.get(index).header.miner).is_ok()
     }
 
-    /// Whether the branch that ends with a validated block may be chosen, and is better than one
-    /// that was validated before it.
+    /// Returns whether fork choice prefers the validated block `index` to `earlier`, which was
+    /// validated before it. A branch that may not be chosen is never better.
     pub(super) fn is_better(&self, index: Index, earlier: Index) -> bool {
         let work = self.tree.get(index).work;
         let earlier_work = self.tree.get(earlier).work;
@@ -130,7 +130,8 @@ impl Ledger {
         }
     }
 
-    /// The validated block that would be the tip if this validated one were final.
+    /// Returns the validated block that would be the tip if the validated block at `index` were
+    /// made final.
     pub(super) fn best_tip_above(&self, index: Index) -> Index {
         if self.main.contains(&self.tree, index) {
             return self.main.last();

@@ -5,9 +5,9 @@ use crate::chain::block::transaction_root;
 use crate::chain::{AccountId, BlockId};
 
 impl Ledger {
-    /// Height and id of each block below a height that the node has and that may change an account,
-    /// the highest first. Those are the blocks that have transactions or that the account has
-    /// mined, since the last kept state in which it didn't exist.
+    /// Iterates over the height and id of each available block below `below` that may have changed
+    /// an account, the highest first. Those are the blocks that have transactions or that the
+    /// account has mined, since the last cached state in which the account didn't exist.
     pub fn blocks_concerning(
         &self,
         account: AccountId,

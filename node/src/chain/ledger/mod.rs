@@ -192,7 +192,8 @@ pub struct Ledger {
     state: State,
     states: States,
     replay: Replay,
-    /// The last block that couldn't be undone to recover the state before it.
+    /// The block that most recently failed to be undone, so that the state before it couldn't be
+    /// recovered.
     irreversible: Option<Index>,
     bodies: Bodies,
     /// The bodies requested from the store for validation. Those that have arrived stay in memory
@@ -222,7 +223,7 @@ pub struct Ledger {
 #[derive(Default)]
 struct Replay {
     last: Index,
-    /// The blocks to execute again, lowest first. The state before the first one is kept.
+    /// The blocks to execute again, lowest first. The state before the first one is cached.
     blocks: VecDeque<Index>,
 }
 
@@ -489,7 +490,8 @@ impl Ledger {
         self.block_timing().without_exceeding(highest, usual, now, count)
     }
 
-    /// The difficulty of the next block of the first stream.
+    /// Returns the difficulty of the next block. On a chain with several streams (classes of
+    /// blocks), this is the first stream's.
     pub fn difficulty(&self) -> u64 {
         validation::next_difficulty(
             &self.tree,

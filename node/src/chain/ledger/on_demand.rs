@@ -86,7 +86,8 @@ impl<'a> BlockTiming<'a> {
     }
 
     /// Returns the interval in milliseconds between future-dated blocks that keeps the difficulty
-    /// steady. If it is too long to use, each block mined on demand raises the difficulty.
+    /// steady. If that interval is too long to use, each block mined on demand raises the
+    /// difficulty.
     fn step(&self) -> u64 {
         self.spec.block_time_ms.saturating_mul(REQUESTED_STEP_PERCENT) / 100
     }
@@ -165,7 +166,8 @@ impl<'a> BlockTiming<'a> {
         })
     }
 
-    /// Returns whether one of the recent blocks took nearly the longest solve time that counts.
+    /// Returns whether one of the recent blocks took nearly as long as the difficulty adjustment's
+    /// cap on solve times, or longer.
     fn has_long_gap(&self) -> bool {
         let gap = self.block_times(MAX_SOLVE_BLOCK_TIMES - 1);
         let times = self.times.iter().take(MEDIAN_SPAN - 1);

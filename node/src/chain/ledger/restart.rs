@@ -148,8 +148,8 @@ impl Ledger {
         self
     }
 
-    /// Takes the last blocks of the main chain into memory, as far as `read` finds them intact in
-    /// the store.
+    /// Loads the last blocks of the main chain into memory, skipping any that `read` doesn't find
+    /// intact in the store.
     pub(crate) fn read_last_bodies(&mut self, read: impl Fn(&BlockId) -> Option<Arc<Block>>) {
         let tip = self.tip().height;
         for height in tip.saturating_sub(BODIES_AT_START) + 1..=tip {

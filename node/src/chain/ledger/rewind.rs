@@ -11,8 +11,9 @@ use crate::chain::limits::LOAD_BATCH;
 use crate::chain::undo::state_before;
 
 impl Ledger {
-    /// Undoes blocks of the main chain down to where the branch of `last` forks off. Returns what
-    /// must be loaded before it can go on, or `None` if only a replay remains.
+    /// Undoes blocks of the main chain down to where the branch of `last` forks off. Returns the
+    /// bodies to load before undoing can continue, or `None` if all that is left is to replay
+    /// blocks forward.
     pub(super) fn rewind_for(&mut self, last: Index) -> Option<Need> {
         let fork = self.fork_without_state(last)?;
         let mut height = self.start_of_rewind(fork)?;
@@ -32,8 +33,8 @@ impl Ledger {
         None
     }
 
-    /// Returns the height at which the branch of `last` forks off the main chain, or `None` if a
-    /// state is kept between that fork and `last`.
+    /// Returns the height at which the branch of `last` forks off the main chain, or `None` if the
+    /// ledger has cached the state of a block between that fork and `last`.
     fn fork_without_state(&self, last: Index) -> Option<u64> {
         let mut without_state =
             self.tree.back_from(last).take_while(|index| self.states.get(*index).is_none());
@@ -53,7 +54,7 @@ impl Ledger {
         (can_rewind && (!can_replay || above - fork < fork - below)).then_some(above)
     }
 
-    /// The heights of the main chain whose states are kept, in no order.
+    /// Iterates over the heights of the main chain whose states are cached, in no particular order.
     pub(super) fn heights_with_state(&self) -> impl Iterator<Item = u64> {
         self.states
             .indexes()

@@ -40,7 +40,7 @@ impl Ledger {
         self.states.get(self.tree.find(id)?)
     }
 
-    /// The newest snapshot that this node offers: a block and the state after it.
+    /// Returns the newest snapshot that this node offers: a block and the state after it.
     pub fn snapshot(&self) -> Option<(Tip, &State)> {
         let index = self.main.at(snapshot_height(self.main.height())?)?;
         Some((self.tree.tip(index), self.states.get(index)?))
@@ -137,7 +137,8 @@ impl Ledger {
         Some(Jump { reorg: self.describe_reorg(fork, &removed) })
     }
 
-    /// Marks the blocks of the main chain that a jump has skipped as validated.
+    /// Marks as validated the blocks of the main chain that were skipped by starting from a
+    /// snapshot.
     fn assume_main_chain_valid(&mut self) {
         for &index in self.main.from(1) {
             if !self.tree.get(index).validated {
@@ -158,7 +159,8 @@ impl Ledger {
         self.job = None;
     }
 
-    /// Lets the store remove the blocks from before a [jump](Ledger::jump_to), if there was one.
+    /// Lets the store remove the blocks from before a [jump to a snapshot](Ledger::jump_to), if
+    /// there was one.
     pub(crate) fn finish_jump(&mut self) {
         if self.kept_from_before_jump.take().is_some() {
             // Forget the old blocks that have arrived since the jump but are still below

@@ -52,7 +52,8 @@ impl States {
         self.entries.keys().copied()
     }
 
-    /// Adds the state after a block with this number of transactions.
+    /// Caches the state after the block at `index`. `transactions` is the number of transactions in
+    /// that block.
     pub(super) fn insert(&mut self, index: Index, state: State, transactions: usize) {
         self.inserted += 1;
         self.transactions += transactions as u64;
@@ -62,7 +63,7 @@ impl States {
         );
     }
 
-    /// Drops states that are not recent, checkpoints or snapshots.
+    /// Drops the cached states other than those of recent blocks, checkpoints and snapshots.
     pub(super) fn prune(&mut self, tree: &Tree, main: &Chain) {
         // Prune only now and then, because looking at all states takes as long as validating a
         // small block.

@@ -59,7 +59,7 @@ impl TreeNode {
     }
 }
 
-/// All known headers.
+/// The block tree: all known headers, on every branch.
 #[derive(Default)]
 pub(super) struct Tree {
     /// The tree's headers, sorted by index. The position of a header is its index, less the number
@@ -168,8 +168,8 @@ impl Tree {
         tree
     }
 
-    /// Makes room for more headers, as much as adding them one by one would. Growing in steps would
-    /// copy them, and hold both copies.
+    /// Reserves capacity for `count` more headers, as much as adding them one by one would reach.
+    /// Growing in steps would copy the headers, and hold both copies in memory.
     pub(super) fn reserve(&mut self, count: usize) {
         let more = (self.len() + count).next_power_of_two() - self.len();
         self.entries.reserve_exact(more);
@@ -247,7 +247,7 @@ impl Tree {
         self.indexes.iter().copied().zip(&self.entries)
     }
 
-    /// The headers from this index on.
+    /// Iterates over the headers with this index or a higher one.
     fn from(&self, index: Index) -> impl Iterator<Item = (Index, &TreeNode)> {
         let (Ok(first) | Err(first)) = position(&self.indexes, index);
         self.indexes[first..].iter().copied().zip(&self.entries[first..])
@@ -381,7 +381,7 @@ impl Tree {
     }
 }
 
-/// A chain from genesis, by height.
+/// The blocks of one chain, starting at genesis and indexed by height.
 pub(super) struct Chain {
     blocks: Vec<Index>,
 }
@@ -408,7 +408,7 @@ impl Chain {
         self.at(tree.height(index)) == Some(index)
     }
 
-    /// Blocks from this height to the end.
+    /// Returns the chain's blocks from this height to the end.
     pub(super) fn from(&self, height: u64) -> &[Index] {
         usize::try_from(height)
             .ok()

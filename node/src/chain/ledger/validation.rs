@@ -107,8 +107,8 @@ impl Ledger {
         self.job.is_some()
     }
 
-    /// The next step of the validation. There is one job at a time, and none while too many blocks
-    /// wait for the store.
+    /// Returns the next step that block validation needs. Only one job runs at a time, and none
+    /// starts while too many blocks are waiting to be stored.
     pub fn next_need(&mut self) -> Need {
         if self.job.is_some() || self.bodies.waits_for_store() {
             return Need::Nothing;
@@ -160,8 +160,8 @@ impl Ledger {
         self.validate_or_load(self.replay.blocks.iter().copied().take(LOAD_BATCH).collect())
     }
 
-    /// Validates the first of these blocks, or loads their bodies. `None` if the first one's body
-    /// is neither in memory nor in the store.
+    /// Returns the step that validates the first of these blocks, or else the one that loads their
+    /// bodies. Returns `None` if the first one's body is neither in memory nor in the store.
     fn validate_or_load(&mut self, blocks: Vec<Index>) -> Option<Need> {
         let first = *blocks.first()?;
         let entry = self.tree.get(first);
@@ -222,7 +222,7 @@ impl Ledger {
         following.collect()
     }
 
-    /// Processes the verdict of the current job.
+    /// Applies the verdict of the current validation job, accepting or rejecting its block.
     pub fn connect(&mut self, verdict: &Verdict) -> Connected {
         let Some(index) = self.job.filter(|index| self.tree.get(*index).id == verdict.id) else {
             return Connected::Stale;

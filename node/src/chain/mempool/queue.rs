@@ -28,8 +28,8 @@ pub(super) struct Queue {
     lowest: LowestFee,
 }
 
-/// The lowest fee in a queue, and how many transactions have it. So the queue is searched only when
-/// the last of them leaves.
+/// The lowest fee in an account's queue of transactions, and how many of them pay it. With that
+/// count, the queue only has to be searched again when the last of those leaves.
 #[derive(Clone, Copy, Default)]
 struct LowestFee {
     fee: u64,
@@ -99,7 +99,7 @@ impl Queue {
         self.transactions.last().map(Pending::nonce)
     }
 
-    /// The first free nonce from `nonce` on.
+    /// Returns the first nonce at or above `nonce` that no queued transaction uses.
     pub(super) fn next_nonce(&self, nonce: u64) -> u64 {
         let (Ok(first) | Err(first)) = self.position(nonce);
         let later = &self.transactions[first..];

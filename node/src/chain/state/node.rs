@@ -194,7 +194,7 @@ impl Node {
         None
     }
 
-    /// All accounts, sorted by id.
+    /// Returns all accounts, sorted by id.
     pub(super) fn accounts(&self) -> Vec<(AccountId, Account)> {
         let mut accounts = Vec::with_capacity(self.len());
         self.collect(&mut accounts);

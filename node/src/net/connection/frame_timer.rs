@@ -8,7 +8,7 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 pub(super) struct FrameTimer {
-    /// When the incomplete record, frame or chunk began.
+    /// When the incomplete record, frame or chunk began to arrive.
     partial_since: Option<Instant>,
     /// When the latest chunked frame of each priority began.
     chunked: [Start; Priority::ALL.len()],
@@ -41,7 +41,8 @@ impl FrameTimer {
         }
     }
 
-    /// Notes whether any bytes are left over after decoding.
+    /// Records whether undecoded bytes are left over, which starts or clears the timer for an
+    /// incomplete frame.
     pub(super) fn set_partial(&mut self, is_partial: bool, now: Instant) {
         self.partial_since = is_partial.then(|| self.partial_since.unwrap_or(now));
     }

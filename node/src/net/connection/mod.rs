@@ -186,7 +186,8 @@ struct Task<S: Socket> {
     plain: BytesMut,
     decoder: Decoder,
     frame_timer: FrameTimer,
-    /// Whether a chunk arrived that the node task does not know of.
+    /// Whether a chunk of a long message has arrived that hasn't been reported to the node task
+    /// yet.
     received_chunk: bool,
     /// Bytes that were read since the node task was last told of a message or a chunk.
     unreported: usize,
@@ -370,7 +371,7 @@ impl<S: Socket> Task<S> {
             .map_or(DisconnectReason::ClosedByPeer, |closing| closing.reason.clone())
     }
 
-    /// Continues to close the connection, if the node has requested that.
+    /// Advances the closing of the connection, if the node has asked to close it.
     async fn update_closing(&mut self, now: Instant) -> Result<(), DisconnectReason> {
         match self.conn.handle.close_reason() {
             None => return Ok(()),

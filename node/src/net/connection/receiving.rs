@@ -76,7 +76,7 @@ impl<S: Socket> Task<S> {
     }
 
     /// Tells the node that a long message is arriving. Over a slow connection, even one record of
-    /// it can take more time than a silent peer is given.
+    /// such a message can take longer than the timeout for a silent peer.
     fn report_part(&mut self, is_partial: bool) -> Result<(), DisconnectReason> {
         let has_news = self.received_chunk || (is_partial && self.unreported >= REPORTED_PART);
         if !has_news || self.blocked.is_some() {
@@ -96,8 +96,8 @@ impl<S: Socket> Task<S> {
         Ok(true)
     }
 
-    /// Takes the next frame from the opened record, within the limits that apply to the peer by
-    /// now.
+    /// Decodes the next frame from the decrypted record, within the limits that currently apply to
+    /// the peer.
     fn decode(&mut self, now: Instant) -> Result<Decoded, WireError> {
         let handle = &self.conn.handle;
         if handle.limits.is_established() {

@@ -49,7 +49,7 @@ use tokio::sync::{mpsc, oneshot, watch};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, Sleep, sleep_until};
 
-/// A request from the node's handle.
+/// A request from a node client to the node's task.
 pub(super) enum Request {
     Command(Command),
     Order(Order),
@@ -109,7 +109,7 @@ impl Shared {
     }
 }
 
-/// Everything that wakes the driver.
+/// The channels and other sources of input that wake the node's driver task.
 pub(super) struct Sources {
     pub requests: mpsc::UnboundedReceiver<Request>,
     pub results: mpsc::UnboundedReceiver<Input>,
@@ -136,8 +136,8 @@ struct Pending {
     validations: usize,
     /// The number of transactions whose signatures are being checked.
     checks: usize,
-    /// The number of transactions that each request has added to `checks`. Its results can be
-    /// fewer, because they leave out a check that panics.
+    /// The number of transactions that each pending signature check request has added to `checks`.
+    /// A request can return fewer results than that, because a check that panics is left out.
     check_sizes: HashMap<u64, usize>,
 }
 
@@ -151,8 +151,8 @@ pub(super) struct Driver {
     filter: Arc<ConnectionFilter>,
     tasks: JoinSet<()>,
     pending: Pending,
-    /// Transactions from the handle whose checks are pending. The id is `None` until the node has
-    /// signed the transaction.
+    /// The transactions submitted through a node client whose checks are still pending. The id is
+    /// `None` until the node has signed the transaction.
     submissions: Vec<(Option<TxId>, SubmitReply)>,
     /// The submitted transactions that the node accepted while handling the current input. Their
     /// callers are answered once they are stored.

@@ -73,7 +73,8 @@ impl Driver {
         Ok(())
     }
 
-    /// Answers the caller whose block has just joined the main chain, once that is stored.
+    /// Answers the caller whose on-demand block has just joined the main chain, as soon as that
+    /// block is stored.
     pub(super) fn answer_block_caller(&mut self) {
         let Some(served) = self.behavior.state().block_requests().last_served() else { return };
         let Some(caller) = self.block_callers.front() else { return };

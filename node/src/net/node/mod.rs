@@ -107,12 +107,12 @@ impl Node {
         self.task.is_finished()
     }
 
-    /// Sets the conditions of what this node sends to `peer`, over current and future connections.
-    /// The peer's side is set at the peer.
+    /// Sets the link conditions for what this node sends to `peer`, over current and future
+    /// connections. The opposite direction has to be set on the peer.
     ///
     /// A cut link delivers nothing: messages wait in the outbox until the connection times out, and
-    /// new connections fail. The transport's handshake is not delayed, because the peer is not
-    /// known before it.
+    /// new connections fail. The transport's handshake is not delayed, because the peer is only
+    /// known afterwards.
     pub fn set_link(&self, peer: NodeId, conditions: LinkConditions) {
         self.links.set(peer, conditions);
     }

@@ -6,11 +6,11 @@ use crate::net::driver::Request;
 use crate::sim::{Simulation, Submission};
 use tokio::sync::mpsc;
 
-/// Gives other threads [`NodeClient`]s for the nodes of a simulation. The thread that runs it
-/// answers them between its steps.
+/// A source of [`NodeClient`]s through which other threads can reach the nodes of a simulation. The
+/// simulation's thread answers their requests between its steps.
 ///
-/// Such clients have no events, add no blocks, and wait for no miner, store or receipt. Their
-/// queries have no effect on the run.
+/// Such clients receive no events, can't add blocks, and never wait for a miner, store or receipt.
+/// Their queries have no effect on the run.
 pub struct SimulatedClients {
     sender: mpsc::UnboundedSender<(usize, Request)>,
     requests: mpsc::UnboundedReceiver<(usize, Request)>,

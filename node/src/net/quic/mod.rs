@@ -34,7 +34,8 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use tasks::Tasks;
 
-/// The first byte of the stream. A listener learns of a stream only when something arrives on it.
+/// The byte that the dialer sends to open a QUIC stream. It is needed because a listener only
+/// learns of a stream when data arrives on it.
 const OPENING: u8 = b'q';
 
 /// The UDP sockets of a node.
@@ -56,7 +57,7 @@ fn idle_timeout(pong: Duration) -> Duration {
 }
 
 /// Builds QUIC's transport configuration. `streams` is the number of streams that the peer may
-/// open.
+/// open, and `pong` is the node's pong timeout.
 fn transport(streams: u8, pong: Duration) -> Arc<TransportConfig> {
     let mut config = TransportConfig::default();
     config

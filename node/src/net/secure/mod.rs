@@ -53,8 +53,8 @@ pub enum Transport {
     Tls,
     /// No encryption, and node ids are not proven. For experiments that inspect the traffic.
     Plain,
-    /// QUIC on the UDP port of the same number, with the certificates of TLS. Needs the cargo
-    /// feature `quic`.
+    /// QUIC, on the UDP port with the same number as the TCP port, and with the same certificates
+    /// as the TLS transport. Needs the cargo feature `quic`.
     Quic,
 }
 
@@ -107,8 +107,8 @@ pub enum SecureError {
     /// The peer closed the connection, or the network failed.
     #[error("the connection failed during the transport's handshake: {0}")]
     Io(#[from] io::Error),
-    /// The peer's first bytes or its refusal show another transport. An attacker on the network can
-    /// forge them, so this only decides when to dial again.
+    /// The peer uses a different transport, according to its first bytes or its refusal. An
+    /// attacker on the network can forge those, so this error only affects when to dial again.
     #[error("it uses {theirs}, this node uses {ours}: start both with the same --transport")]
     Incompatible {
         /// The peer's transport.
@@ -221,7 +221,8 @@ fn prove(keys: &KeyPair, domain: &[u8], key: &[u8]) -> [u8; PROOF] {
     proof
 }
 
-/// Returns the node to which the key belongs, or `None` if the proof is wrong.
+/// Verifies the proof that a transport's key belongs to a node. Returns that node's id, or `None`
+/// if the proof is invalid.
 fn verify_proof(proof: &[u8; PROOF], domain: &[u8], key: &[u8]) -> Option<NodeId> {
     let (node, signature) = proof.split_first_chunk()?;
     let (node, signature) = (NodeId(*node), Signature(*signature.first_chunk()?));

@@ -134,8 +134,8 @@ fn peer_id(connection: &Connection) -> Result<NodeId, SecureError> {
     Identity::owner(connection.peer_certificates().and_then(|certificates| certificates.first()))
 }
 
-/// Reads one record. Its first two bytes may have been read already; `left` is what remains of
-/// [`MAX_TLS_HANDSHAKE`].
+/// Reads one TLS handshake record. `first` holds its first two bytes if they were already read, and
+/// `left` is what remains of the [`MAX_TLS_HANDSHAKE`] byte budget.
 async fn read_record(
     stream: &mut (impl AsyncRead + Unpin),
     first: &[u8],

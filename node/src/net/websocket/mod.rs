@@ -90,7 +90,7 @@ struct Incoming {
 }
 
 impl Incoming {
-    /// Decodes a complete header.
+    /// Decodes the complete header of a WebSocket frame.
     fn new(header: &[u8]) -> io::Result<Self> {
         let (Some([first, second]), Some(mask)) = (header.first_chunk(), header.last_chunk())
         else {
@@ -264,7 +264,8 @@ impl<S: AsyncRead + AsyncWrite + Unpin> WebSocket<S> {
         }
     }
 
-    /// Appends the waiting control frame to what is unsent. No other frame may have begun.
+    /// Moves the pending control frame, if any, into the buffer of unsent bytes. No other frame may
+    /// be partly sent.
     fn append_reply(&mut self) {
         let Some((opcode, content)) = self.reply.take() else { return };
         if !self.has_sent_close {

@@ -123,8 +123,8 @@ pub(super) struct Payments {
     unread: VecDeque<BlockId>,
     /// The id of the pending store request for blocks whose payments have to be reviewed.
     pub(super) loading: Option<u64>,
-    /// The blocks that the store has failed to read for a review of payments. While there are any,
-    /// the reorgs stay unfinished, and nothing is pruned.
+    /// The blocks that the store failed to read when they were needed to update the status of
+    /// payments. While there are any, their reorgs count as unfinished, and nothing is pruned.
     unreadable: Vec<BlockId>,
     pub(super) reorgs: UnfinishedReorgs,
     pub(super) earlier: EarlierPayments,
@@ -304,8 +304,9 @@ impl Payments {
         Ok(())
     }
 
-    /// Returns the payment for a transaction that has just entered the mempool. One that is tracked
-    /// already stays kept, and remembers the block that it has lost.
+    /// Returns the payment to track for a transaction that has just entered the mempool. If it is
+    /// already tracked, it stays marked as a user's payment if it was one, and remembers any block
+    /// that it lost in a reorg.
     fn submitted_payment(
         &self,
         cx: &Context,
@@ -450,7 +451,8 @@ impl Payments {
     }
 }
 
-/// Adds a transaction to the mempool, and returns the rival that it has replaced there, if any.
+/// Adds a transaction to the mempool, and returns the one with the same payer and nonce that it has
+/// replaced, if any.
 fn add_to_mempool(
     cx: &Context,
     mempool: &mut Mempool,

@@ -64,8 +64,8 @@ struct Payer {
     nonce: u64,
     /// The first nonce that is neither on the main chain nor in the mempool.
     gap: u64,
-    /// Whether the account cannot afford one of its payments so far, which blocks the later ones
-    /// too.
+    /// Whether the account can't afford one of the payments checked so far, which blocks its later
+    /// ones too.
     lacks_funds: bool,
     /// Whether a payment that a reorg returned to the mempool will bring the account coins.
     awaits_funds: bool,
@@ -246,8 +246,8 @@ impl Payments {
         }
     }
 
-    /// Returns the higher-fee transaction with which the user replaced a payment, if any. The
-    /// replacement holds even while it is not in the mempool.
+    /// Returns the higher-fee transaction with which the user replaced a payment, if any. It counts
+    /// as the replacement even while it is not in the mempool.
     fn replacement(&self, payment: &Payment) -> Option<(TxId, Transaction)> {
         let transfer = &payment.transaction.transfer;
         let kept = self
@@ -261,8 +261,8 @@ impl Payments {
     /// Updates the status of payments that lost their place to a new mempool transaction with the
     /// same nonce.
     ///
-    /// `keeps_them` means that a user has replaced them on purpose, and waits for whichever version
-    /// wins.
+    /// `keeps_them` means that a user replaced those payments on purpose, and is waiting to see
+    /// which version gets mined.
     pub(super) fn displace_rivals(
         &mut self,
         cx: &mut Context,
@@ -390,7 +390,8 @@ fn receivers_of_returned(ledger: &Ledger, payments: &[(Key, Payment)]) -> SmallS
     returned.map(|(_, payment)| payment.transaction.transfer.to).collect()
 }
 
-/// What a review does with a payment once it has set its status.
+/// What happens to a tracked payment after its status has been recomputed: it stays tracked,
+/// becomes a mere record, or is forgotten.
 enum Retention {
     Track,
     /// Keep the settled payment only as a record, while it is among the last [`FAILED_PAYMENTS`].

@@ -32,8 +32,8 @@ impl Traversal {
         self.budget.take(1, &rate(cx, PUNCH_BUDGET), cx.now);
     }
 
-    /// Gives back the rate limit tokens for a dial that this peer caused, because it reached its
-    /// node.
+    /// Refunds the rate limit tokens for a dial that this peer's introduction caused, once the dial
+    /// has reached the intended node.
     pub(super) fn refund(&mut self, connection: ConnectionId) {
         self.budget.give_back(1);
         if let Some(peer) = self.peers.get_mut(&connection) {

@@ -105,8 +105,8 @@ impl Traversal {
         discovery.learn_from_inbound(cx, peers, asking, address, node);
     }
 
-    /// Handles a failed dial-back, and tells the peer that it is unreachable unless a full node
-    /// refused the dial.
+    /// Handles a failed dial-back, and tells the peer that it is unreachable, unless the dial was
+    /// refused for lack of a free slot.
     pub(crate) fn on_check_failed(
         &mut self,
         cx: &mut Context,

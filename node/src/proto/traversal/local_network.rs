@@ -18,13 +18,14 @@ use crate::wire::{Capabilities, Message, mapped};
 use rand::seq::IndexedRandom;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 
-/// What a rendezvous peer remembers about one connection, in order to introduce nodes behind the
-/// same router.
+/// What a node remembers about one connection in order to introduce peers behind the same router to
+/// each other.
 #[derive(Default)]
 pub(super) struct LocalIntroduction {
     /// When this peer is next introduced to an earlier peer at the same IP address.
     due: Time,
-    /// The connection to which this peer may send its private address, once.
+    /// The connection of the peer that this one was introduced to. This peer may send its private
+    /// address there, once.
     partner: Option<ConnectionId>,
     /// The time until which this peer's local introduction may still be in progress.
     busy_until: Time,
@@ -58,8 +59,8 @@ fn private_listen_address(cx: &Context, local_ip: IpAddr) -> Option<SocketAddr> 
     Some(SocketAddr::new(ip, cx.config.port))
 }
 
-/// Returns whether a connection to `node` is of use: it is another node, not banned, and not a
-/// lasting peer yet.
+/// Returns whether a connection to `node` would be useful: it isn't this node, isn't banned, and
+/// isn't already a permanent peer.
 fn is_wanted(cx: &Context, peers: &Peers, node: NodeId) -> bool {
     node != cx.id
         && !peers.is_banned(&node, cx.now)
@@ -67,8 +68,8 @@ fn is_wanted(cx: &Context, peers: &Peers, node: NodeId) -> bool {
 }
 
 impl Traversal {
-    /// Returns whether a peer takes part in local introductions, over a connection in this
-    /// direction.
+    /// Returns whether a peer's connection has this direction, and can be used to introduce nodes
+    /// behind the same router to each other.
     fn takes_part(
         &self,
         cx: &Context,
@@ -129,8 +130,8 @@ impl Traversal {
         peers.send(cx, partner, Message::GetLocalAddress { node });
     }
 
-    /// Returns whether this node can introduce a peer now: the peer has dialed it, takes part, and
-    /// isn't busy with another introduction.
+    /// Returns whether this node can introduce a peer to others behind the same router now: the
+    /// peer has dialed this node, supports such introductions, and isn't busy with another one.
     fn is_available(&self, cx: &Context, connection: ConnectionId, peer: &Peer) -> bool {
         self.takes_part(cx, connection, peer, Direction::Inbound)
             && self.peers.get(&connection).is_none_or(|state| state.local.busy_until <= cx.now)

@@ -60,8 +60,8 @@ fn listens_in_range(cx: &Context, peer: &Peer) -> bool {
     cx.config.port != 0 && (!is_on_loopback || peer.range() == AddressReach::Machine)
 }
 
-/// Returns whether this node listens on an interface and IP version that a peer could dial, unless
-/// something is in between.
+/// Returns whether this node listens on an interface and IP version that the peer could dial, if
+/// nothing on the way blocks it.
 fn listens_for(cx: &Context, peer: &Peer) -> bool {
     listens_in_range(cx, peer)
         && cx.config.listen.is_none_or(|listen| accepts_family(listen, peer.address.ip()))
@@ -82,8 +82,8 @@ impl Traversal {
         deadlines.max().unwrap_or(Time(0))
     }
 
-    /// Summarizes this node's reachability for discovery. If no peer can check the address, the
-    /// node signs it on trust.
+    /// Summarizes this node's reachability for discovery. If no peer can check the node's address,
+    /// the node signs that address unverified.
     pub(super) fn exposure(&self) -> Exposure {
         match self.verdict {
             None => Exposure { reachable_from: None, hidden_until: self.checks_deadline() },

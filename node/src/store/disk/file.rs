@@ -25,7 +25,7 @@ pub(super) fn open(path: &Path, may_create: bool) -> Result<Database, DatabaseEr
     if may_create { builder.create(path) } else { builder.open(path) }
 }
 
-/// redb's own backend, with the best sync that the file system has.
+/// A wrapper around redb's file backend that uses the best sync that the file system supports.
 #[derive(Debug)]
 struct WithoutFullSync {
     backend: FileBackend,

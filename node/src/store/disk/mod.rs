@@ -31,8 +31,9 @@ pub(super) type Opener = Box<dyn FnMut() -> Result<Database, DatabaseError> + Se
 
 /// A store on disk. Uses less than 2 MiB of memory.
 pub struct DiskStore {
-    /// The function that opens the database, and the open database. That is `None` after an error,
-    /// and is reopened when needed, also by [`Store::block`], hence the cell.
+    /// The function that opens the database, and the open database itself. The database is `None`
+    /// after an error and is reopened on demand. That also happens in [`Store::block`], hence the
+    /// `RefCell`.
     database: RefCell<(Opener, Option<Database>)>,
     path: PathBuf,
     mark: ChainMark,

@@ -30,7 +30,7 @@ const ACTION_FAILED: u16 = 501;
 /// The gateway of the local network.
 pub(super) struct UpnpGateway {
     search: SocketAddr,
-    /// The listener's address, or the unspecified one.
+    /// The IP address on which the node listens, which may be the unspecified address.
     listener: IpAddr,
     found: Option<(IgdGateway<Tokio>, IpAddr)>,
 }

@@ -47,14 +47,15 @@ pub(super) enum MapError {
 }
 
 impl MapError {
-    /// Whether the gateway answered, so that an earlier mapping is gone. A silent gateway may still
-    /// forward the port.
+    /// Returns whether the error is an answer from the gateway, which means that any earlier
+    /// mapping is gone. A silent gateway may still be forwarding the port.
     fn is_answer(&self) -> bool {
         !matches!(self, Self::NoGateway | Self::TimedOut)
     }
 }
 
-/// The requests to a gateway. [`MappingTask`] limits their duration.
+/// The operations of a UPnP gateway, such as forwarding a port. [`MappingTask`] applies the
+/// timeouts.
 pub(super) trait Gateway: Send {
     /// Searches for the gateway. The one found before is used until another is found.
     fn find(&mut self) -> impl Future<Output = Result<(), MapError>> + Send;
