@@ -231,8 +231,8 @@ impl Shaper {
         delay
     }
 
-    /// Whether an event with this probability (in a million) happens to any of the packets. Uses no
-    /// random number if it cannot happen.
+    /// Draws whether an event with this probability, in parts per million, happens to any of the
+    /// packets. Uses no random number if the probability is zero.
     fn happens(&mut self, probability: u32, packets: u64) -> bool {
         if probability == 0 {
             return false;

@@ -87,7 +87,7 @@ impl TokenBucket {
     }
 }
 
-/// A bounded map that drops the oldest entry.
+/// A bounded map that drops its oldest entry when it is full.
 #[allow(clippy::disallowed_types, reason = "never iterated")]
 pub(crate) struct RecentMap<K, V> {
     map: HashMap<K, V>,

@@ -164,7 +164,7 @@ pub enum Note {
         /// The consensus rule that the block breaks.
         reason: String,
     },
-    /// The node received something new, but doesn't relay it.
+    /// The node received a new item from the peer, but doesn't relay it.
     Dropped {
         /// Why the node doesn't relay the item.
         reason: String,

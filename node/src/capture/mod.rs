@@ -42,7 +42,7 @@ pub enum Scope {
 pub enum Remote {
     /// The peer with this node id, whichever address it connects from.
     Node(NodeId),
-    /// Whoever was dialed at an address, or has connected from it.
+    /// Any peer that was dialed at this address, or has connected from it.
     Address(SocketAddr),
 }
 

@@ -71,8 +71,8 @@ pub const SNAPSHOT_INTERVAL: u64 = 128;
 /// never as deep.
 pub const SNAPSHOT_DEPTH: u64 = 64;
 
-/// How many state snapshots a node keeps. A download has this many snapshot intervals until its
-/// snapshot disappears.
+/// How many state snapshots a node keeps. A peer has this many snapshot intervals to finish
+/// downloading one before it is dropped.
 pub const SNAPSHOTS: u64 = 3;
 
 /// The maximum number of unvalidated headers, besides those of the best branch, while a node looks

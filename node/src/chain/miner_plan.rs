@@ -33,7 +33,8 @@ pub(crate) struct Planner {
 }
 
 impl MiningJob {
-    /// The streams with proof of work, each with its tries per second.
+    /// Iterates over the numbers of the streams that use proof of work, each with its share of the
+    /// hash rate in tries per second.
     pub(crate) fn searches(&self) -> impl Iterator<Item = (u8, u64)> + '_ {
         let streams = || {
             self.spec

@@ -78,7 +78,8 @@ impl Clock {
             .fetch_max(u64::try_from(missed.as_micros()).unwrap_or(u64::MAX), Ordering::Relaxed);
     }
 
-    /// Returns how far this clock is ahead of the system time, which happens when that is set back.
+    /// Returns how far this clock is ahead of the system time, which happens when the system clock
+    /// is set back.
     pub(super) fn lead(&self) -> Duration {
         self.now().since(Time::default() + (self.system)())
     }

@@ -115,8 +115,8 @@ pub struct Uplink {
 /// The state of the uplink that all peers share: its rate limiter, and which connection goes next.
 ///
 /// Connections that wait with the same priority would all wake at the same time, and the same one
-/// could win each race. So all but the one that has waited longest wake [`TURN_DELAY`] later. If
-/// that one doesn't show up, no bandwidth is lost.
+/// could always get there first. So all but the longest-waiting connection wake [`TURN_DELAY`]
+/// later. No bandwidth is lost if that connection doesn't take its turn.
 struct UplinkState {
     pacer: Pacer,
     /// For each priority, when the longest-waiting connection last used the uplink. This only
@@ -292,8 +292,8 @@ impl ConnectionHandle {
         })
     }
 
-    /// Queues a datagram that its link has delayed, or loses it if there is no room. It displaces
-    /// nothing, because only the node task could report that.
+    /// Queues a datagram that its link has delayed, or drops it if the outbox is full. It never
+    /// evicts another message, because only the node task could report that loss.
     pub(super) fn push_delayed_datagram(&self, frame: &Bytes, priority: Priority, now: Instant) {
         let mut state = lock(&self.state);
         if state.close.is_some() || !state.outbox.has_room(frame.len()) {

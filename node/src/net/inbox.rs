@@ -111,11 +111,11 @@ impl Inbox {
         Ok(Some((input, Box::pin(permit))))
     }
 
-    /// Sends an item to the node task. Only items that a connection has one of at a time need no
-    /// permit.
+    /// Sends an item to the node task. `permit` may be `None` only for items of which a connection
+    /// has at most one queued at a time.
     ///
     /// # Errors
-    /// [`DisconnectReason::ShuttingDown`] if the node task has ended.
+    /// Returns [`DisconnectReason::ShuttingDown`] if the node task has ended.
     pub fn send(&self, item: Item, permit: Option<Permit>) -> Result<(), DisconnectReason> {
         self.queue.send(QueuedItem { item, permit }).map_err(|_| DisconnectReason::ShuttingDown)
     }

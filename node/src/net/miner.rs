@@ -56,7 +56,8 @@ pub(super) struct Miner {
     clock: Clock,
     pause: Arc<PauseControl>,
     threads: Vec<Sender<Option<Arc<Assignment>>>>,
-    /// The number of jobs that were set plus the number of blocks that the threads have reported.
+    /// The generation counter, which identifies the current job. It is the number of jobs that were
+    /// set plus the number of blocks that the mining threads have reported.
     generation: Arc<AtomicU64>,
     /// How many times the miner's job has been set.
     jobs_set: u64,

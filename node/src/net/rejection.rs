@@ -14,8 +14,8 @@ pub(super) enum Rejection {
 }
 
 impl Rejection {
-    /// Returns the refusal to send to the rejected dialer, if any. Whoever may be attacking the
-    /// node learns nothing.
+    /// Returns the refusal to send to the rejected dialer, if any. A dialer that may be attacking
+    /// the node gets none, so that it learns nothing.
     pub(super) const fn answer(self) -> Option<Refusal> {
         match self {
             Self::Full => Some(Refusal::Full),

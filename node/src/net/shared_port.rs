@@ -5,11 +5,11 @@ use std::io;
 use std::net::{IpAddr, SocketAddr};
 use tokio::net::{TcpListener, TcpSocket, TcpStream};
 
-/// Lets dials use the port of a listener.
+/// Lets outgoing dials use a listener's port, by setting `SO_REUSEPORT`.
 ///
-/// The option is set only after the listener is bound, and no other listener sets it before it
-/// binds. So a port that a node has taken is still an error for the next one, which would otherwise
-/// get half of its connections.
+/// The option is set only after the listener is bound, and no other listener sets it before
+/// binding. So a second node still fails to bind a port that is taken, rather than getting half of
+/// the first node's connections.
 #[cfg_attr(not(unix), expect(unused_variables, reason = "nodes do not punch there"))]
 pub(super) fn share(listener: &TcpListener) {
     // A failure is ignored, because dials then use other ports.

@@ -20,7 +20,8 @@ pub(super) enum StoreRequest {
     /// Loads one block to answer a query from a node client.
     Read(BlockId, oneshot::Sender<Option<Arc<Block>>>),
     SaveAddresses(Box<SavedAddresses>),
-    /// Calls a function once everything before it is committed, with `false` if that has failed.
+    /// Calls a function once all earlier requests are committed, passing `false` if the commit
+    /// failed.
     Confirm(Confirmation),
 }
 

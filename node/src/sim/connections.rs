@@ -380,7 +380,7 @@ impl Host {
         }
     }
 
-    /// Starts the longest-waiting upload in each lane whose last upload is over.
+    /// Starts the longest-waiting upload in each upload queue whose previous upload has finished.
     pub(super) fn start_next_uploads(&mut self, cx: &mut Context<'_>) {
         // Repeat until no lane changes hands: a link that starts its upload in one lane may finish
         // one in the other.

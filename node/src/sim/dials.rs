@@ -21,7 +21,8 @@ pub(super) struct Dial {
     pub(super) address: SocketAddr,
     /// The source port of the dial, as the other end sees it.
     source_port: u16,
-    /// The role of this node in the handshake. It is inbound only at one end of hole punching.
+    /// This node's role in the handshake. It is outbound, except at one of the two ends of a hole
+    /// punch.
     direction: Direction,
 }
 
@@ -122,9 +123,9 @@ impl Host {
         ((inbound + outbound) / 2 + LOOPBACK) * (DIALER_TRIPS - 1)
     }
 
-    /// Returns whether a dial passes this node's NAT router and becomes a connection. That takes a
-    /// dial in the opposite direction, between the same ports. Of the two, the initiator's stands
-    /// for the connection.
+    /// Returns whether an inbound dial passes this node's NAT router and becomes a connection. That
+    /// requires a dial in the opposite direction, between the same ports. Of the two dials, the
+    /// initiator's becomes the connection.
     fn passes_router(&mut self, syn: Syn, cx: &mut Context<'_>) -> bool {
         let source = SocketAddr::new(cx.world.address_of(syn.from).ip(), syn.source_port);
         let opposite = self

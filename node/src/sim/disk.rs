@@ -46,7 +46,7 @@ impl Host {
         self.disk.waiting.push(request);
     }
 
-    /// Serves all waiting requests, and returns the answers.
+    /// Serves all requests that are waiting for the simulated disk, and returns the answers.
     pub(super) fn flush_disk(&mut self) -> VecDeque<Input> {
         let requests = std::mem::take(&mut self.disk.waiting);
         let mut answers = VecDeque::new();

@@ -70,8 +70,8 @@ impl Downlink {
         if self.current.is_some() { None } else { self.start_after(id, now) }
     }
 
-    /// Finishes the current chunk. Returns it, or the payload that it completes, and when the next
-    /// chunk will have passed.
+    /// Finishes the chunk that is passing the downlink, and starts the next. Returns the finished
+    /// chunk, or the payload that it completes, and when the next chunk will be through.
     pub(super) fn complete(
         &mut self,
         now: Time,
@@ -80,8 +80,8 @@ impl Downlink {
         (Some((id, arrived)), self.start_after(id, now))
     }
 
-    /// Discards the queued data of a connection that was closed. What its peer still sends ends
-    /// soon, and is not received.
+    /// Discards the queued data of a closed connection. Whatever the peer still sends is never
+    /// received, and stops soon.
     pub(super) fn remove(&mut self, id: ConnectionId) {
         if let Some(backlog) = self.waiting.get_mut(&id) {
             backlog.queue = Outbox::new();

@@ -42,7 +42,8 @@ impl Host {
         self.update_deadline(cx.now);
     }
 
-    /// Executes one output. An answer that is ready at once joins the worker's queue of answers.
+    /// Executes one output of the node. If the answer is ready at once, it is queued as one of the
+    /// node's next inputs.
     fn execute(&mut self, output: Output, cx: &mut Context<'_>) {
         match output {
             Output::Dial(address) => self.dial(address, None, cx),

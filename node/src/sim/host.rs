@@ -67,7 +67,7 @@ pub(super) struct Host {
     miner: Box<Miner>,
     /// When the miner finds a block, unless the node is paused.
     block_due: Time,
-    /// The ledger of a node that has stopped, if the store has all of it.
+    /// The ledger of a stopped node, kept if the store contains all of it.
     stored_ledger: Option<Box<Ledger>>,
     paused_since: Option<Time>,
     /// The inputs and orders that have arrived while the node is paused, in order.

@@ -283,8 +283,8 @@ impl SimLink {
         outbox.into_iter().chain(loss)
     }
 
-    /// Consumes the scheduled check of whether the link is free. Returns false if it isn't due,
-    /// because another check has replaced it.
+    /// Consumes the scheduled wake-up for when the link is free. Returns false if it isn't due,
+    /// because another wake-up has replaced it.
     pub(super) fn start_check(&mut self, now: Time) -> bool {
         self.next_check.take_if(|at| *at <= now).is_some()
     }
@@ -349,7 +349,8 @@ impl SimLink {
         Some(Sent::Arrives(sent.arrives, payload))
     }
 
-    /// Asks for a check at the time when the link is free, unless one is scheduled by then.
+    /// Asks to be woken at `free`, when the link is free again, unless a wake-up is already
+    /// scheduled by then.
     fn wait_until(&mut self, free: Time) -> Option<Sent> {
         if self.next_check.is_some_and(|at| at <= free) {
             return None;

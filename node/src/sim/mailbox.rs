@@ -20,7 +20,7 @@ pub(super) struct Mailbox {
 }
 
 impl Mailbox {
-    /// Prepares an empty mailbox for this number of partitions.
+    /// Prepares an empty mailbox for exchanging events with `count` groups of nodes.
     pub(super) fn set_partitions(&mut self, count: usize) {
         self.sent.resize_with(count, Vec::new);
         self.received.resize_with(count, Vec::new);

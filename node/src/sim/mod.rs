@@ -554,7 +554,8 @@ impl Simulation {
         Some(result)
     }
 
-    /// Delivers what the nodes have sent and reported on this thread.
+    /// Delivers the events that nodes on this thread have sent to each other, and passes their
+    /// reports to the event sink.
     fn deliver(&mut self) {
         let Some(mailbox) = self.mailboxes.first_mut() else { return };
         for event in mailbox.sent.iter_mut().flat_map(|sent| sent.drain(..)) {

@@ -16,8 +16,9 @@ use std::sync::mpsc::{Receiver, Sender, channel};
 use std::thread::{self, Scope};
 use std::time::Duration;
 
-/// The number of events per window from which on the simulation uses several threads. With fewer,
-/// waking the threads and moving nodes between the caches of their cores costs more than it saves.
+/// The number of events per time step at which the simulation starts to use several threads. With
+/// fewer, waking the threads and moving nodes between the caches of their cores costs more than it
+/// saves.
 const MIN_THREADED: u64 = 200;
 
 /// How many groups of nodes there are per thread. With several, a thread that finishes early can
@@ -62,7 +63,7 @@ struct Partition<'a> {
     /// When the earliest event of this group of nodes is due, not counting the events that still
     /// wait in its mailbox.
     first: Time,
-    /// Number of events in the last window.
+    /// The number of events that this group of nodes processed in the last time step.
     events: u64,
 }
 
@@ -87,7 +88,7 @@ impl<'a> Partition<'a> {
         self.first = self.next.iter().copied().min().unwrap_or(Time::MAX);
     }
 
-    /// Moves the events in the mailbox to the queues of their hosts.
+    /// Moves the events in the mailbox to the queues of the nodes that they were sent to.
     fn receive(&mut self) {
         let count = self.mailbox.received.len();
         for event in self.mailbox.received.iter_mut().flat_map(|events| events.drain(..)) {
@@ -106,7 +107,7 @@ type Waiting<'a> = Mutex<VecDeque<Partition<'a>>>;
 
 /// The channels to a simulation thread.
 struct Thread<'a> {
-    /// Makes the thread run a window, which ends at the time that is sent.
+    /// Tells the thread to run one time step, by sending the time at which that step ends.
     start: Sender<Time>,
     /// Receives the groups of nodes that the thread has run in the latest time step.
     results: Receiver<Vec<Partition<'a>>>,
@@ -145,8 +146,8 @@ fn run_waiting<'a>(
     done
 }
 
-/// Deals the hosts out to one partition for each mailbox: host `n` goes to the partition
-/// `n % count`, at the place `n / count`. `times` has the time of each host's next event.
+/// Divides the hosts round-robin into one group for each mailbox: host `n` goes to group
+/// `n % count`, at position `n / count`. `times` has the time of each host's next event.
 fn split<'a>(
     hosts: &'a mut [Host],
     times: &[Time],
@@ -172,7 +173,8 @@ fn window_end(start: Time, window: Duration, end: Time) -> Time {
     (start + window).min(end + Duration::from_micros(1))
 }
 
-/// Passes what the partitions sent to the others, and returns when the next event is due.
+/// Hands each group of nodes the events that the groups have sent to it, and returns when the next
+/// event is due.
 fn exchange(partitions: &mut [Partition<'_>]) -> Time {
     for from in 0..partitions.len() {
         for to in 0..partitions.len() {
@@ -247,8 +249,8 @@ impl Simulation {
         proceeds
     }
 
-    /// Processes events up to `end` on this many threads, until the load changes. Returns false if
-    /// `proceed` stopped it.
+    /// Processes events up to `end` on this many threads, until the load no longer justifies them.
+    /// Returns false if `proceed` stopped the run.
     fn run_threads(
         &mut self,
         end: Time,

@@ -7,7 +7,7 @@ use crate::chain::{
 };
 use std::sync::Arc;
 
-/// A chain on which every nonce is a valid seal.
+/// Returns the parameters of a test chain on which every nonce is a valid seal.
 pub(crate) fn spec() -> ChainSpec {
     ChainSpec { initial_difficulty: 1, ..ChainSpec::lab() }
 }

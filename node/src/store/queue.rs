@@ -23,8 +23,9 @@ struct Queued {
     /// The ids of the queued blocks as a set, filled once a second batch is merged. The node sends
     /// unconfirmed blocks again, and each is queued only once.
     known: BTreeSet<BlockId>,
-    /// The queued blocks that are below the batch's `first_block`, and were added since that last
-    /// rose. A commit that raises it would remove them too, so they are written again afterwards.
+    /// The queued blocks below the batch's `first_block` that were added since that height last
+    /// rose. A commit that raises the height would remove them too, so they are written again
+    /// afterwards.
     old_blocks: BTreeMap<BlockId, Arc<Block>>,
 }
 

@@ -18,7 +18,7 @@ use std::collections::{BTreeSet, VecDeque};
 /// builds on. It is never empty.
 pub(super) struct Path {
     blocks: VecDeque<Index>,
-    /// Whether more headers are expected, in which case the path is kept even if it has less work
+    /// Whether more headers are expected, in which case the branch is kept even if it has less work
     /// than the tip.
     growing: bool,
 }
@@ -36,7 +36,8 @@ impl Path {
         self.blocks.iter().copied()
     }
 
-    /// Returns a block's position on the path, counted from 0, or `None` if it is not on the path.
+    /// Returns a block's position on this unvalidated branch, counted from 0, or `None` if it is
+    /// not on the branch.
     pub(super) fn position(&self, tree: &Tree, index: Index) -> Option<usize> {
         let above = tree.height(index).checked_sub(tree.height(self.first()))?;
         let position = usize::try_from(above).ok()?;
@@ -117,7 +118,7 @@ impl Paths {
         }
     }
 
-    /// Removes a validated block from the paths that start with it.
+    /// Removes a newly validated block from the unvalidated branches that start with it.
     pub(super) fn validated(&mut self, index: Index) {
         for path in &mut self.0 {
             if path.first() == index && path.blocks.len() > 1 {
@@ -207,7 +208,8 @@ impl Branch<'_> {
     /// Returns the id and height of each missing body among the branch's next `window` blocks,
     /// lowest first.
     ///
-    /// Only considers the next block while unvalidated bodies take half of their limit.
+    /// While unvalidated bodies take up at least half of their memory limit, only the very next
+    /// block is considered.
     pub fn missing_bodies(&self, window: usize) -> impl Iterator<Item = (BlockId, u64)> + '_ {
         self.without_body(window, true)
     }

@@ -20,7 +20,8 @@ pub enum RefusalReason {
     /// The block conflicts with a final block, so the node would have to leave that block's branch.
     #[error("that would contradict a final block")]
     Rival,
-    /// The node gave up waiting for the block, because a protocol named too many later ones.
+    /// The node gave up waiting for the block, because a protocol has asked for too many later
+    /// ones.
     #[error("it has not arrived, and too many later blocks wait")]
     Displaced,
 }
@@ -155,7 +156,8 @@ impl Ledger {
     }
 
     /// Restores the final block that a store has recorded. An earlier release ignores that record
-    /// and may have left the block's branch, in which case the block becomes wanted.
+    /// and may have left the block's branch, in which case the ledger validates the block
+    /// regardless of its work.
     pub(super) fn restore_final(&mut self, id: BlockId) {
         match self.tree.find(&id).filter(|index| self.main.contains(&self.tree, *index)) {
             Some(index) => self.exclude_rivals(index),

@@ -164,8 +164,8 @@ pub enum Connected {
         /// The reorg, if the main chain lost blocks.
         reorg: Option<Reorg>,
     },
-    /// The block is valid, but its branch is not better than the main chain. Or it was validated
-    /// before, and the store has lost it.
+    /// The block is valid, but its branch is no better than the main chain. This is also the result
+    /// for a block that was validated before, but that the store has lost.
     Side(Arc<Block>),
     /// The block was already validated, and was executed again only because its state was needed.
     Replayed,
@@ -523,7 +523,8 @@ impl Ledger {
         )
     }
 
-    /// Limits a job to the first stream, and gives its block this time.
+    /// Restricts a mining job to the chain's first stream of blocks, and makes `time` its block's
+    /// timestamp.
     fn job_at(mut job: MiningJob, time: u64, now: u64) -> MiningJob {
         job.difficulties.truncate(1);
         job.clock_skew = i64::try_from(i128::from(time) - i128::from(now)).unwrap_or(0);

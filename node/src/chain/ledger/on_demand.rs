@@ -157,7 +157,8 @@ impl<'a> BlockTiming<'a> {
         time > now.saturating_add(self.spec.block_time_ms)
     }
 
-    /// Returns whether `count` more blocks in a row can be dated ahead without moving the median.
+    /// Returns whether `count` more blocks in a row can be dated in the future without moving the
+    /// median time of the recent blocks.
     fn has_room_ahead(&self, count: usize, now: u64) -> bool {
         (0..count).all(|added| {
             let still_in_span = self.times.iter().take(MEDIAN_SPAN - 1 - added);

@@ -28,7 +28,8 @@ struct CachedState {
     state: State,
     /// The state's sequence number in the order of insertion.
     number: u64,
-    /// The total number of transactions when the state was inserted.
+    /// The total number of transactions in the blocks of all states inserted up to and including
+    /// this one.
     transactions: u64,
 }
 

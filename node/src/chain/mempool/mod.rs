@@ -267,9 +267,9 @@ impl Mempool {
         }
     }
 
-    /// Adds a transaction that was in a block or in the pool before. The later transactions of its
-    /// account depend on it, so they make room if the balance does not cover all. If it's rejected,
-    /// they stay.
+    /// Adds a transaction that was in a block or in the pool before. The account's later
+    /// transactions depend on it, so they are evicted to make room if the balance doesn't cover
+    /// them all. They stay if the transaction is rejected.
     pub(crate) fn restore(
         &mut self,
         id: TxId,

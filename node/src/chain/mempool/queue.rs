@@ -188,8 +188,9 @@ impl Queue {
         }
     }
 
-    /// Updates the account. Returns the transactions that are not valid any more: those with used
-    /// nonces, and from the end those that are too far ahead or too expensive.
+    /// Updates the account's balance and nonce. Returns the transactions that this makes invalid:
+    /// those with used nonces, and those at the end of the queue that are too far ahead or
+    /// unaffordable.
     pub(super) fn set_account(&mut self, account: Account) -> Vec<Pending> {
         self.account = account;
         let used = self.transactions.partition_point(|pending| pending.nonce() < account.nonce);

@@ -8,8 +8,8 @@ use crate::store::{
 };
 use std::sync::Arc;
 
-/// Where a node's keys, chain and address book come from. Each is what was given, or else in the
-/// data directory, or else new and only in memory.
+/// The sources of a node's keys, chain and address book. Each is the one that the caller supplied,
+/// or else is loaded from the data directory, or else is created in memory.
 #[derive(Default)]
 pub(super) struct StorageOptions {
     pub(super) keys: Option<KeyPair>,

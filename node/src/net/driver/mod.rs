@@ -128,7 +128,8 @@ struct OpenConnection {
     packets: Packets,
 }
 
-/// Work whose results are pending.
+/// The counts of the driver's dials, lookups, validations and signature checks that haven't
+/// returned a result yet.
 #[derive(Default)]
 struct Pending {
     dials: Arc<AtomicUsize>,
@@ -172,7 +173,7 @@ pub(super) struct Driver {
     now: Time,
     /// How far the user has shifted the node's clock, in milliseconds.
     skew_millis: i64,
-    /// How far the node's clock is ahead of the system clock, because that was set back.
+    /// How far the node's clock is ahead of the system clock, after the system clock was set back.
     clock_lead: Duration,
     /// When the node's clock was last compared with the system clock.
     lead_checked: Time,

@@ -30,7 +30,8 @@ pub enum MiningError {
     /// The chain doesn't use proof of work, so hashing faster can't produce a block sooner.
     #[error("only a block with proof of work can be mined on request")]
     NoProofOfWork,
-    /// The next block would be too far in the future to be valid.
+    /// The node's clock is so far behind the chain that the next block would be dated too far in
+    /// the future to be valid.
     #[error("the node's clock is behind the chain, so no block can follow yet: correct the clock")]
     ClockBehind,
     /// The node has mined and relayed the block, but its store fails.

@@ -49,9 +49,10 @@ pub(crate) struct Endpoints {
     tasks: Arc<Tasks>,
 }
 
-/// Returns QUIC's idle timeout. The node's pings decide whether a peer is dead, so it outlasts the
-/// longest wait for a pong, but still ends connections that the node has forgotten. Both ends use
-/// the shorter of their two timeouts, so it is never less than that of the public profile.
+/// Returns QUIC's idle timeout. The node's own pings decide whether a peer is dead, so the timeout
+/// is longer than any wait for a pong, but it still ends connections that the node has forgotten.
+/// Both ends use the shorter of their two timeouts, so it is never less than the one for
+/// `Timing::PUBLIC`.
 fn idle_timeout(pong: Duration) -> Duration {
     pong.max(Timing::PUBLIC.pong).saturating_add(LONGEST_PONG + QUIC_KEEP_ALIVE)
 }

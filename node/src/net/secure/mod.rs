@@ -241,7 +241,7 @@ pub struct Secured {
 /// Performs the transport's handshake on a new connection, within [`HANDSHAKE_TIMEOUT`].
 ///
 /// # Errors
-/// The stream is unusable afterwards.
+/// Fails if the handshake fails or times out, after which the stream is unusable.
 pub async fn secure(
     stream: &mut impl ByteStream,
     credentials: &Credentials,

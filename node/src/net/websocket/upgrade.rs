@@ -64,9 +64,9 @@ pub(super) fn answer(
     ))
 }
 
-/// Whether a page comes from the host that it connects to. Any other page that somebody opens could
-/// use their browser to reach nodes in their network. A name does not count, because its owner can
-/// let it point to any address.
+/// Returns whether a web page was loaded from the host that it connects to. Otherwise, any page
+/// that someone opens could use their browser to reach nodes in their network. Host names other
+/// than `localhost` never match, because a name's owner can point it at any address.
 fn is_same_host(origin: &str, host: &str) -> bool {
     let Some((_, origin)) = origin.split_once("://") else { return false };
     let host = without_port(host);

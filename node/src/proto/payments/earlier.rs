@@ -23,8 +23,8 @@ pub(crate) struct EarlierPayments {
     quota: ReportQuota,
 }
 
-/// How many more earlier payments may be reported. Small, automatic ones are counted apart, or a
-/// few minutes of them would hide all others.
+/// How many more earlier payments may be reported. Small, automatic payments have a separate quota,
+/// since a few minutes of them would otherwise hide all the others.
 #[derive(Default)]
 struct ReportQuota {
     small: usize,
@@ -77,8 +77,8 @@ impl EarlierPayments {
     }
 }
 
-/// Reports the node's payments in blocks that it downloaded after a long absence. It doesn't track
-/// single payments in such blocks.
+/// Reports the node's payments in blocks that it downloaded after a long absence. The node doesn't
+/// track the individual payments of such blocks.
 pub(super) fn report_downloaded(cx: &mut Context, blocks: &[Arc<Block>]) {
     let mut quota = ReportQuota { small: 0, others: EARLIER_PAYMENTS };
     for block in blocks.iter().rev() {

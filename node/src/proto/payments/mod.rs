@@ -181,8 +181,8 @@ impl Payments {
         }
     }
 
-    /// Reports the latest payments of this node's users that are already settled. Blocks show
-    /// neither those that failed, nor whose wallet paid.
+    /// Reports the latest settled payments of this node's users. They can't be recovered from
+    /// blocks, which show neither the payments that failed nor whose wallet paid.
     fn report_settled(&self, cx: &mut Context) {
         let mut settled: Vec<_> = self
             .iter()

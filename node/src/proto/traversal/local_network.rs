@@ -83,8 +83,9 @@ impl Traversal {
         is_enabled(cx) && peer.direction == direction && is_able
     }
 
-    /// Introduces a peer to one that has connected from the same IP address before it, if that is
-    /// due. So all peers from one address form a tree, and each repetition may add a link.
+    /// Introduces a peer to an earlier one that connected from the same IP address, if an
+    /// introduction is due. This connects all peers from one address in a tree, and each repeated
+    /// introduction may add another link.
     pub(super) fn introduce_locally(
         &mut self,
         cx: &mut Context,

@@ -35,8 +35,8 @@ pub(super) enum Check {
 /// counts.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Verdict {
-    /// The address range of the peer that made the check. That a neighbor in the same network can
-    /// dial this node says nothing about the Internet.
+    /// The address range of the peer that made the check. It matters because being reachable from
+    /// the same network says nothing about being reachable from the Internet.
     pub(super) range: AddressReach,
     pub(super) is_reachable: bool,
     /// Whether the address that the peer saw has the port that this node advertises.
@@ -217,8 +217,8 @@ impl Traversal {
         }
     }
 
-    /// Records that a node has dialed this one, which backs up a reachability check that it was
-    /// asked for.
+    /// Records that `node` has dialed this node, which corroborates any reachability check that
+    /// this node has requested from it.
     pub(super) fn note_dialed_by(&mut self, peers: &Peers, node: NodeId) {
         for (connection, state) in &mut self.peers {
             if let Check::Requested { has_dialed, .. } = &mut state.check {

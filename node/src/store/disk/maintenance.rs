@@ -10,10 +10,11 @@ use crate::util::catch_panic;
 use redb::{CompactionMode, ReadableDatabase};
 
 impl DiskStore {
-    /// Verifies everything that is stored. `progress` gets the number of checked blocks and of all.
+    /// Verifies everything that is stored. `progress` is called with the number of blocks checked
+    /// so far and the total.
     ///
     /// # Errors
-    /// [`StoreError::Damaged`] with the first mistake.
+    /// Returns [`StoreError::Damaged`] for the first problem that is found.
     pub fn check(&mut self, mut progress: impl FnMut(usize, usize)) -> Result<Checked, StoreError> {
         match self.check_and_count_holes(&mut progress)? {
             (checked, 0) => Ok(checked),
@@ -28,7 +29,7 @@ impl DiskStore {
     /// main chain has lost instead of failing, since the node can fetch them again.
     ///
     /// # Errors
-    /// [`StoreError::Damaged`] with the first other mistake.
+    /// Returns [`StoreError::Damaged`] for the first problem other than a lost block.
     #[doc(hidden)]
     pub fn check_and_count_holes(
         &mut self,
