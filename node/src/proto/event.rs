@@ -882,7 +882,7 @@ pub enum SyncPhase {
     Discovering,
     /// Downloading headers.
     Headers,
-    /// Downloading the state after a recent block.
+    /// The node is downloading a snapshot of the ledger's state at a recent block.
     State,
     /// Downloading blocks.
     Blocks,

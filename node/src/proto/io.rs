@@ -177,7 +177,7 @@ pub enum Command {
 /// The parameters of an attempt to spend coins twice.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub struct DoubleSpend {
-    /// The account that is paid.
+    /// The account of the double spend's victim, which receives the first payment.
     pub victim: AccountId,
     /// The amount to spend twice, in the smallest unit.
     pub amount: u64,

@@ -51,8 +51,8 @@ pub const ONLINE_PEERS: usize = 2;
 /// The divisor for the redial backoff of a long-dead address, which is dialed at most once in 1/N
 /// of the time that it has been silent: after 10 minutes, every 20 s.
 pub const DEAD_ADDRESS_SHARE: u32 = 32;
-/// Longest pause between two dials of an address that does not answer, unless it waits for the
-/// budget of redials.
+/// The maximum backoff between two dials of an unresponsive address. The rate limit on redials can
+/// delay a dial further.
 pub const DEAD_ADDRESS_PAUSE: Duration = Duration::from_secs(300);
 /// The number of consecutive failures up to which an address is dialed again without counting
 /// against the rate limit on redials.
@@ -205,8 +205,8 @@ pub const SEED_LONGEST_PAUSE: Duration = Duration::from_secs(3_600);
 
 /// How often a node checks whether the peers with host names are connected.
 pub const HOST_CHECK: Duration = Duration::from_secs(1);
-/// Shortest and longest pause before the name of a peer that is not connected is resolved again. In
-/// between it is an eighth of the time without a connection.
+/// The minimum and maximum interval at which the host name of a disconnected peer is resolved
+/// again. Within these bounds, the interval is an eighth of the time without a connection.
 pub const HOST_PAUSE: (Duration, Duration) = (Duration::from_secs(1), Duration::from_secs(60));
 /// For how long a name is still resolved after its peer has connected. Name servers cache the old
 /// address of a container for about 30 seconds.
@@ -380,8 +380,9 @@ pub(crate) const EARLIER_PAYMENTS: usize = 256;
 /// Nothing else distinguishes those from a user's payments.
 #[doc(hidden)]
 pub const SMALL_PAYMENT: u64 = 25;
-/// Stored blocks with payments that a node searches for its own after a start: 11 hours of a lab
-/// chain that is never idle. Unit tests cross lower limits, here and below.
+/// The maximum number of stored blocks with payments that a node searches for its own payments at
+/// startup: 11 hours of a lab chain that is never idle. This limit and those below are lower in
+/// unit tests, so that the tests can exceed them.
 pub(crate) const SEARCHED_BLOCKS: usize = if cfg!(test) { 40 } else { 10_000 };
 /// The number of payments after which a node stops searching stored blocks for its own at startup.
 /// They take about 40 MB on disk.
@@ -489,8 +490,8 @@ pub const BODY_WINDOW: usize = 1_024;
 /// The minimum number of blocks above the tip that are requested only from reliable peers: two
 /// requests to each of eight peers arrive meanwhile.
 pub const URGENT_BODIES: u64 = 256;
-/// The next block to validate is requested from another peer after this many times the usual time
-/// of other peers.
+/// How long the next block to validate may take before it is requested from another peer, as a
+/// multiple of the time that other peers usually take to send a block.
 pub const STALL_FACTOR: u32 = 4;
 /// Parts of a state requested from one peer at a time: 200 KB, which keep a fast connection busy.
 pub const STATE_PARTS_PER_PEER: usize = 4;
@@ -536,7 +537,8 @@ pub(super) const SHARING: Duration = Duration::from_secs(1);
 /// The interval at which a node that is catching up announces its tip to the peers that are
 /// downloading from it. Each hop in a chain of such nodes adds this delay.
 pub(super) const PROMPT_SHARING: Duration = Duration::from_millis(100);
-/// A peer that has announced no old block for this long has finished its catch-up, or is stuck.
+/// The time after which a syncing peer that has announced no further old block is assumed to have
+/// caught up, or to be stuck.
 pub(super) const SHARING_TIMEOUT: Duration = Duration::from_secs(3);
 /// The minimum number of peers that a node downloads from at once, even over the slowest link, so
 /// that one sends while the other gets its next requests.
@@ -568,8 +570,9 @@ pub const URGENT_MINING: Mining = Mining { tries_per_second: 100_000_000 };
 /// found for this many block times. More would lower the difficulty with fewer blocks, but each
 /// would take longer.
 pub const LOWERING_BLOCK_TIMES: u64 = 2;
-/// The highest difficulty that blocks mined on request may cause, in percent of the usual one. It
-/// varies by a sixth anyway, and a few blocks at once are always possible.
+/// The highest difficulty that blocks mined on request may cause, in percent of the usual
+/// difficulty. Difficulty varies by a sixth anyway, and this limit always allows a few blocks at
+/// once.
 pub const REQUESTED_DIFFICULTY_PERCENT: u64 = 117;
 /// The increase in difficulty, in hashes, that blocks mined on request may always cause, which
 /// matters when the difficulty is very low.
@@ -592,8 +595,8 @@ pub const STORE_RETRY: Duration = Duration::from_secs(5);
 /// A synchronized node counts as such until it is more blocks behind than this. Short delays and
 /// forks are common.
 pub const STEADY_LAG: u64 = 2;
-/// The first and the longest pause between checks of a peer whose height the node can't explain. It
-/// doubles each time.
+/// The initial and maximum backoff between checks of a peer's tip, while the height that the peer
+/// reports doesn't fit what the node knows of its chain. The backoff doubles after each check.
 pub(super) const TIP_CHECK: (Duration, Duration) =
     (Duration::from_secs(4), Duration::from_secs(60));
 /// Interval at which a peer on a rival branch is asked whether it still is. One header answers

@@ -45,7 +45,7 @@ struct RaisedDifficulty {
     has_excess_requests: bool,
     /// The height of the tip when a block was last requested.
     last_request_height: u64,
-    /// Whether excess block requests have made the difficulty more than double.
+    /// Whether the difficulty has more than doubled because too many blocks were mined on request.
     is_high: bool,
     /// The height by which the difficulty has certainly readjusted to the speed of the miners.
     adjusted_height: u64,

@@ -240,15 +240,15 @@ impl Failure {
     pub const SYNC: &str = "sync";
     /// The name of the failure to save the address book.
     pub const ADDRESS_BOOK: &str = "address-book";
-    /// The name of the failure to mine although mining is turned on.
+    /// The component name reported when the node can't mine although mining is turned on.
     pub const MINING: &str = "mining";
     /// The name of the failure to keep the block time because blocks mined on request have raised
     /// the difficulty.
     pub const DIFFICULTY: &str = "difficulty";
-    /// The name of the failure to follow the chain because its last blocks are too far ahead of the
-    /// node's clock.
+    /// The component name reported when the node can't follow the chain because its last blocks are
+    /// too far ahead of the node's clock.
     pub const CLOCK: &str = "clock";
-    /// The name of the failure to accept connections.
+    /// The component name reported when the node can't accept connections.
     pub const LISTENER: &str = "listener";
     /// The name of the failure to resolve the host names of peers.
     pub const NAMES: &str = "names";
@@ -256,7 +256,7 @@ impl Failure {
     pub const SEEDS: &str = "dns-seeds";
     /// The name of the failure to have a gateway forward the node's port.
     pub const PORT_MAPPING: &str = "port-mapping";
-    /// The name of the failure to find a usable address for the node to announce.
+    /// The component name reported when the node can't find a usable address to announce.
     pub const ANNOUNCE: &str = "announce";
 }
 

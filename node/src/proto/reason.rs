@@ -35,7 +35,7 @@ pub enum DisconnectReason {
     /// The connection was idle while inbound slots were scarce.
     #[error("idle while inbound slots were scarce")]
     Idle,
-    /// Of two connections with one peer, the other is kept.
+    /// There are two connections to the same peer, and the other one is kept.
     #[error("another connection with the same peer is kept")]
     Duplicate,
     /// The peer is banned.
@@ -94,7 +94,7 @@ pub enum DisconnectReason {
     WrongVersion {
         /// The protocol version that the peer chose.
         chosen: u16,
-        /// The highest common version.
+        /// The highest protocol version that both nodes support.
         highest: u16,
     },
     /// The node connected to itself.
@@ -339,14 +339,14 @@ pub enum PunchError {
          use --upnp"
     )]
     OwnPortChanges,
-    /// The other node's router changes the port of each connection, so the common peer sees a
-    /// different port than the one that it dials from.
+    /// The other node's router changes the port of each connection, so the peer that introduces the
+    /// two nodes sees a different port than the one that the other node dials from.
     #[error("its router changes the port of each connection")]
     OtherPortChanges,
     /// Both routers keep the port, and the dial failed all the same.
     #[error("{0}")]
     Dial(DialError),
-    /// The common peer sees both nodes at one IP address.
+    /// The peer that introduces the two nodes sees both at the same IP address.
     #[error(
         "it is behind the same router, which does not loop traffic back: connect to its address \
          in the local network"

@@ -39,7 +39,8 @@ pub(super) struct Report {
     listed_book: Option<(u64, Vec<ConnectionId>)>,
     /// When the last [`Event::TrafficStats`] was emitted.
     last_traffic: Time,
-    /// Whether the node was given an address, or had another node of the network as a peer.
+    /// Whether the node knows of other nodes: it was given an address to dial, or has had another
+    /// node of the network as a peer.
     pub(super) knows_others: bool,
 }
 
@@ -353,11 +354,11 @@ pub(super) fn ahead_of_clock(cx: &Context, earliest_time: u64) -> Option<Duratio
     (earliest_time > allowed).then(|| Duration::from_millis(earliest_time - cx.clock()))
 }
 
-/// Reports a failure while the node's own last blocks would be too far in the future for it to
-/// accept them. Returns whether they are.
+/// Reports a failure while the node's own latest blocks are too far ahead of its clock for it to
+/// accept them, and returns whether they are.
 ///
-/// That begins only at a start, or when the clock is set back. From then on, it has to be checked
-/// once a second.
+/// This condition only arises at startup, or when the clock is set back. While it lasts, it has to
+/// be checked once a second.
 pub(super) fn check_clock(cx: &mut Context, ledger: &Ledger) -> bool {
     // The earliest time of the next block counts too, because blocks that are mined on request can
     // be dated after the tip.

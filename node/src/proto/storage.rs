@@ -36,8 +36,8 @@ pub(super) struct Storage {
     barrier: Barrier,
     /// Final blocks that are not reported yet, each with the change that makes it durable.
     final_blocks: Vec<(u64, Tip)>,
-    /// Whether the headers before the snapshot that the node started from have yet to go into a
-    /// batch for the store. From then on, the driver keeps them until they are stored.
+    /// Whether the headers that precede the node's starting snapshot still have to be added to a
+    /// batch for the store. Once they are, the driver keeps them until they are stored.
     has_new_headers: bool,
     /// Whether the store has yet to confirm the headers before the snapshot.
     lacks_headers: bool,
@@ -129,8 +129,8 @@ impl Storage {
         }
     }
 
-    /// Lets the messages of protocols among the outputs from `first` on leave only if their data is
-    /// durable.
+    /// Holds back the custom protocols' messages among the outputs from index `first` on, until the
+    /// data that the protocols have stored is durable.
     pub(super) fn hold_messages(&mut self, cx: &mut Context, first: usize) {
         self.barrier.filter(&mut cx.out, first, self.waits_for_retry);
     }

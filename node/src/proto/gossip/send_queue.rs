@@ -26,8 +26,8 @@ use std::time::Duration;
 /// The lifetime of an item's optional copies, as a multiple of its upload time. That lets the
 /// number of its holders double a few times.
 const LIFETIME_UPLOADS: u32 = 8;
-/// How many announcements of an item are sent in the time of one full upload. Many of the peers
-/// that get one are already receiving the item from elsewhere.
+/// The number of announcements of an item that are sent in the time that it takes to upload the
+/// item once. Many of the peers that get one are already receiving the item from elsewhere.
 const IDS_PER_UPLOAD: u32 = 3;
 
 /// The divisor that guarantees needed copies 1/N of the uplink even if it never has room, as when a
@@ -109,8 +109,8 @@ impl SendQueue {
         self.needed.iter().filter(is_for_peer).map(|answer| answer.item.bytes).sum()
     }
 
-    /// Returns when the next needed copy must be sent even if the uplink has no room, or
-    /// [`Time::MAX`] if none is queued.
+    /// Returns when the next mandatory send (the first copy of an item that originated here, or an
+    /// answer to a request) is due even if the uplink is full, or [`Time::MAX`] if none is queued.
     fn overdue_at(&self, cx: &Context) -> Time {
         let Some(next) = self.needed.front() else { return Time::MAX };
         self.turn_since + cx.config.upload_time(next.item.bytes) * NEEDED_PARTS
@@ -129,8 +129,8 @@ impl Gossip {
         !self.queue.needed.is_empty() || !self.queue.optional.is_empty()
     }
 
-    /// Queues the copies of a new item. That may push old ones out of the queue, and into
-    /// `deliveries`.
+    /// Queues a new item for sending to each of the peers in `to`. That may push older items out of
+    /// the queue and into `deliveries`.
     pub(super) fn enqueue(
         &mut self,
         cx: &mut Context,
@@ -159,11 +159,11 @@ impl Gossip {
         cx.timers.set(cx.now, Timer::SendQueued);
     }
 
-    /// Queues the answer to a request. Returns `false` if the caller has to send it, because the
-    /// uplink has no limit or too much is queued.
+    /// Queues an item that a peer has requested. Returns `false` if the caller has to send it
+    /// itself, because the uplink has no limit or too much is queued.
     ///
-    /// In the peers' outboxes, long answers would share the uplink and all arrive late. Sent one by
-    /// one from this queue, the first arrives early and starts to spread.
+    /// In the peers' outboxes, long answers would share the uplink and all arrive late. This queue
+    /// sends them one by one, so the first arrives early and starts to spread.
     pub(in crate::proto) fn enqueue_answer(
         &mut self,
         cx: &mut Context,
@@ -284,8 +284,8 @@ impl Gossip {
         }
     }
 
-    /// Hands the items that are sent or have expired over to the late announcements, and sets the
-    /// timer for the others.
+    /// Removes the queued items that have gone to all of their peers or have expired, and schedules
+    /// delayed announcements of their ids. Sets the send timer for the remaining items.
     pub(in crate::proto) fn expire_queued(&mut self, cx: &mut Context, peers: &Peers) {
         let mut optional = std::mem::take(&mut self.queue.optional);
         optional.retain(|optional| {

@@ -96,8 +96,8 @@ pub struct Backlog {
     /// Whether the queued messages are waiting for the link or the peer, rather than for the uplink
     /// that all connections share.
     pub is_link_full: bool,
-    /// Whether a request for headers, blocks, state, transactions or published messages waits, with
-    /// any priority.
+    /// Whether the outbox holds a request of any priority for headers, blocks, state, transactions
+    /// or published messages.
     pub has_request: bool,
 }
 
@@ -127,11 +127,13 @@ pub struct Outbox<M> {
     weight: usize,
     dropped: u64,
     low_share: LowShare,
-    /// Whether the uplink has been charged for the rest of the first message of low priority.
+    /// Whether the rest of the first low-priority message has already been charged to the uplink's
+    /// rate limit.
     is_prepaid: bool,
     /// Bytes of the messages of low priority.
     low_bytes: usize,
-    /// For each priority queue, how many messages must leave before it holds no request.
+    /// For each priority, the number of messages that must be sent before its queue holds no more
+    /// requests.
     up_to_request: [usize; CLASSES],
 }
 
@@ -383,7 +385,8 @@ impl<M: Clone> Outbox<M> {
         usize::from(self.sent[class] > 0)
     }
 
-    /// Drops the oldest message of a class of which nothing was sent yet.
+    /// Drops the oldest message in the queue for priority `class`, skipping one that is already
+    /// partly sent.
     fn drop_oldest(&mut self, class: usize, on_dropped: &mut dyn FnMut(M)) {
         if let Some(message) = self.remove(class, self.started(class)) {
             self.count_dropped(message, on_dropped);

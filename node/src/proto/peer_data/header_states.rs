@@ -37,8 +37,8 @@ pub(crate) enum Credibility {
     Untested,
     /// The peer claimed more work than it then proved.
     Overclaimed,
-    /// The peer has sent a header that was new. That takes work, so it counts whatever the peer has
-    /// claimed before or since.
+    /// The peer has sent a header that was new to this node. Producing one takes work, so the peer
+    /// stays credible whatever it has claimed before or since.
     Proved,
 }
 

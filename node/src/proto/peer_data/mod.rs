@@ -171,7 +171,8 @@ impl AddressGossip {
         batch
     }
 
-    /// Returns the number of pending or of known addresses, whichever is larger.
+    /// Returns the number of addresses waiting to be announced to the peer, or of those that the
+    /// peer is known to have, whichever is larger.
     pub(crate) fn len(&self) -> usize {
         self.pending.len().max(self.known.len())
     }
@@ -197,9 +198,10 @@ pub(crate) struct TipCheck {
     pub(crate) quiet_since: Time,
     /// The earliest time at which the peer's tip is checked again.
     pub(crate) next: Time,
-    /// The backoff between checks, or zero while the peer reports a height that is explained.
+    /// The backoff between checks of the peer's tip, or zero while the height that the peer reports
+    /// fits what the node knows of its chain.
     pub(crate) pause: Duration,
-    /// The number of checks whose answer has not arrived.
+    /// The number of checks of the peer's tip that are still unanswered.
     pub(crate) unanswered: u8,
 }
 

@@ -25,7 +25,8 @@ pub(crate) enum Refusal {
         due: Option<u64>,
     },
     Rival {
-        /// The known block on which the peer's rival headers build.
+        /// The known parent block of the peer's headers that conflict with this node's finalized
+        /// block.
         parent: BlockId,
         /// The height of the last block that the rival chain shares with the main chain.
         fork: u64,
@@ -90,8 +91,8 @@ impl ChainEnd {
         self.blocks.last()
     }
 
-    /// Returns the first ids of a block locator for this chain. It omits the last block, so that a
-    /// peer which is still on the chain shows that with its answer.
+    /// Returns the first ids of a block locator for this refused chain. They omit its last block,
+    /// so that a peer which is still on the chain shows this by sending that block's header.
     pub(crate) fn locator(&self) -> impl Iterator<Item = BlockId> {
         self.blocks.iter().rev().skip(1).map(|block| block.id)
     }

@@ -55,8 +55,9 @@ impl Uploads {
         }
     }
 
-    /// Forgets confirming pings that have gone unanswered for too long. The outbox can drop such a
-    /// ping, but then it no longer holds the blocks before it either.
+    /// Forgets the pings that were sent to confirm block uploads and have gone unanswered for too
+    /// long. The outbox can drop such a ping, but by then it no longer holds the blocks before it
+    /// either.
     pub(crate) fn expire_markers(&mut self, now: Time) {
         self.markers.retain(|marker| now.since(marker.sent) < OUTBOX_AGE);
     }

@@ -64,10 +64,11 @@ impl Peer {
     }
 
     /// Returns how long the peer has certainly had to answer a request made at `requested`,
-    /// excluding the time that it spent in this node's outbox.
+    /// excluding the time that the request spent in this node's outbox.
     ///
-    /// Drivers don't say which request has left, so a later one that had to wait excuses the
-    /// earlier ones too. That delays only the blame: other peers are asked on time.
+    /// Drivers don't report which request has left the outbox, so a later request that had to wait
+    /// extends the time for the earlier ones too. That only delays the penalty: other peers are
+    /// still asked on time.
     pub(crate) fn time_to_answer(&self, requested: Time, now: Time) -> Duration {
         now.since(requested.max(self.backlog.request_left))
     }

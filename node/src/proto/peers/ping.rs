@@ -277,9 +277,9 @@ impl Peers {
         }
     }
 
-    /// Answers a ping, with the `height` of this node's tip if the peer understands that. Pings
-    /// beyond the limit are ignored, because their pongs would fill the outbox of a peer that
-    /// reads.
+    /// Answers a ping, including the `height` of this node's tip if the peer supports that. Pings
+    /// beyond the rate limit are ignored, because their pongs would fill the outbox even of a peer
+    /// that keeps reading.
     pub(crate) fn on_ping(
         &mut self,
         cx: &mut Context,

@@ -33,7 +33,8 @@ impl RepairDebt {
         self.0.since(now) < CREDIT
     }
 
-    /// Adds as much of `cost` to the debt as fits under the cap, and returns the amount added.
+    /// Adds as much of `cost` to the repair traffic's rate-limit debt as fits under its cap, and
+    /// returns the amount added.
     fn add(&mut self, cost: Duration, now: Time) -> Duration {
         let added = cost.min(LARGEST_DEBT.saturating_sub(self.0.since(now)));
         self.0 = self.0.max(now) + added;

@@ -163,8 +163,8 @@ impl Reputations {
         entry.value(now)
     }
 
-    /// Drops the reputation nearest to 0. One with earnings in the current period goes last, or its
-    /// peer could earn them again.
+    /// Evicts the reputation entry that is closest to 0. Entries of peers that have earned
+    /// reputation in the current period go last, since eviction would let them earn it again.
     fn drop_least_important(&mut self, now: Time) {
         let least = self.entries.iter().min_by_key(|(id, entry)| {
             let has_earnings = entry.earned > 0 && now.since(entry.earning_since) <= EARNING_PERIOD;

@@ -154,8 +154,9 @@ impl Peers {
         self.update_admission(cx);
     }
 
-    /// Returns whether at least half of the connections have been useful recently. Outbound ones
-    /// decide, because others can't influence them; a node without any goes by the inbound ones.
+    /// Returns whether at least half of the connections have been useful recently. Only outbound
+    /// connections count, because other nodes can't influence them, unless this node has only
+    /// inbound ones.
     fn are_connections_used(&self, cx: &Context) -> bool {
         for direction in [Direction::Outbound, Direction::Inbound] {
             let mut total = 0;

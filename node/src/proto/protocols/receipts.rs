@@ -74,7 +74,7 @@ pub(super) enum Waiter {
     Request(u64),
 }
 
-/// A message whose receipt has arrived, or is no longer expected.
+/// A sent message whose delivery receipt has arrived, or is no longer expected.
 pub(super) struct Settled {
     pub(super) waiter: Waiter,
     pub(super) number: u64,
@@ -90,9 +90,11 @@ struct Pending {
     since: Time,
     /// How long to wait for the receipt after each attempt to send the message.
     patience: Duration,
-    /// The attempts so far, including those while the peer wasn't connected.
+    /// The number of attempts to send the message so far, including those while the peer wasn't
+    /// connected.
     tries: u32,
-    /// The attempts in which the message was really sent.
+    /// The number of attempts in which the message was actually sent, because the peer was
+    /// connected.
     sent: u32,
 }
 

@@ -53,9 +53,9 @@ impl ProtocolContext<'_> {
         self.situation().map_or_else(|| self.id().short(), |situation| situation.name.clone())
     }
 
-    /// Returns the members of the cluster, whether they are running or not, in the same order on
-    /// all nodes. They don't change during a run, so a node that was added is not among them. A
-    /// node without a [`Situation`] is the only member.
+    /// Returns the ids of the nodes that the cluster started with, whether they are running or not,
+    /// in the same order on all nodes. The list doesn't change during a run, so it excludes nodes
+    /// that were added later. For a node without a [`Situation`], it holds only that node.
     pub fn members(&self) -> &[NodeId] {
         self.situation().map_or(std::slice::from_ref(&self.cx.id), |situation| &situation.members)
     }

@@ -51,8 +51,8 @@ pub enum MessageStep {
     /// The protocol has changed its stored data, in answer to the message or the timer that it is
     /// handling.
     Stored,
-    /// A timer has fired, and the protocol is about to set a value, or to claim, report or finalize
-    /// something, or to fail.
+    /// A timer has fired, and the protocol is about to act on it in an observable way: by setting a
+    /// value, making a claim or a report, finalizing a block, or failing.
     Timer {
         /// The name of the timer.
         name: String,
@@ -148,8 +148,8 @@ pub(super) struct Tracer<'a> {
     /// The trace number of the last message that the node sent.
     pub last_number: &'a mut u64,
     pub cause: Option<MessageCause>,
-    /// Whether the protocol has set a value, or reported, claimed or finalized anything, or failed,
-    /// during this call.
+    /// Whether the protocol has done anything observable during the current callback: set a value,
+    /// made a report or a claim, finalized a block, or failed.
     pub has_decided: bool,
 }
 
@@ -184,7 +184,8 @@ impl ProtocolContext<'_> {
     }
 
     /// Emits a trace event for the timer, if any, that led the protocol to an observable decision.
-    /// No message would explain that decision, while most timers are too dull to report.
+    /// No traced message would explain that decision. Other timers aren't traced, since most are of
+    /// no interest.
     pub(super) fn trace_decision(&mut self) {
         let Some(tracer) = &mut self.tracer else { return };
         if let Some(MessageCause::Timer(name)) = &tracer.cause

@@ -40,8 +40,9 @@ enum Form {
 }
 
 impl Form {
-    /// Chooses whether a peer gets a new block whole, compact or as a header, by the rules in the
-    /// module documentation. `is_first` says whether the peer is within the fan-out.
+    /// Chooses whether a peer gets a new block whole, in compact form or as a header, depending on
+    /// the block's size and the peer's state. `is_first` says whether the peer is within the
+    /// fan-out. The module documentation lists the rules.
     fn choose(cx: &Context, block: &Block, peer: &Peer, is_first: bool) -> Self {
         let size = block.size() + cx.block_padding;
         let both_use_compact =

@@ -41,7 +41,8 @@ pub(super) struct Polls {
 }
 
 impl Polls {
-    /// Returns whether a routine poll is due, and the peer hasn't listed its mempool lately.
+    /// Returns whether a routine mempool poll is due, and `peer` hasn't listed its mempool
+    /// recently.
     fn has_turn(&self, peer: &Peer, now: Time) -> bool {
         now >= self.next_turn && now.since(last_listing(peer)) >= POLL_REPEAT
     }

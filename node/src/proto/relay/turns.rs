@@ -177,7 +177,8 @@ impl Turns {
         announce_header(cx, peers, tip.header, vec![connection]);
     }
 
-    /// Returns when the tip should be offered to `peer`, by the rules in the module documentation.
+    /// Returns when a large new tip should be announced to `peer`, so that the peer's request
+    /// arrives as the uplink becomes free. The module documentation lists the rules.
     fn next_offer(&self, now: Time, tip: &Tip, peer: &Peer) -> Time {
         // The offer leaves a round trip before the uplink is free, so that the request arrives just
         // in time.

@@ -184,8 +184,9 @@ fn send_if_room(
     }
 }
 
-/// Counts a block as unconfirmed, and returns the marker to send after it, if one is due. An older
-/// peer gets no markers, so nothing is counted for it.
+/// Counts a block sent to a peer as unconfirmed, and returns a ping to send after it if one is due,
+/// whose pong confirms delivery. Peers on older releases get no such pings, so nothing is counted
+/// for them.
 fn count_sent_block(cx: &mut Context, peer: &mut Peer) -> Option<Message> {
     if !peer.capabilities.has(Capabilities::QUEUED_BLOCKS) {
         return None;

@@ -73,7 +73,7 @@ impl State {
     }
 
     /// Prunes old blocks as configured, unless a reorg is still being processed, because the store
-    /// would remove its dropped blocks too.
+    /// would also remove the blocks that the reorg disconnected.
     fn prune_history(&mut self) {
         if !self.payments.reorgs.old_tips().is_empty() {
             return;

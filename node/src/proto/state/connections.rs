@@ -81,7 +81,7 @@ impl State {
         }
     }
 
-    /// Tells the component that dialed a new connection about it, or NAT traversal if it is
+    /// Passes a new connection to the component that dialed it, or to NAT traversal if it is
     /// inbound. Returns whether the node at the other end is the expected one.
     fn route_connection(
         &mut self,

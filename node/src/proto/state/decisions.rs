@@ -188,7 +188,8 @@ impl State {
         self.cx.event(Event::BlockBuilt { id, height });
     }
 
-    /// Turns the wait for a block into a refusal if the search for that block has failed.
+    /// Returns `readiness` unchanged, unless it is waiting for a block whose search has failed, in
+    /// which case it becomes a refusal.
     fn unless_search_failed(&self, readiness: Readiness) -> Readiness {
         let Readiness::Needs(id) = readiness else { return readiness };
         self.sync.refusal_of(&id).map_or(readiness, Readiness::Refused)

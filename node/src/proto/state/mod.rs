@@ -167,8 +167,9 @@ impl State {
         self.miner.user_requests.waiting() > 0
     }
 
-    /// Counts a block toward a [`Command::MineBlock`], for a wrapper that keeps the block from this
-    /// node. Otherwise the node would mine at full speed for as long as the wrapper does that.
+    /// Counts a mined block toward a [`Command::MineBlock`] although a wrapper (such as an
+    /// attacker's) withholds it from this node. Otherwise the node would mine at full speed for as
+    /// long as the wrapper withholds its blocks.
     #[doc(hidden)]
     pub fn count_withheld_block(&mut self, id: crate::chain::BlockId) {
         self.miner.user_requests.on_withheld(id);

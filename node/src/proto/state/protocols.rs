@@ -33,8 +33,8 @@ impl State {
         self.storage.hold_messages(&mut self.cx, first);
     }
 
-    /// Shows the protocols the outputs from a position on, and carries out their requests, which
-    /// add more outputs.
+    /// Passes the node's outputs from `position` on to the custom protocols, and carries out their
+    /// requests, which add more outputs.
     fn follow_chain_with_protocols(&mut self, mut position: usize) {
         while !self.cx.stopping {
             for command in self.protocols.take_requests() {

@@ -37,12 +37,12 @@ enum BodyCase {
     Sought,
     /// The block is on a branch that lacks this node's final block.
     Rival,
-    /// An answer with an unknown header, which the node isn't waiting for.
+    /// The body came as a response, but its header is unknown and the node isn't waiting for it.
     Unrequested,
     /// The block's header is unknown, and its branch has too little work to be stored.
     LowWork,
-    /// The body doesn't match its header, which belongs to a valid block. For other blocks,
-    /// validation checks that.
+    /// The block body doesn't match its header, which belongs to a valid block. For blocks that
+    /// aren't known to be valid, validation detects the mismatch instead.
     Forged,
     Useful,
 }

@@ -39,8 +39,8 @@ pub(super) struct BodyRequest {
     timeout: Duration,
     /// The size of the peer's window at the time of the request.
     window: usize,
-    /// Whether a missing answer counts against the peer. Only a few requests do, or one outage with
-    /// a large window would ban it.
+    /// Whether the peer is penalized if it doesn't answer this request. That holds for only a few
+    /// requests, or a single outage with a large download window would get the peer banned.
     counts_against_peer: bool,
     /// Whether the peer has sent the block in compact form, which it may do only once per request.
     pub(super) has_compact: bool,
@@ -370,8 +370,9 @@ impl Synchronizer {
         peer.note_timeout(waited, cx.now);
     }
 
-    /// Requests the block that is validated next from another peer if it takes much longer than
-    /// others. It delays all blocks after it, so it does not get the time that other blocks have.
+    /// Requests the next block to validate from another peer if its download takes much longer than
+    /// that of other blocks. It holds up all blocks after it, so it gets a shorter timeout than
+    /// they do.
     pub(super) fn replace_stalled(&mut self, cx: &mut Context, peers: &mut Peers) {
         while let Some(NextBody { connection, at, mut patience }) = self.next_body(cx, peers) {
             if cx.now >= at + patience && !self.is_held_up() {

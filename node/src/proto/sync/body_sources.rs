@@ -56,8 +56,8 @@ impl FreeSlots {
 struct Holders {
     /// For each peer, the height up to which it may have the branch's blocks.
     heights: SmallMap<ConnectionId, u64>,
-    /// The limit on the peers that send the branch at once; `None` if the downlink can serve all of
-    /// them.
+    /// The limit on how many peers the branch is downloaded from at once; `None` if the downlink
+    /// has capacity for all of them.
     sources: Option<Sources>,
     /// The only peer that is asked for the branch, while the node downloads through another syncing
     /// node.

@@ -94,8 +94,8 @@ impl Synchronizer {
         if is_sending_headers { self.claims_until + CLAIM_TIMEOUT } else { self.claims_until }
     }
 
-    /// Records that a peer proved it has blocks that were unknown. If `more` follow, the node
-    /// extends its wait for them.
+    /// Records that a peer proved it has blocks that this node didn't know. If `more` headers
+    /// follow, extends the deadline for peers to prove their chains.
     pub(super) fn note_proof(&mut self, cx: &Context, more: bool) {
         self.has_seen_proof = true;
         if more {

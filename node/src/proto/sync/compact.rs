@@ -27,7 +27,8 @@ enum CompactCase {
     Expected,
     /// An answer with an unknown header, which the node isn't waiting for.
     Unrequested,
-    /// The node has the body, or has requested it from another peer. Only the header counts.
+    /// The node already has the block's body, or has requested it from another peer, so only the
+    /// header of the compact block is used.
     Duplicate,
     /// The sender already has the maximum of pending body requests, so only the header is used.
     SenderBusy,

@@ -48,8 +48,8 @@ const PAUSE_FACTOR: u32 = 4;
 struct Tally {
     since: Time,
     blocks: u32,
-    /// The bytes of bodies received from the guide or, without one, from the peers that aren't
-    /// catching up themselves.
+    /// The bytes of block bodies received from the guide (the syncing peer that this node downloads
+    /// through) or, if there is none, from the peers that aren't catching up themselves.
     bytes: usize,
 }
 
@@ -67,11 +67,14 @@ struct Guide {
     connection: ConnectionId,
     /// The number of bodies that other peers have yet to send. The guide's trial begins after them.
     left_over: usize,
-    /// The bytes per second that the guide has to send in each trial.
+    /// The download rate, in bytes per second, that the guide (the syncing peer that this node
+    /// downloads through) must reach in each trial period.
     required_rate: u128,
-    /// How long each measurement of the guide lasts.
+    /// The length of each trial in which the download rate from the guide (the syncing peer that
+    /// this node downloads through) is measured.
     trial: Duration,
-    /// When the node goes back to the sources, however fast the guide is.
+    /// When the node goes back to downloading from synced peers, however fast the guide (the
+    /// syncing peer that it downloads through) is.
     until: Time,
 }
 
@@ -79,12 +82,14 @@ struct Guide {
 pub(super) struct Convoy {
     tally: Option<Tally>,
     guide: Option<Guide>,
-    /// The download rate, in bytes per second, of the last rejected guide, until it has been
-    /// compared with that of the original sources.
+    /// The download rate, in bytes per second, of the last syncing peer that was rejected as too
+    /// slow to download through. It is kept until it has been compared with the rate of the synced
+    /// peers.
     rejected_rate: Option<u128>,
-    /// The current backoff after guides that were too slow.
+    /// The current backoff before the node tries downloading through another syncing peer again,
+    /// after earlier ones were too slow.
     pause: Duration,
-    /// The earliest time at which the node picks another guide.
+    /// The earliest time at which the node picks another syncing peer to download through.
     next_try: Time,
 }
 
@@ -118,8 +123,9 @@ impl Convoy {
         }
     }
 
-    /// Delays the next try if the guide that was last rejected has indeed been slower than the
-    /// sources require now.
+    /// Backs off from downloading through another syncing node if the last one that was rejected
+    /// has indeed been slower than `required_rate`, which is based on the current rate of the
+    /// synced peers.
     fn back_off_if_guide_was_slower(&mut self, required_rate: u128, now: Time) {
         let Some(rejected_rate) = self.rejected_rate.take() else { return };
         if rejected_rate < required_rate {
@@ -201,8 +207,9 @@ impl Synchronizer {
         });
     }
 
-    /// Leaves a guide that has stopped sending, was too slow in its last trial, or has served its
-    /// term. Otherwise begins the next trial once one has ended.
+    /// Stops downloading through the guide (another syncing peer) if it has stopped sending, was
+    /// too slow in its last trial period, or has been used for the maximum time. Otherwise starts
+    /// the next trial period once one has ended.
     fn judge_guide(&mut self, cx: &Context, peers: &mut Peers) {
         let convoy = &mut self.convoy;
         let Some(guide) = &convoy.guide else { return };

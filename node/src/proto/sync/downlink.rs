@@ -117,8 +117,8 @@ impl Sources {
         self.bytes = self.bytes.saturating_add(self.body_size);
     }
 
-    /// Returns the bytes per second that a peer is expected to send. An untried one is preferred
-    /// only to those that are too slow.
+    /// Returns the bytes per second that a peer is expected to send. An unmeasured peer gets the
+    /// slowest acceptable rate, so it is preferred only to peers that are too slow.
     pub(super) fn speed(peer: &Peer) -> usize {
         peer.sync.throughput.bytes_in(SECOND).unwrap_or(SLOWEST_CONNECTION as usize)
     }

@@ -24,7 +24,8 @@ use std::time::Duration;
 /// The kind of request that a peer's answer with headers belongs to.
 pub(super) enum Asked {
     Nothing,
-    /// A probe that asked whether the peer has left its branch without this node's final block.
+    /// A probe that asked whether the peer is still on a branch that conflicts with this node's
+    /// finalized block.
     Probe,
     /// A tip check, which asked whether the peer has a block after the one that should be its tip.
     Check,

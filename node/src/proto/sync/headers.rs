@@ -76,7 +76,7 @@ enum Ending {
     More(BlockId),
     /// The answer ends with the given header, which is the peer's tip.
     Tip(BlockId),
-    /// The answer is empty, or the ledger has refused one of its headers.
+    /// The response has no headers, or the ledger has rejected one of them.
     DeadEnd,
 }
 
@@ -199,11 +199,11 @@ impl Synchronizer {
         self.schedule(cx, peers);
     }
 
-    /// Handles an answer whose headers connect to no known block, penalizing the peer unless the
-    /// node has dropped the block that it asked after.
+    /// Handles a response whose headers connect to no known block. Penalizes the peer, unless the
+    /// node has since dropped the block whose successors it requested.
     ///
-    /// A correct answer connects to a block of its locator. But the locator may have named another
-    /// peer's headers, which the node has dropped since because that peer has left, or the end of a
+    /// A correct response connects to a block in the request's locator. But the locator may have
+    /// named another peer's headers, which the node dropped when that peer left, or the end of a
     /// refused chain, which has moved on since.
     fn on_unconnected_answer(
         &mut self,
@@ -270,8 +270,8 @@ impl Synchronizer {
         }
     }
 
-    /// Keeps a peer's claim open if more headers follow its answer, so that it is asked again.
-    /// Otherwise ends it.
+    /// Updates a peer's claim to have more work after it has sent headers. If more headers follow,
+    /// the claim stays open so that the peer is asked again. Otherwise the claim ends.
     fn update_claim(
         &mut self,
         cx: &mut Context,

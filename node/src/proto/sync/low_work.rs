@@ -33,7 +33,8 @@ pub(super) enum WorkVerdict {
     LowSoFar(LowWorkChain),
     /// One announced header with too little work. Its sender may have only begun to synchronize.
     LowTip,
-    /// Several announced headers with too little work. No honest peer announces more than one.
+    /// The peer announced several headers with too little work, without a request. No honest peer
+    /// announces more than one.
     LowUnrequested,
 }
 
@@ -54,8 +55,9 @@ fn work_of(headers: &[Header]) -> u128 {
     headers.iter().fold(0, |sum, header| sum.saturating_add(u128::from(header.difficulty)))
 }
 
-/// Decides whether consecutive headers have enough work to be stored. An answer ends the low-work
-/// chain that was being followed for the peer, unless it continues that chain.
+/// Decides whether a batch of consecutive headers has enough work to be stored. If the batch
+/// answers a request, the low-work chain being tracked for the peer is dropped, unless the batch
+/// continues it.
 pub(super) fn judge_work(
     ledger: &Ledger,
     peer: &mut PeerSync,
@@ -141,8 +143,9 @@ pub(super) fn is_too_long(
 }
 
 impl Synchronizer {
-    /// Continues with the chain that a batch has extended: begins the second pass if it has enough
-    /// work now, requests more headers, or refuses it.
+    /// Continues with a low-work chain that `batch` has extended. If the chain now has enough work,
+    /// requests its headers a second time to store them. Otherwise requests the next headers, or
+    /// refuses the chain.
     pub(super) fn follow_low_work(
         &mut self,
         cx: &mut Context,
@@ -175,8 +178,8 @@ impl Synchronizer {
     }
 }
 
-/// Ends the first pass of a chain that hasn't gained enough work. If the peer claimed more, the
-/// claim was wrong.
+/// Refuses a peer's chain that still has too little work after the first pass over its headers,
+/// which only adds up their work. If the peer claimed more work, its claim is lowered.
 fn refuse(peer: &mut PeerSync, batch: &HeaderBatch<'_>, chain: &LowWorkChain) {
     peer.work = peer.work.min(chain.last.work);
 

@@ -29,8 +29,8 @@ fn verified_end(ledger: &Ledger, headers: &[Header]) -> Option<ChainEnd> {
 
 /// Returns the height of the last block that the chain up to `id` shares with the main chain.
 ///
-/// A peer can't make this walk long at will: a rival branch doesn't grow, and its unvalidated
-/// headers are pruned.
+/// A peer can't make this walk arbitrarily long: a branch that conflicts with the finalized block
+/// doesn't grow, and its unvalidated headers are pruned.
 fn fork_height(ledger: &Ledger, mut id: BlockId) -> u64 {
     while let Some(header) = ledger.header(&id) {
         if ledger.at_height(header.height) == Some(id) {

@@ -30,8 +30,8 @@ impl Synchronizer {
             .filter(|(_, height)| branch.tip().height - height >= SNAPSHOT_DEPTH)
     }
 
-    /// Starts the timeout for a possibly pruned block, if the one that a peer lacks is the next old
-    /// block that the node needs.
+    /// Handles a peer's lack of block `id`, which may have been pruned. If it is the next old block
+    /// that the node needs, starts the timeout after which it is reported as unavailable.
     pub(super) fn note_gap(&mut self, id: BlockId, now: Time) {
         if self.gap.is_none() {
             let next = self.next_old_block().filter(|(next, _)| *next == id);

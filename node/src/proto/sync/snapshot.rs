@@ -307,8 +307,8 @@ impl Synchronizer {
         None
     }
 
-    /// Moves the tip to the completely downloaded snapshot. If the ledger refuses that, the search
-    /// goes on.
+    /// Moves the tip to the block of the fully downloaded snapshot. If the ledger rejects the
+    /// snapshot, the search for one continues.
     fn jump_to_snapshot(&mut self) -> Option<Jump> {
         let download = self.snapshot_download.take()?;
         let state = download.state.finish()?;
