@@ -58,8 +58,8 @@ impl BlockRequests {
         }
     }
 
-    /// Serves the oldest waiting request with a mined block that the node withholds. Such a block
-    /// may never join the main chain, so it counts at once.
+    /// Fulfills the oldest pending request to mine a block with one that the node withholds from
+    /// the network. Such a block may never join the main chain, so it counts immediately.
     pub(super) fn on_withheld(&mut self, block: BlockId) {
         if self.waiting > 0 {
             self.waiting -= 1;

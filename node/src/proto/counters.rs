@@ -195,7 +195,8 @@ impl Metrics {
         self.add(metric, 1);
     }
 
-    /// Counts something that is dropped while a message is handled.
+    /// Counts an item, such as a block or transaction, that is dropped for `reason` while a message
+    /// is handled.
     pub(super) fn count_drop(&mut self, reason: DropReason) {
         if reason == DropReason::Duplicate {
             self.duplicates += 1;

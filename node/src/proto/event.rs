@@ -386,8 +386,8 @@ pub enum Event {
         topic: String,
         /// The name of the message type within its protocol.
         kind: String,
-        /// The size of the message's data in bytes; 0 for a rumor, whose data only its protocol
-        /// knows.
+        /// The size of the message's data in bytes; 0 for a chat message, whose data only its
+        /// protocol knows.
         bytes: usize,
         /// The connection on which the message arrived; `None` if this node published it.
         from: Option<ConnectionId>,
@@ -689,8 +689,8 @@ pub enum Event {
         /// The name that presets use for the misbehavior, or `None` if the node is honest again.
         behavior: Option<String>,
     },
-    /// A cluster has had this node forgive a peer that the user had made misbehave. Its reputation
-    /// starts again at 0.
+    /// The cluster has told this node to forgive a peer that misbehaved at the user's request. The
+    /// peer's reputation restarts at 0.
     Pardoned {
         /// The peer that was forgiven.
         peer: NodeId,
@@ -719,7 +719,8 @@ pub enum Event {
         /// Whether the lost amount is only a lower bound, because the store lacks some dropped
         /// blocks and their fees aren't counted.
         is_lower_bound: bool,
-        /// Whether the new chain has more work. Otherwise it has a final block, or has won a tie.
+        /// Whether the new chain has more work than the old one. If not, it won because it contains
+        /// a finalized block, or by a tie-break.
         has_more_work: bool,
     },
     /// A past payment of this node's account or its users, found in the store or in an old block

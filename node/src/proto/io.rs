@@ -324,8 +324,8 @@ pub enum Input {
     /// simulation does. From then on, the node selects transactions only shortly before such a
     /// time.
     BlockDue(Time),
-    /// The address from which this machine has dialed a connection. It may follow `Connected`. If
-    /// the peer sees another one, a router is in between.
+    /// The local address from which this machine dialed a connection. This input may follow
+    /// `Connected`. If the peer sees a different address, there is a router in between.
     LocalAddress {
         /// The outbound connection whose local address is reported.
         connection: ConnectionId,

@@ -72,8 +72,8 @@ pub const EVICTED_BACK_OFF: u32 = 5;
 pub(super) const EXTRA_PEER_TRIAL: Duration = Duration::from_secs(10);
 /// The number of extra connections that the user may request beyond the outbound slots.
 pub const USER_CONNECTIONS: usize = 8;
-/// How long an address is not dialed again after it led to a node with this node's key, or to a
-/// peer of one. Until one of the two nodes gets a new key, every connection ends the same way.
+/// The backoff for an address that led to another node with this node's key, or to a peer of such a
+/// node. Until one of the two nodes gets a new key, every connection ends the same way.
 pub const DUPLICATE_KEY_RETRY: Duration = Duration::from_secs(600);
 /// The number of pong timeouts after which a peer that keeps refusing this node as a duplicate is
 /// assumed to be connected to another node with the same key.
@@ -159,7 +159,8 @@ pub const LEAST_QUALITY: u16 = 300;
 /// The success rate, per thousand, assumed for an address that was never dialed: better than one
 /// that failed, worse than one that mostly answers.
 pub const UNTESTED_QUALITY: u16 = 500;
-/// After this many attempts the counts of an address are halved, so that recent ones count more.
+/// The number of dial attempts after which an address's counts of attempts and successes are
+/// halved, so that recent attempts weigh more.
 pub const ADDRESS_MEMORY: u16 = 32;
 /// The maximum number of addresses examined when choosing one to dial.
 pub const SELECT_DRAWS: usize = 256;
@@ -337,7 +338,7 @@ pub(super) const REPAIR_RATE: u64 = SLOWEST_CONNECTION / 8;
 /// was lost): four full lists of ids.
 pub(super) const REPAIR_BURST: u64 = 128 << 10;
 /// The number of blocks after each of which a peer's mempool is polled again if its last list of
-/// ids was full. The first answers may be from before the block.
+/// ids was full. It takes several, because the first answers may predate the block.
 pub(super) const BACKLOG_POLLS: u8 = 3;
 /// Longest time before an item is requested from another peer. The largest one takes 8 s over the
 /// slowest acceptable connection.
@@ -422,8 +423,9 @@ pub const COMPACT_BLOCK_BYTES: usize = 8 * 1024;
 /// The size in bytes up to which a new block, whole or compact, is sent to all peers. It fits into
 /// one packet, as its header would.
 pub(super) const TINY_BLOCK_BYTES: usize = 1_200;
-/// The longest upload time for a block to count as tiny and go to all peers, unless it is at most
-/// twice as large as its header. On a slow uplink, payments wait for all copies.
+/// The maximum upload time of a block that is sent to all peers as tiny, because on a slow uplink
+/// payments wait behind all of its copies. A block of at most twice its header's size always counts
+/// as tiny.
 pub(super) const TINY_BLOCK_TIME: Duration = Duration::from_millis(10);
 /// Blocks at most this far from both the tip and the best header are requested in the compact form.
 pub const COMPACT_BLOCK_DISTANCE: u64 = 3;
@@ -497,15 +499,15 @@ pub const STALL_FACTOR: u32 = 4;
 pub const STATE_PARTS_PER_PEER: usize = 4;
 /// The timeout for one part of a state snapshot, after which it is requested from another peer.
 pub const STATE_PART_TIMEOUT: Duration = Duration::from_secs(5);
-/// Round trips after which headers are requested from another peer too: 2,000 headers take a few on
-/// a usual connection.
+/// The number of round trips to wait for headers before requesting them from another peer too. On a
+/// typical connection, 2,000 headers take a few round trips.
 pub const HEADERS_TRIPS: u32 = 8;
 /// The time after which headers are requested from another peer too, while the round-trip time is
 /// unknown. It allows for a long round trip and a chunk over the slowest acceptable connection. A
 /// peer that claims the most work and sends nothing delays the others no longer than this.
 pub const HEADERS_PATIENCE: Duration = Duration::from_secs(4);
-/// How long a peer may send no part of a requested block before it stops keeping the node from
-/// counting as synchronized.
+/// How long a peer may send no part of a requested block before the node stops waiting for it and
+/// can count as synchronized.
 pub(super) const WITHHELD_PATIENCE: Duration = HEADERS_PATIENCE;
 /// Longest time for an answer. After it the request is given up.
 pub const ANSWER_TIMEOUT: Duration = Duration::from_secs(20);
@@ -532,7 +534,8 @@ pub const MINED_KEPT: u64 = 100;
 /// A node that is more blocks behind than this begins to catch up, and leaves transactions for
 /// later. That is two minutes of the lab chain, and more than an ordinary fork.
 pub const INITIAL_DOWNLOAD: u64 = 32;
-/// Interval at which a node that is catching up announces its tip to other newcomers.
+/// The interval at which a node that is catching up announces its tip to other peers that are
+/// catching up.
 pub(super) const SHARING: Duration = Duration::from_secs(1);
 /// The interval at which a node that is catching up announces its tip to the peers that are
 /// downloading from it. Each hop in a chain of such nodes adds this delay.
@@ -566,9 +569,9 @@ pub const STALLED_BLOCK_TIMES: u32 = 12;
 pub const STALLED: Duration = Duration::from_secs(30);
 /// Speed at which a block is mined at the request of the user: more than a machine can do.
 pub const URGENT_MINING: Mining = Mining { tries_per_second: 100_000_000 };
-/// If requested blocks have raised the difficulty, their miner makes a block itself when none was
-/// found for this many block times. More would lower the difficulty with fewer blocks, but each
-/// would take longer.
+/// The number of block times without a new block after which a node mines one itself, if its blocks
+/// mined on request have raised the difficulty. A higher value would lower the difficulty with
+/// fewer blocks, but each would take longer.
 pub const LOWERING_BLOCK_TIMES: u64 = 2;
 /// The highest difficulty that blocks mined on request may cause, in percent of the usual
 /// difficulty. Difficulty varies by a sixth anyway, and this limit always allows a few blocks at
@@ -592,8 +595,8 @@ pub(super) const COLLECTED_BYTES: usize = 1 << 20;
 pub(super) const COLLECTED_TIME: Duration = Duration::from_millis(500);
 /// Pause before a failed read or write of the store is repeated.
 pub const STORE_RETRY: Duration = Duration::from_secs(5);
-/// A synchronized node counts as such until it is more blocks behind than this. Short delays and
-/// forks are common.
+/// The number of blocks that a synchronized node may fall behind and still count as synchronized.
+/// Short delays and forks are common.
 pub const STEADY_LAG: u64 = 2;
 /// The initial and maximum backoff between checks of a peer's tip, while the height that the peer
 /// reports doesn't fit what the node knows of its chain. The backoff doubles after each check.
@@ -638,7 +641,8 @@ pub const PUBLISH_RATE: u64 = 250;
 pub const fn publish_cost(bytes: usize) -> u64 {
     1 + bytes as u64 / 1_024
 }
-/// The burst of announcements of unknown messages that earlier releases accepted from a peer.
+/// The maximum burst of announcements of unknown published messages that earlier releases accepted
+/// from a peer.
 #[deprecated(
     since = "0.1.6",
     note = "a node remembers the last `PUBLICATIONS` announcements of every peer"
@@ -669,11 +673,13 @@ pub(super) const FORMER_READERS: usize = 4_096;
     note = "a node remembers the last `PUBLICATIONS` announcements of every peer"
 )]
 pub const ANNOUNCERS: usize = 8;
-/// Kinds of custom messages that are counted separately. Peers choose their names.
+/// The maximum number of kinds of custom messages that are counted separately. It is limited
+/// because peers choose the kinds' names.
 pub const CUSTOM_KINDS: usize = 32;
 /// The timeout for a message's delivery receipt, after which the message is sent again.
 pub const RECEIPT_TIMEOUT: Duration = Duration::from_secs(3);
-/// How often a message with a receipt is sent before it counts as lost.
+/// The number of times that a message which needs a delivery receipt is sent before it counts as
+/// lost.
 pub const RECEIPT_TRIES: u32 = 3;
 /// The maximum number of sent messages that await a delivery receipt: at most 64 MiB.
 pub const UNCONFIRMED_MESSAGES: usize = 1_024;
@@ -739,21 +745,23 @@ pub const MAX_STORED_VALUE: usize = 128 << 10;
 /// memory.
 pub const STORED_BYTES: usize = 16 << 20;
 
-/// The maximum number of protocol messages that wait for a commit to the store, and of those that a
-/// node has sent to itself. A protocol program sends half as many in a second.
+/// The maximum number of protocol messages held back until a commit to the store, and separately of
+/// those that a node has sent to itself. That is twice what a protocol running as an external
+/// program sends in a second.
 pub(crate) const HELD_MESSAGES: usize = 10_000;
 
 /// The delay of a message that a node sends to itself, like that of loopback. Without any, answers
 /// to answers would keep time from advancing.
 pub(crate) const OWN_MESSAGE_DELAY: Duration = Duration::from_micros(50);
 
-/// Bytes of a key in [`Event::Agreed`](super::Event::Agreed): room for a few ids, and little enough
-/// to keep many.
+/// The maximum size in bytes of a key in [`Event::Agreed`](super::Event::Agreed): large enough for
+/// a few ids, and small enough to keep many keys.
 pub(crate) const MAX_AGREED_KEY: usize = 256;
 /// The maximum bytes of a value in [`Event::Agreed`](super::Event::Agreed). A violation can only
 /// show where two values differ if they are kept up to that point.
 pub(crate) const MAX_AGREED_VALUE: usize = 16 << 10;
 
-/// Bytes of a message's data in [`Event::ProtocolMessage`](super::Event::ProtocolMessage): as much
-/// as a panel of the dashboard shows.
+/// The maximum bytes of a message's data that
+/// [`Event::ProtocolMessage`](super::Event::ProtocolMessage) includes: as much as a panel of the
+/// dashboard shows.
 pub(crate) const MAX_TRACED_DATA: usize = 1_024;

@@ -52,8 +52,8 @@ struct RaisedDifficulty {
 }
 
 impl RaisedDifficulty {
-    /// Returns whether the requests no longer affect the difficulty, given the tip's `height` and
-    /// the present `difficulty`.
+    /// Returns whether blocks mined on request no longer affect the difficulty, given the tip's
+    /// `height` and the current `difficulty`.
     fn is_over(&self, height: u64, difficulty: u64) -> bool {
         if height >= self.adjusted_height {
             return true;

@@ -233,12 +233,12 @@ pub struct Failure {
 }
 
 impl Failure {
-    /// The name of the failure to store blocks.
+    /// The component name reported when the node can't store blocks.
     pub const STORE: &str = "store";
     /// The name of the failure to synchronize because the peers have pruned the blocks that come
     /// next.
     pub const SYNC: &str = "sync";
-    /// The name of the failure to save the address book.
+    /// The component name reported when the node can't save the address book.
     pub const ADDRESS_BOOK: &str = "address-book";
     /// The component name reported when the node can't mine although mining is turned on.
     pub const MINING: &str = "mining";
@@ -254,7 +254,7 @@ impl Failure {
     pub const NAMES: &str = "names";
     /// The name of the failure to get addresses from DNS seeds while they are needed.
     pub const SEEDS: &str = "dns-seeds";
-    /// The name of the failure to have a gateway forward the node's port.
+    /// The component name reported when the node can't get a gateway to forward its port.
     pub const PORT_MAPPING: &str = "port-mapping";
     /// The component name reported when the node can't find a usable address to announce.
     pub const ANNOUNCE: &str = "announce";

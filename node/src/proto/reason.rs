@@ -333,7 +333,8 @@ pub enum DialError {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum PunchError {
-    /// The common peer sees another port than the one that this node dials from.
+    /// The peer that introduces the two nodes sees a different port than the one that this node
+    /// dials from.
     #[error(
         "this node's router changes the port of each connection: forward a port to this node, or \
          use --upnp"

@@ -61,9 +61,9 @@ pub(super) enum Timer {
     Unban(NodeId),
     /// End of an IP address's ban.
     UnbanAddress(IpAddr),
-    /// The miner may start, stop, or lower the difficulty.
+    /// Checks whether the miner should start, stop, or mine a block to lower the difficulty.
     Mine,
-    /// The miner gets a template with the newest transactions.
+    /// Rebuilds the mining template with the newest transactions.
     Template,
     /// Removes old transactions from the mempool.
     ExpireMempool,

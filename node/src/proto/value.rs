@@ -39,7 +39,7 @@ impl ProtocolValue {
     /// Checks that this value can be set under `name`.
     ///
     /// # Errors
-    /// Returns whether it is the name or the content that is invalid.
+    /// Fails if the name or the content is invalid. The error says which.
     pub fn check(&self, name: &str) -> Result<(), ValueError> {
         let is_allowed =
             |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'_';

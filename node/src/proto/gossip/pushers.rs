@@ -34,8 +34,8 @@ const ROUND_TIME: Duration = Duration::from_secs(1);
 
 /// The fixed-point value of a 100% share of first deliveries, for a peer that is always first.
 const WHOLE_SHARE: u64 = 1_000_000;
-/// The share of first deliveries assumed for an untried peer. With less, a poor choice of pushers
-/// lasts. With more, good peers keep losing their places to untried ones.
+/// The share of first deliveries assumed for an untried peer. A lower value makes a poor choice of
+/// pushing peers last, and a higher one makes good peers keep losing their places to untried ones.
 const ASSUMED_SHARE: u64 = WHOLE_SHARE / 5;
 /// The ranking penalty for a peer with a typical round-trip time. Near peers are likely to deliver
 /// first, so they are tried before the others.
@@ -45,7 +45,8 @@ const FETCHED_WEIGHT: u64 = 4;
 /// The floor on the typical round-trip time when ranking peers. Differences between shorter round
 /// trips are mostly noise.
 const SHORT_TRIP: Duration = Duration::from_millis(20);
-/// Roughly how many rounds a share is remembered after the peer has stopped pushing.
+/// Roughly how many scoring rounds a peer's share of first deliveries is remembered after it has
+/// stopped pushing.
 const MEMORY_ROUNDS: u64 = 32;
 
 /// The number of duplicates in a round after which a peer is asked again to stop pushing. A request
@@ -245,8 +246,8 @@ impl Pushers {
         link.firsts * WHOLE_SHARE / self.items.max(ROUND_ITEMS)
     }
 
-    /// Updates every peer's share with the round that has ended. That of a peer which wasn't
-    /// pushing drifts toward [`ASSUMED_SHARE`] instead.
+    /// Updates every peer's share of first deliveries with the scoring round that has ended. The
+    /// share of a peer that wasn't pushing drifts toward [`ASSUMED_SHARE`] instead.
     fn end_round(&mut self, peers: &mut Peers) {
         self.has_one_source =
             peers.values().filter(|peer| self.feed.link(peer).firsts > 0).count() <= 1;

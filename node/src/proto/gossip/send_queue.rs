@@ -45,7 +45,7 @@ pub(super) struct SendQueue {
     /// The copies that must be sent: the first copies of own items, then answers to requests, each
     /// oldest first.
     needed: VecDeque<Needed>,
-    /// When the needed copy at the front of the queue began to wait for its turn.
+    /// When the mandatory send at the front of the queue began to wait for its turn.
     turn_since: Time,
     /// The items with optional copies left to send, in order of arrival, which breaks ties between
     /// items that have been sent equally often.
@@ -97,7 +97,8 @@ impl SendQueue {
         self.needed.insert(position, Needed { item, number: self.items, reason });
     }
 
-    /// Returns whether so many items have followed the next needed copy that it must leave now.
+    /// Returns whether so many newer items have been queued after the next mandatory send that it
+    /// must go out now.
     fn is_next_crowded_out(&self, feed: Feed) -> bool {
         self.needed.front().is_some_and(|next| self.items - next.number >= feed.most_newer_items())
     }
@@ -347,8 +348,8 @@ impl Feed {
     }
 }
 
-/// Returns when an item's next copy may be sent, after one that was `due`. Several copies that fit
-/// into the uplink's queue leave together.
+/// Returns when an item may be sent to the next peer, given that the previous copy was `due`.
+/// Several copies leave together if they fit into the uplink's queue.
 fn next_copy(cx: &Context, item: Item, route: Route, due: Time) -> Time {
     let earliest = Time(cx.now.0.saturating_sub(UPLINK_QUEUE.as_micros() as u64));
     let upload = cx.config.upload_time(item.bytes);

@@ -212,7 +212,8 @@ impl<M: Clone> Outbox<M> {
         }
     }
 
-    /// Returns the least urgent class that has a message of which nothing was sent yet.
+    /// Returns the index of the least urgent priority that has a message whose sending hasn't
+    /// begun.
     fn least_urgent_waiting(&self) -> Option<usize> {
         (0..CLASSES).rev().find(|class| self.queues[*class].len() > self.started(*class))
     }
@@ -379,8 +380,8 @@ impl<M: Clone> Outbox<M> {
         self.bytes >= EAGER_BACKLOG
     }
 
-    /// Returns how many messages of a priority class (0 or 1) can't be dropped because their first
-    /// chunk has been sent.
+    /// Returns how many messages of priority `class` can't be dropped because their first chunk has
+    /// been sent: 0 or 1.
     fn started(&self, class: usize) -> usize {
         usize::from(self.sent[class] > 0)
     }
@@ -430,8 +431,8 @@ pub fn shortened(message: &Message) -> Option<Message> {
 }
 
 /// Returns whether a driver [reports](super::NodeBehavior::on_dropped) the message if an outbox
-/// drops it. Whoever waits for any other message asks again after a timeout, so blocks don't have
-/// to be kept for a report.
+/// drops it. Other dropped messages are requested again after a timeout, so blocks don't have to be
+/// kept in memory just to be reported.
 pub(crate) fn is_reported(message: &Message, priority: Priority) -> bool {
     priority == Priority::Low || is_request(message)
 }

@@ -16,8 +16,9 @@ pub(crate) enum HeaderFlow {
     Idle,
     /// The peer is in the middle of sending a long chain.
     Advancing,
-    /// The peer sends the same headers again, because a locator from the tip is too sparse to come
-    /// near its fork. The next one starts at its best known block.
+    /// The peer keeps sending the same headers, because a locator that starts at the tip is too
+    /// sparse to come near the peer's fork point. The next locator starts at the peer's best known
+    /// block.
     Repeating,
 }
 

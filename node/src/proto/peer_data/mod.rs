@@ -46,7 +46,7 @@ pub(crate) struct PushLink {
     pub(crate) unwanted: u64,
 }
 
-/// What this node has last asked a peer to do with new items.
+/// Whether this node has last asked a peer to push new items in full, or to stop pushing them.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum Asked {
     #[default]

@@ -21,7 +21,8 @@ pub(crate) struct Sample {
     pub(crate) time: Duration,
     /// The round trip of recent pings.
     pub(crate) ping: Option<Duration>,
-    /// The user's download limit, converted to bodies of this size per second.
+    /// The user's download rate limit, converted to block bodies per second at the size of the
+    /// sampled body.
     pub(crate) rate_limit: Option<u64>,
 }
 
@@ -31,7 +32,8 @@ pub(crate) struct Window {
     largest: usize,
     /// The upper bound on the download window in bytes, whatever the link's latency.
     most_bytes: usize,
-    /// The shortest round trip since the window has grown.
+    /// The shortest round-trip time measured since the download window grew beyond its initial
+    /// size. Until then, it is the latest one.
     trip: Duration,
 }
 

@@ -24,7 +24,7 @@ impl PeerMessageCounts {
         counts.bytes.1 += bytes;
     }
 
-    /// Takes back a message that the driver has replaced with a shorter one.
+    /// Removes a message from the sent counts after the driver has replaced it with a shorter one.
     pub(super) fn remove_sent(&mut self, kind: MessageKind, bytes: u64) {
         let counts = self.entry(kind);
         counts.messages.1 = counts.messages.1.saturating_sub(1);

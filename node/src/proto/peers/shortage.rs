@@ -12,7 +12,8 @@ use std::collections::VecDeque;
 pub(super) struct Shortage {
     /// Lost peers that were neither recovered nor replaced, oldest first.
     lost: VecDeque<NodeId>,
-    /// Whether there were ever as many peers as wanted. The time before that is no shortage.
+    /// Whether the node has ever had as many peers as it wants. The time before that doesn't count
+    /// as a shortage.
     had_enough: bool,
     since: Option<Time>,
 }

@@ -92,8 +92,9 @@ impl Peers {
         false
     }
 
-    /// Gives an inbound connection a slot, for which another peer may be evicted. Disconnects the
-    /// connection if there is none, after `refer`. Returns whether it stays.
+    /// Gives an inbound connection a slot, evicting another peer if necessary, and returns whether
+    /// it got one. If not, calls `refer`, which can send it the addresses of other nodes, and
+    /// disconnects it.
     pub(super) fn take_slot(
         &mut self,
         cx: &mut Context,

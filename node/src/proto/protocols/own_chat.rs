@@ -27,8 +27,8 @@ pub(super) struct OwnChat {
     /// The last [`OFFERED`] chat messages that this node published, oldest first. Other messages
     /// don't displace them.
     rumors: VecDeque<Rumor>,
-    /// When the node first met each of its former peers. Only a node on a public network needs to
-    /// know.
+    /// When the node first connected to each of its former peers. This is only tracked on a public
+    /// network, where strangers aren't offered the node's own chat messages.
     met: RecentMap<NodeId, Time>,
 }
 

@@ -29,8 +29,8 @@ pub enum MessageStep {
     Received {
         /// The sender, or the origin of a published message.
         from: NodeId,
-        /// The sender's number for the message, if it was published. Other messages don't carry
-        /// theirs.
+        /// The number that the sender gave the message, if it was published. Direct messages don't
+        /// carry their number.
         publication: Option<u64>,
         /// The protocol, kind and data of the message.
         #[serde(flatten)]

@@ -116,7 +116,8 @@ impl Receivers {
     }
 }
 
-/// Sends the header of a new block, as a proof to the peers that confirm it.
+/// Announces a new block by its header. Peers that confirm proofs of space get the header of a
+/// block mined here with one as a `ProofSubmission` instead.
 pub(super) fn announce_header(
     cx: &mut Context,
     peers: &mut Peers,

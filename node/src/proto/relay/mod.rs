@@ -60,8 +60,8 @@ pub(crate) struct Relay {
     loads: SmallMap<u64, ConnectionId>,
     /// Whether the timer for announcing the tip of a catch-up is set.
     is_sharing_due: bool,
-    /// The pairs of peer and own block whose acceptance has been reported, each as the XOR of the
-    /// two ids.
+    /// The acceptances of this node's blocks by peers that have already been reported, each stored
+    /// as the XOR of the peer's id and the block's id.
     accepted: RecentIds,
     batch: Batch,
     /// The cached answer to `GetMempool`: the ids of the mempool's best transactions.

@@ -26,7 +26,7 @@ pub(super) struct Check {
     was_requested: bool,
 }
 
-/// What this node learns from an announced id.
+/// What an announced transaction id tells this node.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum News {
     /// The transaction is unknown.

@@ -129,8 +129,9 @@ impl Turns {
         self.older_until = self.busy_until.max(now);
     }
 
-    /// Removes the blocks that a waiting peer lacks from the answer to its tip check. Otherwise,
-    /// all peers would jump the queue as soon as a pong shows them the new height.
+    /// Removes the headers above a peer's height from the answer to its check of this node's tip,
+    /// if the peer is still waiting for its turn to be offered a large block. Otherwise, all peers
+    /// would jump the queue as soon as a pong shows them the new height.
     pub(crate) fn hide_from_check(
         &self,
         peers: &Peers,

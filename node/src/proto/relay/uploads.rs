@@ -201,7 +201,8 @@ fn count_sent_block(cx: &mut Context, peer: &mut Peer) -> Option<Message> {
     Some(Message::Ping { nonce, time: cx.clock() })
 }
 
-/// Answers a peer's newest requests with `NotFound`, as far as too many are waiting.
+/// Answers a peer's newest block requests with `NotFound` if more are waiting than its limit
+/// allows.
 fn decline_surplus(cx: &mut Context, peers: &mut Peers, connection: ConnectionId) {
     let Some(peer) = peers.get_mut(&connection) else { return };
     let most = most_waiting(peer);
@@ -212,7 +213,8 @@ fn decline_surplus(cx: &mut Context, peers: &mut Peers, connection: ConnectionId
     }
 }
 
-/// Returns how many of a peer's requests may wait for the store or for room.
+/// Returns how many of a peer's block requests may be waiting, either for a read from the store or
+/// for the peer to confirm earlier blocks.
 fn most_waiting(peer: &Peer) -> usize {
     let room = peer.relay.uploads.room();
     if !peer.capabilities.has(Capabilities::QUEUED_BLOCKS) {

@@ -27,8 +27,8 @@ enum BlockRequest {
 }
 
 impl Decisions {
-    /// Creates the pending protocol decisions, starting with any final block that a restored ledger
-    /// wants back.
+    /// Creates the list of pending protocol decisions. It starts with any finalized block that a
+    /// restored ledger has to fetch again.
     pub(super) fn new(ledger: &Ledger) -> Self {
         Self {
             candidates: ledger.wanted().iter().map(|id| (*id, Decision::Finalize)).collect(),
@@ -157,8 +157,8 @@ impl State {
         None
     }
 
-    /// Sets the block on which the miner builds for a protocol, and gives it a new job if that has
-    /// changed.
+    /// Sets the parent of the block that a protocol has requested, and gives the miner a new job if
+    /// that parent has changed.
     fn set_mining_parent(&mut self, parent: Option<Parent>) {
         if self.miner.protocol_request != parent {
             self.miner.protocol_request = parent;

@@ -474,8 +474,9 @@ impl State {
         }
     }
 
-    /// Remembers whether the node was given an address, or has another node as a peer. Anyone can
-    /// connect and name addresses, so that alone does not count.
+    /// Records whether the node was given an address to dial, or has another node of the network as
+    /// a peer. Addresses learned from a connection don't count, since anyone can connect and send
+    /// some.
     fn note_others(&mut self) {
         self.report.knows_others = self.report.knows_others
             || self.discovery.has_bootstrap()

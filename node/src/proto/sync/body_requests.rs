@@ -246,7 +246,7 @@ impl Synchronizer {
         }
     }
 
-    /// Returns whether an honest peer has the body of a block that it has announced.
+    /// Returns whether `peer`, if honest, must have the body of a block that it has announced.
     ///
     /// That holds only for its tip. It can lack older bodies because its disk is busy, or because
     /// it has pruned or lost them.

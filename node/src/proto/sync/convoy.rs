@@ -39,7 +39,8 @@ const REQUIRED_PERCENT: u128 = 85;
 const TERM: Duration = Duration::from_secs(120);
 /// The initial backoff after downloading through another syncing node proved too slow.
 const FIRST_PAUSE: Duration = Duration::from_secs(4);
-/// The factor by which the backoff grows with each further guide that proves too slow.
+/// The factor by which the backoff grows each time downloading through another syncing node proves
+/// too slow again.
 const PAUSE_FACTOR: u32 = 4;
 
 /// A running measurement of the download rate, which counts the requested bodies that arrive after
@@ -65,7 +66,8 @@ impl Tally {
 
 struct Guide {
     connection: ConnectionId,
-    /// The number of bodies that other peers have yet to send. The guide's trial begins after them.
+    /// The number of block bodies still due from peers other than the guide (the syncing peer that
+    /// this node downloads through). Measuring the guide begins once they have arrived.
     left_over: usize,
     /// The download rate, in bytes per second, that the guide (the syncing peer that this node
     /// downloads through) must reach in each trial period.
@@ -250,8 +252,9 @@ fn is_slow(peer: &Peer) -> bool {
     peer.sync.withholding || is_crowded(peer)
 }
 
-/// Returns whether a peer's answers wait in a queue, as when many nodes download from it. Otherwise
-/// a larger window speeds them up, and a guide can't.
+/// Returns whether a peer's answers are delayed by queuing, as when many nodes download from it. If
+/// they aren't, a larger window speeds them up, and downloading through another syncing node
+/// wouldn't help.
 fn is_crowded(peer: &Peer) -> bool {
     let Some(trip) = peer.probes.idle_trip else { return false };
     peer.sync.body_time > trip + (trip + WINDOW_SLACK) / 2

@@ -77,7 +77,7 @@ pub(super) struct Sources {
     count: usize,
     /// The expected total bytes of the bodies requested from the sending peers.
     bytes: usize,
-    /// The peers that get requests in this round.
+    /// The peers chosen to get block requests in the current round of scheduling.
     chosen: SmallSet<ConnectionId>,
 }
 
@@ -104,14 +104,15 @@ impl Sources {
         sources
     }
 
-    /// Returns whether a peer may get another request in this round.
+    /// Returns whether a peer may get another block request in the current round of scheduling.
     pub(super) fn admits(&self, connection: ConnectionId, peer: &Peer) -> bool {
         let has_room = self.count < self.limit || self.bytes < SMALL_DOWNLOAD;
         let may_join = has_room && peer.sync.bodies.is_empty();
         self.chosen.contains(&connection) || may_join
     }
 
-    /// Counts a body that is requested from a peer, which thereby becomes a source.
+    /// Counts a block body that is requested from a peer, and adds the peer to those that the
+    /// branch is downloaded from.
     pub(super) fn add(&mut self, connection: ConnectionId) {
         self.count += usize::from(self.chosen.insert(connection));
         self.bytes = self.bytes.saturating_add(self.body_size);

@@ -40,8 +40,8 @@ enum Delay {
     Silent,
     /// The timeout has passed, and parts still arrive.
     SlowPeer,
-    /// The timeout has passed, but no other peer has answered either. This node's own connection
-    /// may be slow: headers can take long where pongs still pass.
+    /// The request has timed out, but no other peer has answered either, so this node's own
+    /// connection may be slow. Headers can take a long time on a link that still delivers pongs.
     SlowDownlink,
     /// The request has timed out, and nothing excuses the peer.
     Unanswered,

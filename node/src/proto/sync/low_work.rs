@@ -29,7 +29,7 @@ pub(super) enum WorkVerdict {
     Enough,
     /// One of the headers lacks the proof of work that it claims.
     Forged,
-    /// An answer whose chain had too little work before it, or still has.
+    /// The headers answer a request, and their chain had too little work before them, or still has.
     LowSoFar(LowWorkChain),
     /// One announced header with too little work. Its sender may have only begun to synchronize.
     LowTip,

@@ -98,8 +98,8 @@ pub(crate) struct Synchronizer {
     pub(crate) ledger: Ledger,
     /// The peer that headers are requested from.
     headers_from: Option<ConnectionId>,
-    /// Whether a peer may offer headers that the node lacks. Whatever can make that true sets it,
-    /// so that the peers are not searched after every message.
+    /// Whether any peer may have headers that the node lacks. Every event that can cause this sets
+    /// the flag, so that the peers needn't be scanned after every message.
     has_offers: bool,
     /// The pending requests for bodies. Each body is requested from one peer at a time.
     requests: BTreeMap<BlockId, BodyRequest>,

@@ -101,8 +101,8 @@ impl Synchronizer {
         })
     }
 
-    /// Handles the answer to a probe, which shows whether the peer is still on a branch without the
-    /// final block.
+    /// Handles the answer to a probe, which shows whether the peer is still on a branch that
+    /// conflicts with this node's finalized block.
     pub(super) fn on_probed(
         &mut self,
         cx: &mut Context,

@@ -39,8 +39,8 @@ struct PartRequest {
 }
 
 impl PartRequest {
-    /// Returns whether the peer has been silent for too long, or has kept this part waiting for too
-    /// long behind other answers.
+    /// Returns whether this request for a part of a snapshot has timed out: the peer has been
+    /// silent for too long, or has kept the part waiting behind other answers for too long.
     fn is_late(&self, peers: &Peers, now: Time) -> bool {
         let silent_since = peers.get(&self.from).map_or(self.at, |peer| peer.last_answer(self.at));
         now >= silent_since + STATE_PART_TIMEOUT || now >= self.at + LONGEST_ANSWER_TIMEOUT

@@ -67,7 +67,8 @@ impl Search {
         self.headers.retain(|id, _| needed.contains(id));
     }
 
-    /// Gives up the search that holds the most headers, if another one is waiting for room.
+    /// Abandons the block search that holds the most headers, if another search is waiting for
+    /// space to store its own.
     fn make_room(&mut self) {
         let needed: SmallSet<_> = self.open().map(|(_, next)| next).collect();
         if needed.len() < 2 {
@@ -102,8 +103,8 @@ impl Synchronizer {
         self.search.progress.get(id)?.err()
     }
 
-    /// Adds the header of a block that arrived for the search for a protocol's block, and continues
-    /// with its parent.
+    /// Records the header of a block that arrived during the search for a block that a protocol has
+    /// named, and continues the search with its parent.
     pub(super) fn on_sought(&mut self, cx: &Context, id: BlockId, header: &Header) {
         if self.search.len() < SOUGHT_HEADERS {
             self.search.headers.insert(id, *header);
@@ -134,8 +135,9 @@ impl Synchronizer {
         }
     }
 
-    /// Follows parents from `next`, and returns the first block that hasn't arrived. If the ledger
-    /// knows that one, it is given the headers up to `target`.
+    /// Follows parent links from `next`, and returns the first block that the search hasn't
+    /// received. If the ledger knows that block, the headers from there up to `target` are inserted
+    /// into the ledger.
     fn follow_parents(
         &mut self,
         cx: &Context,
@@ -169,7 +171,7 @@ impl Synchronizer {
         Ok(next)
     }
 
-    /// Requests the blocks that the searches for protocols' blocks need next.
+    /// Requests the next blocks needed by the searches for the blocks that protocols have named.
     pub(super) fn request_wanted(&mut self, cx: &mut Context, peers: &mut Peers) {
         if self.ledger.wanted().is_empty() && self.search.progress.is_empty() {
             return;
