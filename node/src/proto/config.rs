@@ -266,8 +266,8 @@ pub struct Relay {
     /// Unless the number is [chosen](Config::has_explicit_fan_out), a tiny block goes to all peers,
     /// and a large one goes to one peer at a time if [`Bandwidth::total`] is the limit.
     pub fan_out: usize,
-    /// Whether transactions are sent in full to all peers. Otherwise, peers that have them already
-    /// from others ask for only their ids.
+    /// Whether transactions are sent in full to all peers. Otherwise, peers that already get them
+    /// from others ask to be sent only the ids.
     pub push_transactions: bool,
     /// Whether peers get only the ids of transactions, and request those that they need.
     pub announce_transactions: bool,

@@ -386,8 +386,8 @@ pub enum Event {
         topic: String,
         /// The name of the message type within its protocol.
         kind: String,
-        /// The size of the message's data in bytes; 0 for a chat message, whose data only its
-        /// protocol knows.
+        /// The size of the message's data in bytes; 0 for a rumor that a protocol spreads by itself
+        /// and only reports to the node, because only that protocol knows its data.
         bytes: usize,
         /// The connection on which the message arrived; `None` if this node published it.
         from: Option<ConnectionId>,

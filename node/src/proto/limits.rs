@@ -16,7 +16,8 @@ pub const OUTBOX_BYTES: usize = 16 << 20;
 /// The age at which queued messages that aren't urgent are dropped, when another one is queued. By
 /// then, requests for them have timed out.
 pub const OUTBOX_AGE: Duration = LONGEST_ANSWER_TIMEOUT;
-/// Bytes of a chunk over a link with limited bandwidth: 2 s over the slowest accepted connection.
+/// The chunk size in bytes on a link with limited bandwidth. Such a chunk takes 2 s over the
+/// slowest acceptable connection.
 pub const SMALL_CHUNK: usize = 16 << 10;
 /// The burst allowance of a bandwidth limit: a node may send this much time's worth of bytes at
 /// once. It is long enough for timers with a resolution of a millisecond.
@@ -60,8 +61,8 @@ pub(super) const FREE_REDIALS: u32 = 2;
 /// The burst that the rate limit on redials allows: enough for a few peers that are away for
 /// minutes.
 pub(super) const REDIAL_BURST: u32 = 128;
-/// The time in which the rate limit on redials earns one more dial. Two dead addresses stay within
-/// that rate at the lab profile's backoff.
+/// The interval at which the rate limit on redials allows one more dial. At the lab profile's
+/// backoff, redialing two dead addresses stays within that rate.
 pub(super) const REDIAL_INTERVAL: Duration = Duration::from_secs(2);
 /// How long a connection must last to reset the failure count of its address.
 pub const HEALTHY_CONNECTION: Duration = Duration::from_secs(60);
@@ -78,8 +79,8 @@ pub const DUPLICATE_KEY_RETRY: Duration = Duration::from_secs(600);
 /// The number of pong timeouts after which a peer that keeps refusing this node as a duplicate is
 /// assumed to be connected to another node with the same key.
 pub const DUPLICATE_KEY_PONGS: u32 = 3;
-/// How long a connection may stay silent after a ping if its peer has connected again. A lost
-/// packet is sent twice more in this time.
+/// How long an existing connection may stay silent after a ping if its peer has opened a new one.
+/// This is long enough for a lost packet to be retransmitted twice.
 pub(super) const SIGN_OF_LIFE: Duration = Duration::from_secs(5);
 /// A peer is reported as silent once it has sent nothing after a ping for this long, plus
 /// [`SILENT_TRIPS`] round trips.
@@ -90,8 +91,8 @@ pub(super) const SILENT_TRIPS: u32 = 3;
 /// The longest delay before a node that was refused as a duplicate dials again. By then, a dead
 /// earlier connection has been silent for longer than [`SIGN_OF_LIFE`].
 pub(super) const DUPLICATE_REDIAL: Duration = Duration::from_secs(6);
-/// How long after a connection with a peer has timed out its refusals of this node as a duplicate
-/// aren't taken as a sign of a duplicate key.
+/// The grace period after a connection to a peer has timed out. During it, the peer's refusing this
+/// node as a duplicate isn't taken as a sign that another node has the same key.
 pub const SLOW_PEER_REFUSALS: Duration = Duration::from_secs(60);
 /// The maximum number of remembered peers that refuse this node as a duplicate.
 pub const REFUSING_PEERS: usize = 64;
@@ -170,8 +171,8 @@ pub const FAILURES_WEIGHED: u32 = 8;
 /// The number of anchors, which are good peers that are saved and dialed first after a restart,
 /// like Bitcoin Core's `MAX_BLOCK_RELAY_ONLY_ANCHORS`.
 pub const ANCHORS: usize = 2;
-/// How often the pause between requests for a peer's addresses can double. Gossip still announces
-/// new nodes meanwhile.
+/// The number of times that the interval between requests for a peer's addresses can double. Gossip
+/// still announces new nodes meanwhile.
 pub(super) const EXCHANGE_DOUBLINGS: u32 = 5;
 /// The minimum number of addresses in a peer exchange answer, so that the nodes of a small network
 /// find each other.
@@ -276,18 +277,19 @@ pub const CLOCK_WARNING: u64 = crate::chain::limits::MAX_FUTURE_MS;
 /// Limit of messages of unknown types on a connection. A newer peer may send a few.
 pub const UNKNOWN_MESSAGES: u32 = 100;
 
-/// Unrequested messages that a peer may send at once: twice as many as relay at 1,000 transactions
-/// per second and a joining node cause together. Answers do not count, and requests are limited by
-/// the bytes of their answers.
+/// The maximum burst of unrequested messages that a peer may send: twice what relaying 1,000
+/// transactions per second and a joining node cause together. Answers don't count, and requests are
+/// limited by the bytes of their answers.
 pub const SPAM_BURST: u64 = 5_000;
 /// Unrequested messages that a peer may send per second over a longer time.
 pub const SPAM_RATE: u64 = 1_000;
-/// Pings that are answered at once: half of an outbox, so that pongs never fill it.
+/// The maximum burst of a peer's pings that are answered: half of an outbox, so that pongs never
+/// fill it.
 pub const PING_BURST: u64 = OUTBOX_MESSAGES as u64 / 2;
 /// The sustained rate limit on a peer's pings, per second. Further ones aren't answered.
 pub const PING_RATE: u64 = SPAM_RATE;
-/// Bytes of headers, bodies and transactions that a peer may request at once: a window of the
-/// largest bodies.
+/// The maximum burst, in bytes, of headers, bodies and transactions that a peer may request: a
+/// download window of the largest bodies.
 pub const SERVED_BURST: u64 = 256 << 20;
 /// Bytes that a peer may request per second over a longer time: three times what an honest peer can
 /// validate.
@@ -357,8 +359,8 @@ pub const FULL_LINKS: usize = 3;
 pub const LATE_ANNOUNCEMENT: Duration = Duration::from_secs(2);
 /// The maximum number of mempool transactions announced to a newly connected peer.
 pub const ANNOUNCE_TO_NEW: usize = 1_000;
-/// Bytes of transactions in one message: far below its limit, so that other messages do not wait
-/// long.
+/// The maximum bytes of transactions in one message. This is far below the size limit of such a
+/// message, so that other messages don't wait long behind it.
 pub const TRANSACTIONS_BYTES: usize = 64 * 1024;
 /// Number of peers of a typical node.
 #[deprecated(since = "0.1.1", note = "nothing depends on it")]
@@ -429,8 +431,8 @@ pub(super) const TINY_BLOCK_BYTES: usize = 1_200;
 pub(super) const TINY_BLOCK_TIME: Duration = Duration::from_millis(10);
 /// Blocks at most this far from both the tip and the best header are requested in the compact form.
 pub const COMPACT_BLOCK_DISTANCE: u64 = 3;
-/// If this many bytes wait for a peer, it gets only the headers of new blocks. Unrequested blocks
-/// would delay the answers that it waits for. Four seconds at 32 kbit/s.
+/// The outbox backlog in bytes at which a peer gets only the headers of new blocks: four seconds at
+/// 32 kbit/s. Unrequested blocks would delay the answers that the peer is waiting for.
 pub const EAGER_BACKLOG: usize = 16 * 1024;
 /// The number of recent blocks that the node remembers each peer to have.
 pub const KNOWN_BLOCKS_PER_PEER: usize = 64;
@@ -484,18 +486,19 @@ pub const REQUESTED_TIME: Duration = Duration::from_secs(8);
 pub const UNMEASURED_BYTES: usize = (SLOWEST_CONNECTION * REQUESTED_TIME.as_secs()) as usize;
 /// The time span over which a peer's throughput is measured. The older half counts less.
 pub const THROUGHPUT_MEMORY: Duration = Duration::from_secs(16);
-/// A peer that sends other data may take this many times the expected time for a body: the
-/// throughput may fall meanwhile.
+/// How long a peer that is sending other data may take for a requested block body, as a multiple of
+/// the expected time. The margin allows for its throughput to fall meanwhile.
 pub const LATE_FACTOR: u32 = 4;
 /// Bodies are requested up to this many blocks above the last validated one.
 pub const BODY_WINDOW: usize = 1_024;
-/// The minimum number of blocks above the tip that are requested only from reliable peers: two
-/// requests to each of eight peers arrive meanwhile.
+/// The minimum number of blocks above the tip that are requested only from reliable peers. That
+/// many blocks are two initial download windows from each of eight peers.
 pub const URGENT_BODIES: u64 = 256;
 /// How long the next block to validate may take before it is requested from another peer, as a
 /// multiple of the time that other peers usually take to send a block.
 pub const STALL_FACTOR: u32 = 4;
-/// Parts of a state requested from one peer at a time: 200 KB, which keep a fast connection busy.
+/// The maximum number of parts of a state snapshot requested from one peer at a time: 200 KB,
+/// enough to keep a fast connection busy.
 pub const STATE_PARTS_PER_PEER: usize = 4;
 /// The timeout for one part of a state snapshot, after which it is requested from another peer.
 pub const STATE_PART_TIMEOUT: Duration = Duration::from_secs(5);
@@ -555,7 +558,8 @@ pub const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(10);
 /// A validated block that is older than this many block times counts as old: the node is catching
 /// up.
 pub const RECENT_BLOCK_TIMES: u64 = 3;
-/// A node that is more blocks behind than this does not mine, because it would only create forks.
+/// The number of blocks that a node may be behind and still mine. Any further behind, it would only
+/// create forks.
 pub const MINING_LAG: u64 = 2;
 /// How long a node with bootstrap addresses waits for its first peer before it mines.
 pub const MINING_DELAY: Duration = Duration::from_secs(2);
@@ -608,8 +612,8 @@ pub(super) const RIVAL_PROBE: Duration = Duration::from_secs(5);
 /// The interval at which the work of a peer's rival branch (one without this node's final block) is
 /// checked again while it is the lighter one, in case an announcement was missed.
 pub(super) const RIVAL_WEIGHING: Duration = Duration::from_secs(30);
-/// Time that a peer gets to leave a rival branch before that is reported. It usually learns of the
-/// final block a moment later.
+/// How long a peer may stay on a branch that conflicts with this node's finalized block before that
+/// is reported. It usually learns of the finalized block a moment later.
 pub(super) const RIVAL_GRACE: Duration = Duration::from_secs(10);
 /// The minimum time between two progress reports in the same phase of synchronization.
 pub const SYNC_REPORT: Duration = Duration::from_millis(250);
@@ -620,8 +624,9 @@ pub const REPORTED_BLOCKS: u64 = 100;
 pub const REPORTED_TRANSFERS: usize = 5_000;
 /// The maximum number of address book entries in an event: as many as a screen shows.
 pub(super) const REPORTED_ADDRESSES: usize = 48;
-/// The number of branches, those with the most work, whose downloads are reported. Withheld
-/// branches take more work than most adversaries have.
+/// The number of branches whose downloads are reported, starting with the one with the most work.
+/// Crowding out the real download with withheld branches takes more work than most adversaries
+/// have.
 pub const REPORTED_BRANCHES: usize = 4;
 /// Messages of custom protocols and their relay that a peer may send at once. Honest peers that
 /// pass on what many others publish stay below it.
@@ -629,9 +634,9 @@ pub const PROTOCOL_BURST: u64 = 50_000;
 /// The rate limit, per second, on a peer's messages of custom protocols and their relay. Handling
 /// that many takes a few percent of a core.
 pub const PROTOCOL_RATE: u64 = 12_000;
-/// New published messages that are accepted from a peer at once, each counted as one and another
-/// one for each KiB. Further ones are fetched later. The sum over all peers is below
-/// [`PROTOCOL_BURST`], since every peer gets these messages.
+/// The maximum burst of new published messages accepted from a peer, where each counts as one plus
+/// one per KiB. Further messages are fetched later. The sum over all peers is below
+/// [`PROTOCOL_BURST`], since these messages are relayed to every peer.
 pub const PUBLISH_BURST: u64 = 1_000;
 /// The rate limit, per second, on new published messages from a peer, each weighted by
 /// [`publish_cost`].
@@ -664,8 +669,8 @@ pub const PUBLISH_ANNOUNCE: Duration = Duration::from_millis(100);
 /// The number of recent published messages that are cached for peers that missed them: at most 64
 /// MiB.
 pub const PUBLICATIONS: usize = 1_024;
-/// Former peers that a node on a public network remembers, so that it can offer them its rumors
-/// when they return.
+/// The number of former peers that a node on a public network remembers, so that it can offer them
+/// its chat messages when they return.
 pub(super) const FORMER_READERS: usize = 4_096;
 /// The number of announcing peers that earlier releases remembered for each published message.
 #[deprecated(
@@ -683,8 +688,9 @@ pub const RECEIPT_TIMEOUT: Duration = Duration::from_secs(3);
 pub const RECEIPT_TRIES: u32 = 3;
 /// The maximum number of sent messages that await a delivery receipt: at most 64 MiB.
 pub const UNCONFIRMED_MESSAGES: usize = 1_024;
-/// The number of received messages with a receipt that are remembered, so that a repeated one isn't
-/// delivered again. One peer can't displace them before the last repetition.
+/// The number of received messages that are remembered after their receipt was sent, so that a
+/// retransmission isn't delivered twice. A single peer can't push an entry out before its last
+/// retransmission.
 pub const CONFIRMED_MESSAGES: usize = 100_000;
 
 /// The maximum number of named values that the custom protocols of a node can set: more than a
@@ -723,7 +729,8 @@ pub const PUNCH_ATTEMPTS: u32 = 3;
 pub const PUNCH_BUDGET_OF_PEER: u64 = 2 * PUNCH_ATTEMPTS as u64;
 
 /// The number of failed hole punching dials that all introducing peers together can cause at once,
-/// and in each backoff period. It's needed because a peer that reconnects has a new budget.
+/// and in each backoff period. The per-peer limit isn't enough, because a peer gets a new budget by
+/// reconnecting.
 pub const PUNCH_BUDGET: u64 = 3 * PUNCH_BUDGET_OF_PEER;
 
 /// How long peers cannot bring back an address that the user has removed.

@@ -114,7 +114,8 @@ pub struct BookEntry {
     pub has_answered: bool,
     /// The time since a connection with the address last worked in this run, whichever side dialed.
     pub last_success: Option<Duration>,
-    /// Failed dials and short connections in a row.
+    /// The number of consecutive dials of the address that failed or led to a short-lived
+    /// connection.
     pub failures: u32,
     /// Whether the address is idle, being dialed or connected.
     pub state: DialState,
@@ -235,24 +236,24 @@ pub struct Failure {
 impl Failure {
     /// The component name reported when the node can't store blocks.
     pub const STORE: &str = "store";
-    /// The name of the failure to synchronize because the peers have pruned the blocks that come
-    /// next.
+    /// The component name reported when the node can't synchronize because its peers have pruned
+    /// the blocks that come next.
     pub const SYNC: &str = "sync";
     /// The component name reported when the node can't save the address book.
     pub const ADDRESS_BOOK: &str = "address-book";
     /// The component name reported when the node can't mine although mining is turned on.
     pub const MINING: &str = "mining";
-    /// The name of the failure to keep the block time because blocks mined on request have raised
-    /// the difficulty.
+    /// The component name reported when the node can't keep the block time because blocks mined on
+    /// request have raised the difficulty.
     pub const DIFFICULTY: &str = "difficulty";
     /// The component name reported when the node can't follow the chain because its last blocks are
     /// too far ahead of the node's clock.
     pub const CLOCK: &str = "clock";
     /// The component name reported when the node can't accept connections.
     pub const LISTENER: &str = "listener";
-    /// The name of the failure to resolve the host names of peers.
+    /// The component name reported when the node can't resolve the host names of peers.
     pub const NAMES: &str = "names";
-    /// The name of the failure to get addresses from DNS seeds while they are needed.
+    /// The component name reported when the node needs addresses from DNS seeds but can't get any.
     pub const SEEDS: &str = "dns-seeds";
     /// The component name reported when the node can't get a gateway to forward its port.
     pub const PORT_MAPPING: &str = "port-mapping";

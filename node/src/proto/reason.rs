@@ -317,8 +317,8 @@ pub enum DialError {
     /// The connection was reset during the handshake.
     #[error("connection reset")]
     ConnectionReset,
-    /// The other side speaks another transport or protocol. The address is not dialed again for
-    /// long.
+    /// The other side speaks another transport or protocol. The address is not dialed again for a
+    /// long time.
     #[error("{0}")]
     Incompatible(String),
     /// The transport's handshake or something else failed.
@@ -344,7 +344,7 @@ pub enum PunchError {
     /// two nodes sees a different port than the one that the other node dials from.
     #[error("its router changes the port of each connection")]
     OtherPortChanges,
-    /// Both routers keep the port, and the dial failed all the same.
+    /// The dial failed even though neither node's router changes the port.
     #[error("{0}")]
     Dial(DialError),
     /// The peer that introduces the two nodes sees both at the same IP address.
@@ -362,8 +362,8 @@ pub enum PunchError {
 pub enum Decision {
     /// The protocol asked the node to finalize the block.
     Finalize,
-    /// The protocol asked the node to build on the block. This also stands for the newly built
-    /// block, if it came to conflict with a final block before it was validated.
+    /// The protocol asked the node to build on the block. This is also reported for the newly built
+    /// block itself, if it came to conflict with a finalized block before it was validated.
     Build,
     /// The protocol asked the node to download and validate the block.
     Fetch,

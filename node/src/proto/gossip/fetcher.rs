@@ -431,7 +431,8 @@ impl Fetcher {
         }
     }
 
-    /// Fills the windows of all peers, the healthiest first.
+    /// Requests announced items from all peers until their request windows are full, starting with
+    /// the healthiest peer.
     fn request_from_all(&mut self, cx: &mut Context, peers: &mut Peers) {
         let busy = self
             .sources

@@ -40,7 +40,8 @@ const ASSUMED_SHARE: u64 = WHOLE_SHARE / 5;
 /// The ranking penalty for a peer with a typical round-trip time. Near peers are likely to deliver
 /// first, so they are tried before the others.
 const DISTANCE_SHARE: u64 = WHOLE_SHARE / 4;
-/// How many first deliveries a fetched item is worth.
+/// How many first deliveries an item counts as, when ranking pushing peers, if it had to be fetched
+/// because no peer pushed it.
 const FETCHED_WEIGHT: u64 = 4;
 /// The floor on the typical round-trip time when ranking peers. Differences between shorter round
 /// trips are mostly noise.
@@ -49,8 +50,9 @@ const SHORT_TRIP: Duration = Duration::from_millis(20);
 /// stopped pushing.
 const MEMORY_ROUNDS: u64 = 32;
 
-/// The number of duplicates in a round after which a peer is asked again to stop pushing. A request
-/// may have crossed the first such message.
+/// The number of duplicates in a scoring round after which a peer is asked again to stop pushing.
+/// The first message to that effect may have crossed a request in flight, which counts as an
+/// invitation to push.
 const REMINDER_DUPLICATES: u64 = ROUND_ITEMS / 2;
 
 /// How a new item has come from a peer.

@@ -5,9 +5,9 @@
 //! their announcements cancel the other copies. So a full uplink sends each item about once, and an
 //! idle one sends it to all.
 //!
-//! Two kinds of copy are *needed*, and go first: the first one of an own item, and an answer to a
-//! request. The others are *optional*: they expire, and their peers get a late announcement
-//! instead. An id counts as a copy, since it invites a request.
+//! Two kinds of copy are mandatory, or *needed*, and go first: the first one of an own item, and an
+//! answer to a request. The others are *optional*: they expire, and their peers get a late
+//! announcement instead. An id counts as a copy, since it invites a request.
 
 use super::{Deliveries, Gossip, Item, Route};
 use crate::chain::Hash256;
@@ -30,8 +30,8 @@ const LIFETIME_UPLOADS: u32 = 8;
 /// item once. Many of the peers that get one are already receiving the item from elsewhere.
 const IDS_PER_UPLOAD: u32 = 3;
 
-/// The divisor that guarantees needed copies 1/N of the uplink even if it never has room, as when a
-/// peer keeps requesting transactions.
+/// The divisor that guarantees mandatory sends (first copies of own items, and answers to requests)
+/// 1/N of the uplink even if it is always full, as when a peer keeps requesting transactions.
 const NEEDED_PARTS: u32 = 4;
 /// The limit on the answers queued for one peer, measured in upload time. Further ones go to its
 /// outbox, where they don't delay answers to other peers.
@@ -42,8 +42,8 @@ pub(super) type Receivers = Vec<(ConnectionId, Route)>;
 
 #[derive(Default)]
 pub(super) struct SendQueue {
-    /// The copies that must be sent: the first copies of own items, then answers to requests, each
-    /// oldest first.
+    /// The mandatory sends: the first copies of items that originated here, then answers to
+    /// requests, each oldest first.
     needed: VecDeque<Needed>,
     /// When the mandatory send at the front of the queue began to wait for its turn.
     turn_since: Time,
@@ -82,7 +82,8 @@ struct Optional {
 }
 
 impl SendQueue {
-    /// Queues a needed copy. A first copy goes before all answers, and an answer goes last.
+    /// Queues a mandatory send. The first copy of an item that originated here goes before all
+    /// answers to requests, and an answer goes last.
     fn add_needed(&mut self, item: Item, reason: Reason, now: Time) {
         if self.needed.is_empty() {
             self.turn_since = now;
@@ -205,7 +206,8 @@ impl Gossip {
         self.queue.optional.push(Optional { item, to, sent: 0, next_copy, expires });
     }
 
-    /// Adds the next needed copy to `deliveries`. Returns its bytes, or `None` if none waits.
+    /// Adds the next mandatory send (the first copy of an own item, or an answer to a request) to
+    /// `deliveries`. Returns its size in bytes, or `None` if there is none.
     pub(in crate::proto) fn choose_needed(
         &mut self,
         cx: &mut Context,
@@ -235,7 +237,7 @@ impl Gossip {
         Some(bytes)
     }
 
-    /// Adds the needed copies that have waited for room long enough to `deliveries`.
+    /// Adds the mandatory sends that have waited too long for uplink capacity to `deliveries`.
     pub(in crate::proto) fn choose_overdue(
         &mut self,
         cx: &mut Context,
@@ -338,8 +340,8 @@ impl super::Inventory {
 }
 
 impl Feed {
-    /// Returns the number of newer items after which a needed copy goes to its outbox even without
-    /// room, so that it leaves before the node forgets the item.
+    /// Returns the number of newer items after which a mandatory send goes to its peer's outbox
+    /// even if the uplink is full, so that it leaves before the node forgets the item.
     fn most_newer_items(self) -> usize {
         match self {
             Self::Transactions => SEEN_IDS / 2,

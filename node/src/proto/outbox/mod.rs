@@ -45,9 +45,9 @@ struct Queued<M> {
 pub(crate) struct Turn {
     /// The priority of the message that is sent next.
     priority: Priority,
-    /// The priority to pass to [`Pacer::ready`]. It is normal for a message of low priority that
-    /// takes its share of a link, because the messages behind it would otherwise have to wait for
-    /// the floods on other links.
+    /// The priority to pass to [`Pacer::ready`]. A low-priority message that is using its
+    /// guaranteed share of a link is paced as normal priority, because the messages behind it would
+    /// otherwise have to wait for heavy traffic on other links.
     pub(crate) paced_as: Priority,
 }
 

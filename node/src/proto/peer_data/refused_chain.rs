@@ -28,7 +28,8 @@ pub(crate) enum Refusal {
         /// The known parent block of the peer's headers that conflict with this node's finalized
         /// block.
         parent: BlockId,
-        /// The height of the last block that the rival chain shares with the main chain.
+        /// The height of the last block that the main chain shares with the peer's chain, which
+        /// conflicts with this node's finalized block.
         fork: u64,
         has_more_work: bool,
         since: Time,

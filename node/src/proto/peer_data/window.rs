@@ -15,7 +15,7 @@ use std::time::Duration;
 
 /// The measurements from one answered block request, which are used to resize the download window.
 pub(crate) struct Sample {
-    /// The size of the window at the time of the request.
+    /// The size of the download window, in blocks, at the time of the request.
     pub(crate) window: usize,
     /// The time from the request to its answer.
     pub(crate) time: Duration,
@@ -74,7 +74,7 @@ impl Window {
         self.size = self.size.min(size).max(1);
     }
 
-    /// Resizes the window after an answer.
+    /// Resizes the download window after a block request has been answered.
     pub(crate) fn on_answer(&mut self, sample: &Sample) {
         let trip = sample.time.min(sample.ping.unwrap_or(Duration::MAX));
         // A small window causes hardly any queuing, so it reveals whether the link's latency has

@@ -11,7 +11,8 @@ use crate::proto::{ConnectionId, Event};
 use crate::shared_sort::SharedSort;
 use std::time::Duration;
 
-/// Below this score a peer is not protected from eviction for its age, round-trip time or network.
+/// The health score below which a peer is not protected from eviction by its age, round-trip time
+/// or network.
 pub(super) const UNHEALTHY: u8 = 40;
 /// The weights in the health score, in percent, of round-trip time, answered pings and answered
 /// requests.

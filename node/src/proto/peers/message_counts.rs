@@ -7,7 +7,7 @@ use crate::wire::MessageKind;
 #[derive(Default)]
 pub(super) struct PeerMessageCounts {
     counts: SmallMap<MessageKind, KindTraffic>,
-    /// Whether anything has changed since the last report.
+    /// Whether any message count has changed since the counts were last reported.
     pub(super) has_changed: bool,
 }
 

@@ -101,9 +101,10 @@ pub(crate) enum Allowance {
 struct Budgets {
     unknown_messages: u32,
     unrequested: TokenBucket,
-    /// Unrequested messages beyond the limit, which were ignored.
+    /// The number of the peer's unrequested messages that were ignored because they exceeded its
+    /// rate limit.
     ignored: u64,
-    /// Percentage by which the reputation raises all limits.
+    /// The percentage by which the peer's reputation raises all of its rate limits.
     bonus: u32,
     pings: TokenBucket,
     find_node: TokenBucket,
@@ -437,8 +438,9 @@ impl Peer {
         }
     }
 
-    /// Returns whether a message counts as an answer. The node takes up addresses and compact
-    /// blocks even if they weren't requested, so for those the sender's flag is not enough.
+    /// Returns whether a message counts as an answer to a request. The node processes addresses and
+    /// compact blocks even if they weren't requested, so for those the sender's `answer` flag is
+    /// not enough.
     fn counts_as_answer(&self, message: &Message) -> bool {
         match message {
             Message::CompactBlock { answer: true, header, .. } => {
@@ -451,8 +453,8 @@ impl Peer {
         }
     }
 
-    /// Charges requested bytes to the peer's rate limit. Returns `true` once for each burst by
-    /// which it exceeds the limit.
+    /// Charges requested bytes to the peer's rate limit, and returns whether they exceed it. The
+    /// limit then resets, so this returns `true` once per burst's worth of excess.
     pub(crate) fn requests_too_much(&mut self, now: Time, bytes: u64) -> bool {
         let rate = self.scale_rate_limit(&SERVED);
         let enough = self.budgets.served_bytes.take(bytes, &rate, now);

@@ -36,7 +36,7 @@ pub(crate) struct Probes {
     /// The bytes pushed to the peer since the last congestion probe.
     pushed: usize,
     last_probe: Time,
-    /// The last probe, unless it was answered in time.
+    /// The last congestion probe, unless it was answered in time.
     probe: Option<Probe>,
     /// The estimated round-trip time to the peer without any queuing.
     pub(crate) idle_trip: Option<Duration>,

@@ -56,8 +56,9 @@ impl Peers {
         self.repair_debt.add(added / SHARES, now);
     }
 
-    /// Charges a check of a peer's tip to the node's repair budget only. One peer's checks are far
-    /// below its share, and shouldn't cost it its place in the order.
+    /// Charges a check of a peer's tip to the node's budget for repair traffic, but not to the
+    /// peer's. One peer's checks are far below its share, and shouldn't move it back in the order
+    /// in which peers get repairs.
     pub(crate) fn charge_tip_check(&mut self, bytes: usize, now: Time) {
         self.repair_debt.add(cost(bytes), now);
     }

@@ -100,7 +100,7 @@ struct Pending {
 
 pub(super) struct Receipts {
     pending: SmallMap<u64, Pending>,
-    /// Messages that were delivered here, by sender and number.
+    /// The sender and receipt number of each message that was recently delivered to this node.
     confirmed: RecentMap<(NodeId, u64), ()>,
 }
 

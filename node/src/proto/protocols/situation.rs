@@ -13,8 +13,8 @@ use std::sync::Arc;
 pub struct Situation {
     /// The node's human-readable name.
     pub name: String,
-    /// The members of the cluster, in the same order on all nodes. This node need not be among
-    /// them.
+    /// The ids of the nodes that the cluster started with, in the same order on all nodes. This
+    /// node need not be among them.
     pub members: Arc<[NodeId]>,
     /// The parameters for the node's custom protocols, which all get the same ones.
     pub params: Map<String, Value>,

@@ -116,8 +116,8 @@ impl Receivers {
     }
 }
 
-/// Announces a new block by its header. Peers that confirm proofs of space get the header of a
-/// block mined here with one as a `ProofSubmission` instead.
+/// Announces a new block by its header. If this node mined the block with a proof of space, the
+/// peers that confirm such proofs get the header as a `ProofSubmission`.
 pub(super) fn announce_header(
     cx: &mut Context,
     peers: &mut Peers,

@@ -80,11 +80,12 @@ pub(crate) struct Turns {
 }
 
 impl Turns {
-    /// Takes the peers that have to wait for a new tip out of `receivers`.
+    /// Removes from `receivers` the peers that have to wait their turn to be offered a large new
+    /// tip.
     ///
     /// Peers that are still waiting for an earlier tip keep their places, so that frequent blocks
-    /// leave none out. If the new tip is small, they all hear of it at once, and fetch its large
-    /// parent together. Sizes rarely differ that much.
+    /// starve none of them. If the new tip is small, they all hear of it at once, and fetch its
+    /// large parent together, but block sizes rarely differ that much.
     pub(super) fn take_receivers(
         &mut self,
         cx: &mut Context,

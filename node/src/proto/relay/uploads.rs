@@ -55,7 +55,8 @@ impl Relay {
         self.upload(cx, peers, ledger, connection, blocks);
     }
 
-    /// Continues serving a peer's block requests after a pong, which may have confirmed a marker.
+    /// Continues serving a peer's block requests after a pong, which may have confirmed that
+    /// earlier blocks have arrived.
     pub(crate) fn on_pong(
         &mut self,
         cx: &mut Context,
@@ -71,8 +72,9 @@ impl Relay {
         }
     }
 
-    /// Answers a peer's requests until one has to wait, for the store or for room. `loaded` are the
-    /// blocks that the store has just read for it.
+    /// Answers a peer's block requests until one has to wait, either for a read from the store or
+    /// for the peer to confirm earlier blocks. `loaded` are the blocks that the store has just read
+    /// for the peer.
     fn upload(
         &mut self,
         cx: &mut Context,
@@ -154,7 +156,7 @@ fn locate(ledger: &Ledger, loaded: &Loaded, id: &BlockId) -> Location {
 }
 
 /// Sends the block for a peer's oldest request, unless it is larger than expected and has to wait
-/// for room.
+/// until the peer has confirmed earlier blocks.
 fn send_if_room(
     cx: &mut Context,
     peers: &mut Peers,

@@ -74,8 +74,8 @@ impl State {
         self.sync.set_wanted(&mut self.cx, &mut self.peers, wanted);
     }
 
-    /// Finalizes, reports or refuses the blocks named by protocols that are ready for it, and
-    /// returns the blocks that the remaining decisions are waiting for.
+    /// Finalizes, reports as fetched, or refuses each block that a protocol has named, once its
+    /// outcome is known. Returns the blocks that the remaining decisions are waiting for.
     fn follow_candidates(&mut self) -> Vec<BlockId> {
         let mut wanted = Vec::new();
         // Each candidate that has to wait adds one block to `wanted`, and any other is removed. So

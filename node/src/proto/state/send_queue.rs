@@ -18,8 +18,8 @@ impl State {
         }
     }
 
-    /// Sends as many queued copies as there is `room` for: the needed ones, and then those of the
-    /// least sent items.
+    /// Sends as many queued gossip items as fit into `room` bytes: first the mandatory sends, and
+    /// then copies of the items that have been sent least often.
     pub(super) fn send_queued(&mut self, mut room: usize) {
         let Self { cx, peers, relay, protocols, mempool, .. } = self;
         let mut transactions = Deliveries::default();

@@ -32,7 +32,8 @@ use std::time::Duration;
 pub(super) struct BodyRequest {
     pub(super) from: ConnectionId,
     pub(super) at: Time,
-    /// The time since which the peer has had no earlier answer to send before this body.
+    /// When this block body became the next answer that the peer has to send, with no earlier
+    /// request ahead of it.
     due_since: Time,
     /// How long the peer may stay silent before the body is requested from another peer, if one has
     /// the block.
@@ -49,10 +50,10 @@ pub(super) struct BodyRequest {
 }
 
 impl BodyRequest {
-    /// Returns the wait for this body that ends first.
+    /// Returns whichever of the two timeouts for this block body ends first.
     ///
-    /// The timeout restarts with each answer, because a slow peer still sends what was requested
-    /// before. A second limit doesn't, because a peer that sends only other data does not have the
+    /// One restarts with each answer, because a slow peer is still sending what was requested
+    /// earlier. The other doesn't, because a peer that sends only other data does not have the
     /// body.
     fn wait(&self, peer: &Peer, body_size: Option<usize>) -> Wait {
         let silent_since = peer.last_answer(self.at);

@@ -164,7 +164,8 @@ impl Synchronizer {
         Holders { heights, sources, guide, urgent_height }
     }
 
-    /// Chooses the peer to ask for a body, by the rules in the module documentation.
+    /// Chooses the peer to ask for a block body: of those that may have it, the one with the most
+    /// free request slots, weighted by its health. The module documentation lists the exact rules.
     fn best_source_of_body(
         &self,
         peers: &Peers,

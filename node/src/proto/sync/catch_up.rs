@@ -125,16 +125,16 @@ impl Synchronizer {
         self.ledger.is_outweighed_by(peer.sync.work_at_handshake) && !is_refused
     }
 
-    /// Records, once the node is in sync, whether it has caught up with a peer. Having as little as
-    /// another new node doesn't count.
+    /// Records, once the node is in sync, whether it has caught up with a peer. Being level with
+    /// another new node at the genesis block doesn't count.
     pub(super) fn note_synced(&mut self, peers: &Peers) {
         if !self.has_caught_up && self.ledger.height() > 0 {
             self.has_caught_up = peers.ready().any(|(_, peer)| !self.is_ahead(peer));
         }
     }
 
-    /// Returns whether the peers that offer the best branch send none of its blocks, while the node
-    /// keeps up with at least as many others.
+    /// Returns whether the peers that offer the best branch are sending none of its blocks, while
+    /// at least as many other peers are not ahead of this node.
     pub(super) fn is_best_branch_withheld(&self, now: Time, peers: &Peers) -> bool {
         // A gap isn't withholding: peers that have pruned old blocks say so, and `pruned` reports
         // it.
@@ -160,8 +160,8 @@ impl Synchronizer {
         withholding_peers > 0 && withholding_peers <= level_peers
     }
 
-    /// Returns whether a peer is withholding requested bodies. Long silence counts too, because the
-    /// only peer that offers a block keeps its request for a long time.
+    /// Returns whether a peer is withholding requested block bodies. A long silence counts too,
+    /// because a request takes long to time out if no other peer offers the block.
     fn withholds(&self, now: Time, connection: ConnectionId, peer: &Peer) -> bool {
         let is_ignored = |request: &BodyRequest| {
             request.from == connection

@@ -25,7 +25,8 @@ use std::sync::Arc;
 enum CompactCase {
     /// The node waits for this block from its sender.
     Expected,
-    /// An answer with an unknown header, which the node isn't waiting for.
+    /// The compact block came as a response, but its header is unknown and the node isn't waiting
+    /// for it.
     Unrequested,
     /// The node already has the block's body, or has requested it from another peer, so only the
     /// header of the compact block is used.

@@ -35,7 +35,7 @@ const SHORTEST_DOWNLOAD: Duration = Duration::from_secs(20);
 /// the original sources.
 const REQUIRED_PERCENT: u128 = 85;
 /// How long the node downloads through another syncing node before it measures the original sources
-/// again, because the crowd may have left.
+/// again, because the other nodes that were overloading them may have left.
 const TERM: Duration = Duration::from_secs(120);
 /// The initial backoff after downloading through another syncing node proved too slow.
 const FIRST_PAUSE: Duration = Duration::from_secs(4);
@@ -168,8 +168,9 @@ impl Synchronizer {
         }
     }
 
-    /// Ends a measurement of the sources once it is long enough, and picks a guide if the sources
-    /// are crowded and much is left to download.
+    /// Ends a measurement of the download rate from synced peers once it is long enough. If those
+    /// peers are overloaded and much is left to download, picks a guide: another syncing peer to
+    /// download through.
     fn choose_guide(&mut self, cx: &Context, peers: &Peers) {
         let Some(tally) = self.convoy.tally else { return };
         let measured_time = cx.now.since(tally.since);

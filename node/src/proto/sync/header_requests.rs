@@ -36,9 +36,9 @@ pub(super) enum Asked {
 enum Delay {
     /// Parts of the answer are arriving. The node checks again at the given time.
     Arriving(Time),
-    /// Nothing arrives, but the timeout has not passed.
+    /// No part of the answer is arriving, but the request for headers hasn't timed out yet.
     Silent,
-    /// The timeout has passed, and parts still arrive.
+    /// The request for headers has timed out, but parts of the answer are still arriving.
     SlowPeer,
     /// The request has timed out, but no other peer has answered either, so this node's own
     /// connection may be slow. Headers can take a long time on a link that still delivers pongs.
@@ -272,8 +272,9 @@ fn is_on_other_branch(ledger: &Ledger, id: &BlockId) -> bool {
     ledger.at_height(header.height) != Some(*id) && !is_on_best_branch
 }
 
-/// Returns the block after which to request headers: the tip, or the last header but one if more
-/// are known. A peer that has no more then sends the last one, which proves its chain.
+/// Returns the block after which to request headers: the tip, or the second-to-last known header if
+/// there are headers beyond the tip. A peer that has no further headers then sends the last one,
+/// which proves its chain.
 fn end_of_known_headers(ledger: &Ledger) -> BlockId {
     let best = ledger.best_header().id;
     match ledger.header(&best) {

@@ -245,7 +245,8 @@ impl Synchronizer {
         Some(Accepted { count, has_new: self.ledger.headers() > known })
     }
 
-    /// Notes that the sender has the blocks of the accepted headers, and what that proves.
+    /// Records that the sender has the blocks of the accepted headers. If any header was new, the
+    /// sender counts as having proved its credibility.
     fn credit_headers(
         &mut self,
         cx: &mut Context,

@@ -141,9 +141,9 @@ pub(crate) struct Synchronizer {
     reported_downloads: Option<Time>,
     /// The deadline for peers to prove the chains that they claim to have.
     claims_until: Time,
-    /// Whether a peer has proved something since the node began to wait for proof of claimed
-    /// chains. Only then does the wait end early, or begin again after a time without peers. A
-    /// start and a pause count like a proof.
+    /// Whether a peer has sent any new header since the node began to wait for proof of claimed
+    /// chains. Only then does the wait end early, or begin again after a time without peers.
+    /// Starting the node or pausing synchronization counts as such a proof.
     has_seen_proof: bool,
     distrust: Distrust,
     /// When an old block was last validated.

@@ -15,7 +15,8 @@ use crate::proto::{ConnectionId, Time};
 use crate::wire::{Capabilities, Message};
 use std::slice;
 
-/// Marks a peer as being on a rival branch, and forgets all that it has claimed or proved.
+/// Marks a peer as being on a branch that conflicts with this node's finalized block, and forgets
+/// all that it has claimed or proved.
 fn note_rival(sync: &mut PeerSync, now: Time) {
     // A peer that is being probed keeps that state, because the answer may still come.
     if sync.side == Side::Same {
@@ -75,8 +76,8 @@ impl Synchronizer {
         self.schedule(cx, peers);
     }
 
-    /// Returns the probe to send instead of a normal request for headers, if the peer is on a
-    /// branch without the final block.
+    /// Returns a request that checks whether the peer is still on a branch that conflicts with the
+    /// finalized block, if that should be sent instead of a normal request for headers.
     pub(super) fn probe(&self, peer: &mut Peer, now: Time) -> Option<Message> {
         if peer.sync.side == Side::Same {
             return None;

@@ -75,7 +75,8 @@ impl SnapshotDownload {
         self.requests.retain(|_, request| request.from != connection);
     }
 
-    /// Returns whether no part has arrived for too long, and the peers are to blame for that.
+    /// Returns whether no part of the snapshot has arrived for too long, and the peers rather than
+    /// this node's link are to blame.
     fn is_stalled(&self, peers: &Peers, now: Time) -> bool {
         // If a part is on its way, this node's link is only slow. If nothing at all has arrived,
         // the link is dead.

@@ -142,8 +142,9 @@ impl Synchronizer {
     }
 }
 
-/// Returns whether an answer with this many headers belongs to a tip check, and if so, counts that
-/// check as answered. Answers arrive in order, and no check follows a pending request.
+/// Returns whether a response with this many headers answers a check of the peer's tip, and if so,
+/// counts that check as answered. Responses arrive in order, and no check is sent while a request
+/// for headers is pending.
 pub(super) fn take_check(peer: &mut Peer, headers: usize) -> bool {
     let is_too_long = headers > 1 && peer.capabilities.has(Capabilities::RANGES);
     if peer.sync.check.unanswered == 0 || is_too_long {
