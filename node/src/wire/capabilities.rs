@@ -43,11 +43,12 @@ impl Capabilities {
     pub const LOCAL_ADDRESSES: Self = Self(1 << 15);
     /// The node accepts a `TipPong` in place of a `Pong`.
     pub const TIP_PONGS: Self = Self(1 << 16);
-    /// The node fetches announced published messages at once, so large ones needn't be pushed to
-    /// it. Only its empty requests ask for pushes.
+    /// The node fetches a published message as soon as it is announced, so large ones needn't be
+    /// pushed to it. It asks for later messages to be pushed only with a `GetPublished` that has no
+    /// ids.
     pub const PROMPT_FETCHES: Self = Self(1 << 17);
-    /// The node queues requests for blocks and answers them in order, so a `NotFound` out of turn
-    /// only means that it is busy.
+    /// The node queues requests for blocks and answers them in order, so a `NotFound` that
+    /// overtakes earlier requests only means that the node's queue is full.
     pub const QUEUED_BLOCKS: Self = Self(1 << 18);
     /// The capabilities that every peer of this version supports.
     pub const PEER: Self = Self(

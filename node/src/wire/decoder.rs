@@ -139,8 +139,8 @@ impl Decoder {
         decoded
     }
 
-    /// Adds `data` to the chunked frame of a priority. `taken` includes the chunk's header, if that
-    /// has just arrived too.
+    /// Appends `data` to the frame that is being reassembled from chunks of this priority. `taken`
+    /// is the input that was just consumed, including the chunk's header if that arrived with it.
     fn decode_chunk(
         &mut self,
         priority: Priority,

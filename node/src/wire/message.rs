@@ -792,8 +792,8 @@ messages! {
     AddressChecked {
         /// The IP address at which the sender sees the receiver, in the form of a [`PeerAddress`].
         ip: [u8; 16],
-        /// The port at which the sender has reached the receiver, or else the one that this
-        /// connection comes from.
+        /// The port at which the sender's dial-back reached the receiver, or else the source port
+        /// of this connection.
         port: u16,
         /// Whether the sender has reached the receiver.
         reachable: bool,
@@ -820,7 +820,7 @@ messages! {
 
     /// Begins hole punching: it tells two nodes behind routers where and when to dial each other.
     Introduce {
-        /// The node to dial for hole punching, with where and when.
+        /// The node to dial for hole punching, and where and when to dial it.
         introduction: Introduction,
     } = 0x5b {
         name: "introduce",
@@ -833,7 +833,7 @@ messages! {
     /// Asks for the receiver's address in its local network, because another node is behind the
     /// same router.
     GetLocalAddress {
-        /// The node behind the same router that the local address is wanted for.
+        /// The node that wants the receiver's local address, and is behind the same router.
         node: NodeId,
     } = 0x5c {
         name: "get-local-address",
@@ -845,8 +845,8 @@ messages! {
 
     /// Says where a node listens in its local network, through a common peer that passes it on.
     LocalAddress {
-        /// The node that the address is for, or, when the common peer forwards it, the node that it
-        /// is from.
+        /// The node that the address is meant for. When the peer that both nodes share forwards the
+        /// message, this is instead the node that the address belongs to.
         node: NodeId,
         /// A private IP address, in the form of a [`PeerAddress`].
         ip: [u8; 16],
@@ -864,8 +864,9 @@ messages! {
     TipPong {
         /// The nonce of the ping that this answers.
         nonce: u64,
-        /// The height of the sender's tip, which takes the place of the time in a
-        /// [`Pong`](Message::Pong). The message is therefore as long as one, and counted as one.
+        /// The height of the sender's tip, which replaces the time field of a
+        /// [`Pong`](Message::Pong). This message therefore has the same size as a `Pong`, and is
+        /// counted as one.
         height: u64,
     } = 0x5e {
         name: "tip-pong",

@@ -70,8 +70,8 @@ impl Discovery {
         }
     }
 
-    /// Warns about another node with this node's key, once a connection with this node's own id has
-    /// ended without being a self-dial.
+    /// Warns that another node uses this node's key. Called when a connection whose remote id is
+    /// this node's own has ended, and was not the node dialing itself.
     pub(crate) fn on_duplicate_key(&mut self, cx: &mut Context, peer: &Peer) {
         match peer.direction {
             Direction::Outbound => {
@@ -134,9 +134,9 @@ impl Discovery {
         }
     }
 
-    /// Redials a peer soon if it has just begun to refuse this node as a duplicate. It may hold a
-    /// connection from before a restart, which only a dial replaces, and that must not wait for a
-    /// long backoff.
+    /// Redials a peer soon if it has just begun to refuse this node as a duplicate. The peer may
+    /// still hold a connection from before this node restarted. Only a new dial replaces that
+    /// connection, so the dial must not wait for a long backoff.
     pub(super) fn redial_if_refused(&mut self, peer: &Peer, now: Time) {
         if self
             .duplicate_key

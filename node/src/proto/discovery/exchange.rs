@@ -121,8 +121,8 @@ impl Discovery {
         peers.send(cx, connection, Message::GetPeers);
     }
 
-    /// Requests addresses from the peers that are due. The pause doubles with each answer that
-    /// teaches nothing.
+    /// Requests addresses from the peers that are due to be asked. A peer's interval doubles with
+    /// each answer that contains no new address.
     pub(crate) fn on_exchange_timer(&mut self, cx: &mut Context, peers: &mut Peers) {
         let mut due = Vec::new();
         for (connection, Peer { discovery, .. }) in

@@ -75,8 +75,8 @@ impl Discovery {
         if range >= outside { outer_port } else { cx.config.port }
     }
 
-    /// Finds the address that the user wants announced. A name is resolved at intervals, because it
-    /// may be one of dynamic DNS.
+    /// Resolves the address that the user wants this node to announce. A host name is resolved
+    /// again at intervals, because it may use dynamic DNS.
     pub(crate) fn resolve_announced(&mut self, cx: &mut Context, peers: &mut Peers) {
         let Some((host, _)) = cx.config.announce.clone() else { return };
         if let Ok(ip) = host.parse() {

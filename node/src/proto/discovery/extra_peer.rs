@@ -37,12 +37,13 @@ pub(super) struct ExtraPeer {
     /// The connection in the one outbound slot that peers from beyond a partition compete for, once
     /// one has taken it.
     contested: Option<ConnectionId>,
-    /// When an extra peer last took over an outbound slot. Addresses that were unreachable before
-    /// then belong to a partition that has healed.
+    /// When a peer that was dialed to heal a network partition last took over an outbound slot.
+    /// Addresses that were unreachable before then belong to a partition that has healed.
     swapped_at: Time,
 }
 
-/// An extra peer that has yet to earn an outbound slot.
+/// A peer that was dialed beyond the outbound slots to heal a network partition, and has yet to
+/// earn a slot.
 #[derive(Clone, Copy)]
 struct Trial {
     address: SocketAddr,
@@ -76,8 +77,8 @@ impl ExtraPeer {
         self.trial.is_some_and(|trial| trial.address == address)
     }
 
-    /// Returns an address that may lie beyond a network partition, if it is this feeler's turn to
-    /// look for one.
+    /// Returns an address for the next feeler (probe connection) that may lie beyond a network
+    /// partition. Only every other feeler looks for one.
     pub(super) fn choose(
         &mut self,
         cx: &Context,
@@ -95,8 +96,9 @@ impl ExtraPeer {
         })
     }
 
-    /// Makes a new outbound peer the holder of the contested slot, if that is vacant. Otherwise an
-    /// attacker could leave the slot, and contest another one.
+    /// Designates a new outbound peer as the holder of the one slot that peers from beyond a
+    /// network partition compete for, if that slot is vacant. Otherwise an attacker could vacate
+    /// the slot and then compete for another one.
     pub(super) fn on_outbound_peer(&mut self, peers: &Peers, connection: ConnectionId) {
         let is_vacant =
             self.contested.is_some_and(|holder| !peers.get(&holder).is_some_and(is_replaceable));
@@ -105,8 +107,9 @@ impl ExtraPeer {
         }
     }
 
-    /// Returns the outbound peer that an extra peer would replace: the holder of the contested
-    /// slot, or at first the newest.
+    /// Returns the outbound peer that a peer from beyond a network partition would replace: the
+    /// holder of the one slot that such peers compete for, or the newest outbound peer if there is
+    /// no holder yet.
     fn incumbent<'a>(&self, peers: &'a Peers) -> Option<(ConnectionId, &'a Peer)> {
         let replaceable =
             peers.ready().filter(|(_, peer)| is_replaceable(peer) && !self.is_at(peer.address));
@@ -117,7 +120,7 @@ impl ExtraPeer {
     }
 
     /// Returns whether the outbound peers would still cover as many network groups if this address
-    /// replaced the incumbent.
+    /// took the slot of the peer that is next to be replaced.
     fn keeps_groups(&self, peers: &Peers, address: SocketAddr) -> bool {
         !shares_group(peers, address)
             || self
@@ -127,9 +130,9 @@ impl ExtraPeer {
 }
 
 impl Discovery {
-    /// Checks the `Hello` that a feeler received for signs of a network partition: an unknown tip,
-    /// or a node that is back. If there is one, the node is dialed as an extra peer once the feeler
-    /// has ended.
+    /// Checks the `Hello` from a feeler (probe connection) for signs of a network partition: an
+    /// unknown tip, or a node that was unreachable and is back. If there is such a sign, the node
+    /// is dialed as an extra peer, beyond the outbound slots, once the feeler has ended.
     pub(super) fn consider_extra_peer(
         &mut self,
         cx: &Context,
@@ -158,8 +161,8 @@ impl Discovery {
         extra.trial = Some(Trial { address, since: cx.now, sign });
     }
 
-    /// Decides the trial of the extra peer, which was dialed to heal a partition: gives it an
-    /// outbound slot, disconnects it, or keeps waiting.
+    /// Evaluates the extra peer, which was dialed beyond the outbound slots to heal a network
+    /// partition: gives it an outbound slot, disconnects it, or keeps waiting.
     pub(crate) fn judge_extra_peer(
         &mut self,
         cx: &mut Context,

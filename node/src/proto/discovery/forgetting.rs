@@ -7,8 +7,8 @@ use crate::proto::{Event, HostPeer, canonical};
 use std::net::SocketAddr;
 
 impl Discovery {
-    /// Forgets an address. If a given host name has led to it, the name goes too, because the next
-    /// lookup would bring it back.
+    /// Forgets an address. If it came from a user-given host name, the name is forgotten too,
+    /// because the next DNS lookup would bring the address back.
     pub(crate) fn forget(&mut self, cx: &mut Context, peers: &mut Peers, address: SocketAddr) {
         let address = canonical(address);
         let addresses = self

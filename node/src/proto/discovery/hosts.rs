@@ -69,8 +69,8 @@ pub(super) fn hosts(peers: &[HostPeer], now: Time) -> Vec<Host> {
     peers.iter().map(host).collect()
 }
 
-/// Returns whether a peer is at an address: connected there, listening there, or found there while
-/// it was connected from its own side.
+/// Returns whether a peer is at an address: it is connected there, it listens there, or dialing
+/// that user-given address reached it while it was already connected inbound.
 fn is_at(peer: &Peer, address: SocketAddr) -> bool {
     peer.address == address || peer.listens == Some(address) || peer.given == Some(address)
 }
@@ -86,8 +86,8 @@ impl Host {
             || self.addresses.iter().any(|address| is_at(peer, *address))
     }
 
-    /// Finds the connected peer that the name leads to. A change restarts the time to confirmation,
-    /// and brings the next lookup forward.
+    /// Updates which connected peer the host name leads to. If that peer changes, the wait until it
+    /// counts as confirmed starts again, and the next DNS lookup happens sooner.
     fn update_contact(&mut self, peers: &Peers, now: Time) {
         let named = peers.ready().filter(|(_, peer)| peer.is_permanent() && self.leads_to(peer));
         // The confirmed node is preferred to any other.
@@ -102,8 +102,8 @@ impl Host {
         self.note_owners(peers);
     }
 
-    /// Returns whether DNS has merely rotated away from a healthy node, without the connected peer
-    /// being lost. That is no reason to resolve the name sooner.
+    /// Returns whether round-robin DNS has merely stopped listing a healthy node, while the host
+    /// name's connected peer is still there. Such a change is no reason to resolve the name sooner.
     fn has_only_rotated(&self, peers: &Peers) -> bool {
         let has_kept_contact =
             self.contact.is_none_or(|contact| peers.ready().any(|(_, peer)| peer.id == contact));
@@ -127,8 +127,9 @@ impl Host {
         }
     }
 
-    /// Returns which of `addresses` another node has taken over, and forgets their owners. If the
-    /// host name returns to one, that node becomes its owner.
+    /// Returns those of `addresses` that a different node has taken over, and forgets which node
+    /// was first found at them. If the host name later resolves to one of them again, the new node
+    /// counts as its owner.
     fn remove_taken_over(&mut self, peers: &Peers, addresses: &[SocketAddr]) -> Vec<SocketAddr> {
         let taken = self.owners.extract_if(.., |(address, owner)| {
             addresses.contains(address)
@@ -145,15 +146,17 @@ impl Host {
         !self.has_lasting_contact(now) || self.contact != self.confirmed || self.error.is_some()
     }
 
-    /// Returns how long to wait before resolving the host name again. A name that has led nowhere
-    /// for long is resolved less often, and a few lookups are enough to confirm a node.
+    /// Returns how long to wait before resolving the host name again. The wait grows over time, so
+    /// that a name that has long led to no peer is resolved less often, and confirming a connected
+    /// peer takes only a few lookups.
     fn pause(&self, now: Time) -> Duration {
         let time = now.since(self.contact_since);
         let pause = if self.contact.is_none() || self.error.is_some() { time / 8 } else { time };
         pause.clamp(HOST_PAUSE.0, HOST_PAUSE.1)
     }
 
-    /// Returns the error to show to the user, which only a name that has never worked has.
+    /// Returns the DNS error to show to the user, or `None` if there is none or the host name has
+    /// resolved before.
     fn failure(&self) -> Option<String> {
         if self.has_worked {
             return None;
@@ -168,8 +171,8 @@ impl Host {
 }
 
 impl Discovery {
-    /// Connects to a peer by its host name from now on. A node id replaces the one that was given
-    /// for the same name and port.
+    /// Adds a peer to connect to by its host name from now on. If `peer` includes a node id, it
+    /// replaces any earlier entry for the same name and port.
     pub(crate) fn connect_host(&mut self, cx: &mut Context, peers: &Peers, peer: HostPeer) {
         let is_corrected =
             |old: &HostPeer| peer.node.is_some() && old.host == peer.host && old.port == peer.port;
@@ -357,9 +360,9 @@ impl Discovery {
         host.addresses.extract_if(.., is_taken).collect()
     }
 
-    /// Stops dialing addresses that a host name no longer resolves to, unless another name or the
-    /// user leads there. A node that dials only its given peers also disconnects any node that has
-    /// taken one over.
+    /// Stops dialing addresses that a host name no longer resolves to, unless another name resolves
+    /// to them or the user gave them. A node that dials only user-given peers also disconnects any
+    /// node that has taken over one of these addresses.
     fn release(&mut self, cx: &mut Context, peers: &mut Peers, left: &[SocketAddr]) {
         let is_given = |address: &SocketAddr| {
             cx.config.bootstrap.contains(address)

@@ -150,7 +150,7 @@ impl Discovery {
         self.kademlia.start(cx);
     }
 
-    /// Dials the known addresses, and resolves the given names.
+    /// Dials the known addresses, and starts resolving the configured host names.
     pub(crate) fn start_dialing(&mut self, cx: &mut Context, peers: &mut Peers) {
         self.resolve_announced(cx, peers);
         self.dial_due(cx, peers);

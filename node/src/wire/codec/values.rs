@@ -117,7 +117,8 @@ fixed! {
     TxId { 0 }
 }
 
-/// Implements [`Dissect`] for a struct. `$whole` gives the value that stands for all of it.
+/// Implements [`Dissect`] for a struct. `$whole` gives the value that represents the struct as a
+/// whole.
 macro_rules! dissect_struct {
     ($type:ident { $($field:ident),* } $(=> $whole:expr)?) => {
         impl Dissect for $type {
@@ -308,7 +309,8 @@ fn truncated(text: &str) -> &str {
 /// Encodes and decodes a block by hand, because a derived `Decode` would not check the length of
 /// its transaction list.
 impl Encoding for Block {
-    /// The size of a block without its transactions, which the message's size cap limits instead.
+    /// The size of a block without its transactions. Their size is limited by the message's size
+    /// cap instead.
     const MAX_SIZE: usize = Header::ENCODED_SIZE + LIST_HEADER;
 
     fn encoded_size(&self) -> usize {

@@ -22,7 +22,7 @@ pub fn chunk_header(priority: Priority, bytes: usize) -> [u8; FRAME_HEADER] {
     [a, b, c, d, CHUNK + priority as u8]
 }
 
-/// A frame of the stream.
+/// A frame that was read from a connection's byte stream.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Frame<'a> {
     /// A complete frame with a known message code, within that message's size cap.
@@ -65,7 +65,7 @@ struct Chunk {
     priority: usize,
     /// The size of the chunk's data, without its header.
     bytes: usize,
-    /// How many bytes of the data are still to come.
+    /// How many bytes of the chunk's data are still to come.
     left: usize,
 }
 

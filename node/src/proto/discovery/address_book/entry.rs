@@ -23,9 +23,10 @@ pub(super) struct AddressEntry {
     pub(super) tried: bool,
     /// The id of the node that was found at the address, or is expected there.
     pub(super) node: Option<NodeId>,
-    /// The source whose share of the address book this address counts against.
+    /// The source that this address is attributed to, and whose quota in the address book it counts
+    /// against.
     pub(super) origin: AddressSource,
-    /// The sources that this address counted against before, oldest first, at most
+    /// The sources that this address was attributed to before, oldest first, at most
     /// [`crate::proto::limits::PREVIOUS_SOURCES`].
     pub(super) previous: Vec<AddressSource>,
     /// The number of completed dials of this address. It is halved together with the successes when
@@ -112,8 +113,8 @@ impl AddressEntry {
         }
     }
 
-    /// Reassigns the address to a smaller source that has sent it as well, and remembers the
-    /// previous one.
+    /// Attributes the address to another source that has also sent it and has fewer addresses in
+    /// the book, and remembers the previous source.
     pub(super) fn move_to(&mut self, origin: AddressSource) {
         self.previous.retain(|previous| *previous != origin);
         self.previous.push(std::mem::replace(&mut self.origin, origin));
@@ -141,8 +142,8 @@ pub(crate) enum Source {
     Seed(Arc<str>),
     /// The address came in answer to a Kademlia lookup, from the node with this id and IP address.
     Lookup(NodeId, IpAddr),
-    /// The address came from its own node, in a record that it signed and sent from the IP address
-    /// in the record. Holds its node id and IP address.
+    /// The address came from the node that it belongs to, in a signed record sent from the same IP
+    /// address that the record names. Holds that node's id and IP address.
     Record(NodeId, IpAddr),
     /// The address came from its own node, as an inbound peer that reports its listening port.
     Inbound,
@@ -155,7 +156,8 @@ impl Source {
         matches!(self, Self::Record(..) | Self::Inbound)
     }
 
-    /// Returns the source whose share an address at `ip`, with the expected `node`, counts against.
+    /// Returns the source whose address book quota is charged for an address at `ip`, where `node`
+    /// is expected.
     ///
     /// Sources in one network group count as one, because an attacker with a /16 has any number of
     /// peers there. In private networks each node is its own source.

@@ -107,7 +107,7 @@ impl<K: Ord + Clone> RankedGroups<K> {
         self.len
     }
 
-    /// Returns the number of addresses in one group.
+    /// Returns the number of addresses in the group with this key.
     pub(super) fn share(&self, key: &K) -> usize {
         self.rows.get(key).map_or(0, |row| row.len())
     }

@@ -349,11 +349,13 @@ impl AddressBook {
         self.entries.range(first..=last).filter(|(_, entry)| !entry.bootstrap)
     }
 
-    /// Selects an address to evict from a network that has reached its limit.
+    /// Selects an address to evict from a subnet or network group that has reached its limit of
+    /// addresses.
     ///
-    /// It is the worst address of the source with the most addresses there, provided that `origin`
-    /// has fewer both there and in the network group. So the first source cannot occupy a network.
-    /// A confirmed address, whose node is known to be there, skips that comparison.
+    /// The choice is the worst address of the source with the most addresses there, provided that
+    /// the new address's source, `origin`, has fewer both there and in the network group. This
+    /// keeps the first source from monopolizing a network. A confirmed address, whose node is known
+    /// to be there, skips that comparison.
     fn select_from_network(
         &self,
         ip: IpAddr,
@@ -392,8 +394,8 @@ impl AddressBook {
         shares
     }
 
-    /// Makes room for a new entry in its source's share and in the book. Returns false if no
-    /// address is worse.
+    /// Makes room for a new entry, both within its source's quota and in the address book as a
+    /// whole. Returns false if there is no worse address to evict.
     fn make_room(&mut self, entry: &AddressEntry) -> bool {
         // A round that only returns an address to a smaller source may not have made room yet.
         while let Some(source) = self.source_to_shrink(&entry.origin) {
@@ -438,8 +440,8 @@ impl AddressBook {
         Some(larger.unwrap_or(origin).clone())
     }
 
-    /// Reassigns an address to the most recent of its previous sources that has fewer addresses.
-    /// Returns false if there is none.
+    /// Attributes an address to the most recent of its previous sources that has fewer addresses
+    /// than its current one. Returns false if there is none.
     fn return_to_previous(&mut self, address: &SocketAddr) -> bool {
         let Some(entry) = self.entries.get(address) else { return false };
         let share = self.index.new.share(&entry.origin);
@@ -463,8 +465,8 @@ impl AddressBook {
         self.entries.get(address).is_some_and(|entry| entry.connection == ConnectionState::None)
     }
 
-    /// Evicts the worst idle new address of the largest source, to make room for a bootstrap
-    /// address.
+    /// Makes room for a bootstrap address by evicting the worst idle, untried address of the source
+    /// that has the most addresses.
     fn drop_worst(&mut self) {
         let largest = self.index.new.largest();
         let worst = largest

@@ -148,9 +148,10 @@ impl AddressBook {
     /// Counts a failed dial against an address's success rate, but only if the network has worked
     /// since the last counted failure.
     ///
-    /// During an outage all addresses seem dead, and this way each loses one attempt at most.
-    /// (Bitcoin Core requires a success between two counted failures.) Addresses that answered
-    /// before lose less, so that a restarting node is still recommended.
+    /// During an outage all addresses seem dead, so this rule charges each of them one failure at
+    /// most. (Bitcoin Core requires a success between two counted failures.) Failures are counted
+    /// less often for addresses that have answered before, so that a restarting node is still
+    /// recommended to peers.
     fn count_failure(&mut self, cx: &Context, address: SocketAddr, online: Time) {
         let now = cx.now;
         let Some(entry) = self.entries.get(&address) else { return };
@@ -171,8 +172,8 @@ impl AddressBook {
         self.after_failure(cx, address);
     }
 
-    /// Demotes or removes an address that did not answer, if it was being tested for replacement or
-    /// has failed too often.
+    /// Handles an address that did not answer: moves it back among the untried ones if it was being
+    /// tested for replacement, and removes it if it is untried and has failed too often.
     fn after_failure(&mut self, cx: &Context, address: SocketAddr) {
         if let Some(challenger) = self.challenges.remove(&address) {
             self.demote(address);
@@ -192,8 +193,9 @@ impl AddressBook {
         }
     }
 
-    /// Turns a tried address that failed its liveness test into a new one, or removes it if there
-    /// is no room. An address that the user has made a bootstrap address meanwhile stays as it is.
+    /// Moves a tried address that failed its liveness test back among the untried ones, or removes
+    /// it if there is no room there. An address that the user has meanwhile made a bootstrap
+    /// address stays as it is.
     fn demote(&mut self, address: SocketAddr) {
         if self.is_bootstrap(&address) {
             return;

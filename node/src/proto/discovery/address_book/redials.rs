@@ -8,7 +8,8 @@ use crate::proto::Time;
 use crate::proto::limits::{FREE_REDIALS, REDIAL_BURST, REDIAL_INTERVAL};
 
 /// The rate limits for redialing addresses that keep failing. Addresses that have answered before
-/// have a limit of their own, so that a peer that restarts doesn't queue behind past visitors.
+/// have a separate limit, so that a restarting peer doesn't queue behind addresses that have never
+/// answered.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Redials {
     new: Budget,
@@ -28,7 +29,8 @@ impl Redials {
     }
 }
 
-/// A token bucket that lends its future tokens (the generic cell rate algorithm).
+/// A token bucket from which tokens can be reserved before they are available (the generic cell
+/// rate algorithm).
 #[derive(Clone, Copy, Default)]
 struct Budget {
     /// When the token bucket will be full again.

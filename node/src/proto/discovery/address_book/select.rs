@@ -64,8 +64,8 @@ impl AddressBook {
         kinds.into_iter().find_map(|kind| self.choose_of(kind, wanted))
     }
 
-    /// Selects a due address of one kind. If every candidate is passed over for its failures, it
-    /// returns the first of them anyway.
+    /// Selects an address of one kind that is due to be dialed. Candidates are skipped at random
+    /// according to their failures, and if all are skipped, the first of them is returned anyway.
     fn choose_of(&mut self, kind: AddressKind, wanted: AddressFilter<'_>) -> Option<SocketAddr> {
         let from = self.rng.next_u64();
         let mut passed_over = None;

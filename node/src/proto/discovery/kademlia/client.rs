@@ -20,8 +20,8 @@ use std::time::Duration;
 enum QueryAttempt {
     Sent,
     /// The query has to wait, because there is no room for another query connection, or a
-    /// connection with the node is being made or closed. [`Discovery::continue_lookups`] runs when
-    /// that ends.
+    /// connection with the node is being opened or closed. [`Discovery::continue_lookups`] runs
+    /// once the wait is over.
     Later,
     Impossible,
 }
@@ -104,8 +104,8 @@ impl Discovery {
         self.join(cx);
     }
 
-    /// Refreshes the routing table: looks up the node's own id until that has answers, then ids in
-    /// the bucket that was not refreshed for longest.
+    /// Refreshes the Kademlia routing table. Looks up the node's own id until such a lookup gets
+    /// answers, and after that a random id in the least recently refreshed bucket.
     pub(crate) fn on_refresh_timer(&mut self, cx: &mut Context, peers: &mut Peers) {
         // This timer is outdated if the refresh has been rescheduled since it was set.
         if cx.now < self.kademlia.next_refresh || cx.stopping {
