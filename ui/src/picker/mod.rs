@@ -26,7 +26,7 @@ pub(crate) struct Picker {
     selected: Option<Choice>,
     search: InputLine,
     is_searching: bool,
-    /// Whether the user has started the selected entry.
+    /// Whether the user has started the selected preset or lesson.
     has_started: bool,
     scroll: Scroll,
     /// The cached preview of the entry that was drawn last. Reading a preset takes too long to do
@@ -35,8 +35,8 @@ pub(crate) struct Picker {
 }
 
 impl Picker {
-    /// Creates the preset picker, with the sequel of the current story selected, so that going on
-    /// takes one key.
+    /// Creates the preset picker. The demo or lesson that follows the current one is preselected,
+    /// so that starting it takes a single key.
     pub(crate) fn new(ui: &UiState) -> Self {
         let sequel = ui.snapshot.stage.as_ref().and_then(|stage| stage.sequel.as_ref()?.choice());
         let mut picker = Self {

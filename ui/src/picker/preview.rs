@@ -21,7 +21,8 @@ const MAX_RING: u32 = 80;
 /// The most links that the preview draws as solid lines. With more, only every third dot is drawn,
 /// so that they don't merge into a blot.
 const MAX_SOLID_LINKS: usize = 110;
-/// The number of rows below the preview's description: the facts and the command, each after a gap.
+/// The number of rows below the preview's description: a line of facts and a line with the command,
+/// each after an empty row.
 const LAST_ROWS: u16 = 4;
 /// The minimum height in rows of the network picture. Links can't be followed in a lower one.
 const MIN_PICTURE: u16 = 4;

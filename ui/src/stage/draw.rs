@@ -15,8 +15,8 @@ use crate::view_id::ViewId;
 use ratatui::layout::Rect;
 use rumormill_scenario::preset;
 
-/// The keys that the footer normally lists on the presentation stage. The other keys of the first
-/// view work too.
+/// The keys that the footer normally lists on the presentation stage. The keys of the dashboard's
+/// first view also work there, although they aren't listed.
 const USUAL_KEYS: FooterHints = FooterHints {
     actions: Some(&[
         PreviousStep,
@@ -81,7 +81,7 @@ pub(crate) struct ShownStage<'a> {
 
 impl<'a> ShownStage<'a> {
     /// Returns what the slide's note mentions, for the panels to highlight. Nothing is highlighted
-    /// while the run goes on, because the note's values are those of its moment.
+    /// once the run continues, because the values in the note were only true when it appeared.
     pub(crate) fn spotlight(self) -> Spotlight<'a> {
         if self.pacing.is_waiting {
             Spotlight::new(&self.stage.mentions)

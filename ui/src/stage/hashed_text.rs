@@ -22,9 +22,11 @@ enum Task {
 }
 
 pub(crate) struct HashedText {
-    /// The text that the user types. It outlasts its step, so that the next one can mine it.
+    /// The text that the user types. It is kept when the slide changes, so that the next slide can
+    /// mine it.
     line: InputLine,
-    /// What the current slide does with the text, or `None` while it has no hash panel.
+    /// What the current slide does with the typed text, or `None` while the slide has no hash
+    /// panel.
     task: Option<Task>,
     /// Whether typed letters go into the text, rather than acting as shortcut keys.
     pub is_typing: bool,
@@ -38,8 +40,8 @@ impl Default for HashedText {
 }
 
 impl HashedText {
-    /// Updates the hashing demo for the current slide. A hash panel that has just appeared takes
-    /// the keyboard, and begins its search.
+    /// Updates the hashing demo for the current slide. A hash panel that has just appeared gets the
+    /// keyboard focus, and starts any nonce search.
     pub(super) fn follow(&mut self, stage: Option<&Stage>) {
         let task = stage.and_then(task_of);
         if task != self.task {

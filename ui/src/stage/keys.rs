@@ -35,8 +35,8 @@ impl StageState {
         matches!(mode, InputMode::Stage | InputMode::Amount | InputMode::HashedText)
     }
 
-    /// Returns the input mode of the stage's text field that is being typed into, if any. A field
-    /// that nobody sees must not take the keys.
+    /// Returns the input mode of the presentation stage's text field that is being typed into, if
+    /// any. A hidden field must not capture the keyboard.
     pub(crate) fn text_mode(&self, ui: &UiState) -> Option<InputMode> {
         if self.is_asking() {
             return Some(InputMode::Amount);
@@ -44,8 +44,8 @@ impl StageState {
         (self.hashed.is_typing && self.shows_text(ui)).then_some(InputMode::HashedText)
     }
 
-    /// Performs an action on the editable copy of blocks or on the text to hash. Returns `None` if
-    /// it is for neither.
+    /// Applies an action to the tampering demo's copy of blocks or to the hashing demo's text.
+    /// Returns `None` if the action is for neither demo.
     pub(crate) fn experiment(
         &mut self,
         action: Action,

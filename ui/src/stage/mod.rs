@@ -29,8 +29,8 @@ use std::time::Duration;
 
 #[derive(Default)]
 pub(crate) struct StageState {
-    /// The editable copy of blocks for the tampering demo. It outlasts its step, so that the
-    /// presenter can return to it.
+    /// The editable copy of blocks for the tampering demo. It is kept when the slide changes, so
+    /// that the presenter can return to it.
     copy: Option<ChainCopy>,
     hashed: HashedText,
     /// Whether the last frame was too small to show the presentation stage.
@@ -98,8 +98,9 @@ impl StageState {
     }
 }
 
-/// Puts the presentation stage at the bottom of the stack of screens. It is shown at once, unless
-/// the user has chosen another view, or runs a protocol, which only the views show.
+/// Puts the presentation stage at the bottom of the stack of screens. The stage is shown at once,
+/// unless the user has chosen another view or is running a custom protocol, which only the
+/// dashboard's views can show.
 fn take_place(next: &Snapshot, ui: &mut UiState) {
     if !matches!(ui.location.first(), Screen::Stage) {
         ui.location.insert_first(Screen::Stage);

@@ -63,8 +63,9 @@ impl Search {
         self.tries > before
     }
 
-    /// Returns how many tries are due: one at once, then one every [`SLOW_TRY`], and after the slow
-    /// start also as many as an average search takes in each [`SEARCH_TIME`].
+    /// Returns how many nonces should have been tried by now: one at the start, and one more every
+    /// [`SLOW_TRY`]. After the first slow tries, each [`SEARCH_TIME`] also adds as many as an
+    /// average search needs.
     fn due_tries(&self) -> u64 {
         let slow = self.elapsed.div_duration_f64(SLOW_TRY);
         let fast = self.elapsed.saturating_sub(SLOW_TRY * SLOW_TRIES).div_duration_f64(SEARCH_TIME)

@@ -80,13 +80,13 @@ pub(super) struct Palette {
     pub line: Shade,
     /// The background color of the selected row.
     pub selection: Shade,
-    /// The green for what is good, or the user's own.
+    /// The green for anything that is healthy or belongs to the user.
     pub ok: Shade,
     /// The amber for warnings.
     pub warn: Shade,
     /// The red for errors and adversaries.
     pub bad: Shade,
-    /// The blue for where the user is, and for what is in progress.
+    /// The blue that marks the user's position in the interface, and anything in progress.
     pub active: Shade,
     pub inbound: Shade,
     pub outbound: Shade,

@@ -84,8 +84,8 @@ pub(crate) struct Theme {
     branches: [Style; 5],
     steps: [Style; STEPS],
     nodes: [Style; NODE_COLORS],
-    /// The style that is applied over a selected row. With sixteen colors it removes them, so that
-    /// the row looks the same in every terminal.
+    /// The style that is applied over a selected row. In a sixteen-color theme it removes the row's
+    /// colors, so that the row looks the same in every terminal.
     pub selection: Style,
     /// The style that is applied over something small that is selected, such as a node in the
     /// topology.

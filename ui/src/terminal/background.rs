@@ -44,11 +44,13 @@ pub(super) fn ask(options: &Options) -> io::Result<bool> {
 enum State {
     #[default]
     Keys,
-    /// The last event was Esc, which may be the first byte of an answer.
+    /// The last event was Esc, which may be the first byte of the terminal's answer about its
+    /// background color.
     AfterEscape,
     /// The terminal's answer is being read, and this is its text so far.
     Answer(String),
-    /// An answer has ended with Esc, so a backslash follows.
+    /// The terminal's answer has ended with Esc, so the backslash of its `ESC \` terminator
+    /// follows.
     AfterAnswer,
 }
 
@@ -97,7 +99,8 @@ impl AnswerFilter {
         if is_part_of_answer { None } else { Some(gesture) }
     }
 
-    /// Advances the filter by one key, and returns whether the key was part of an answer.
+    /// Advances the filter by one key, and returns whether the key was part of the terminal's
+    /// answer to the background color query.
     fn consume(&mut self, Key { code, control }: Key, has_alt: bool) -> bool {
         let is_bell = code == KeyCode::Char('g') && control;
         // `ESC \` arrives as Alt with a backslash, unless there is a pause between its bytes.

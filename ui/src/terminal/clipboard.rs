@@ -40,8 +40,8 @@ pub(super) fn copy(text: String) -> io::Result<()> {
     Ok(())
 }
 
-/// Wraps an escape sequence, so that GNU screen passes it on to the terminal. The end of the
-/// wrapping must not be in the sequence, which can also end with a bell.
+/// Wraps an escape sequence so that GNU screen passes it on to the terminal. A final `ESC \` would
+/// end the wrapper too, so it is replaced with BEL, the other valid terminator.
 fn through_screen(sequence: &[u8]) -> Vec<u8> {
     let sequence = sequence
         .strip_suffix(b"\x1b\\")

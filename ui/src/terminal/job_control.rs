@@ -5,8 +5,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
 use std::time::Duration;
 
-/// The interval for checking whether the job is in the foreground again. A shell sends no signal
-/// when it brings a running job there.
+/// The interval for checking whether this process is the foreground job again. A shell sends no
+/// signal when it brings a running job to the foreground.
 const POLL: Duration = Duration::from_millis(100);
 
 /// Returns whether this process is the terminal's foreground job, or `None` if the terminal is
@@ -25,7 +25,8 @@ pub(super) fn is_in_background() -> bool {
 }
 
 /// Blocks until this process is the foreground job, and returns false if `should_stop` is set
-/// first. A job in the background outlives its terminal, as one that was started there does.
+/// first. The wait continues even if the terminal closes, so the job outlives its terminal like one
+/// that was started in the background.
 pub(super) fn wait_for_foreground(should_stop: &AtomicBool) -> bool {
     if !is_in_background() {
         return true;

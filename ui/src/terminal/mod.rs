@@ -44,8 +44,8 @@ const IDLE_POLL: Duration = Duration::from_millis(250);
 const IDLE_AFTER: Duration = Duration::from_secs(3);
 /// The time between the frames of an animation.
 const ANIMATION_FRAME: Duration = Duration::from_millis(80);
-/// The delay, beyond the requested wait, after which a poll indicates that the process was
-/// suspended, and another program may have changed the terminal.
+/// How much longer than requested a poll must take to indicate that the process was suspended, in
+/// which case another program may have changed the terminal.
 const SUSPENDED: Duration = Duration::from_secs(2);
 
 /// The width that is assumed for a pseudo-terminal whose size was never set, as under `script` in
@@ -54,8 +54,8 @@ const USUAL_COLUMNS: u16 = 80;
 /// The height that is assumed for a pseudo-terminal whose size was never set.
 const USUAL_ROWS: u16 = 24;
 
-/// A placeholder size that no terminal has. Storing it looks like a resize, so the screen is
-/// cleared and drawn again.
+/// A placeholder size that no terminal has. Storing it as the current size looks like a resize, so
+/// the screen is cleared and drawn again.
 const CLEAR: (u16, u16) = (0, 0);
 
 /// Whether the process has resumed after being suspended, so that the terminal must be set up
@@ -112,8 +112,8 @@ fn closed() -> io::Error {
 
 /// Replaces an I/O error with "the terminal was closed" if that is its cause.
 ///
-/// Operations on a closed terminal fail with various errors. On Linux, EIO comes a moment before it
-/// stops being a terminal.
+/// Operations on a closed terminal fail with various errors. On Linux, they fail with EIO a moment
+/// before standard input stops counting as a terminal.
 fn explain(error: io::Error) -> io::Error {
     #[cfg(unix)]
     if rustix::io::Errno::from_io_error(&error) == Some(rustix::io::Errno::IO) {
@@ -208,7 +208,7 @@ struct Dashboard<'a> {
     /// The user inputs that have been read but not yet handled.
     inputs: Vec<Gesture>,
     needs_redraw: bool,
-    /// The least time between two frames.
+    /// The minimum time between drawing two frames.
     frame_time: Duration,
     last_frame: Option<Instant>,
     last_input: Instant,
@@ -218,8 +218,9 @@ struct Dashboard<'a> {
 impl Drop for Dashboard<'_> {
     /// Detaches the [`Terminal`] from the output before it is dropped.
     ///
-    /// It would otherwise show the cursor, which is up to `restore_terminal`. If that fails it
-    /// prints an error, which panics when standard error is the closed terminal.
+    /// Dropping a `Terminal` would otherwise show the cursor, which is the job of
+    /// `restore_terminal`. If showing the cursor fails, ratatui prints an error, and that panics
+    /// when standard error is the closed terminal.
     fn drop(&mut self) {
         *self.screen.backend_mut() = CrosstermBackend::new(Box::new(io::sink()));
     }
@@ -291,8 +292,8 @@ impl<'a> Dashboard<'a> {
 
     /// Advances the app's animations and sends any command that has become due.
     ///
-    /// It is called after each wait, so that the app knows when a key was pressed, and a snapshot
-    /// isn't charged with the time before it.
+    /// It is called after each wait for input, so that the app knows when a key was pressed, and
+    /// time that passed before a new snapshot arrived isn't attributed to that snapshot.
     fn pass_time(&mut self) {
         if self.last_animation.elapsed() >= ANIMATION_FRAME {
             self.needs_redraw |= self.app.animate(self.last_animation.elapsed());
@@ -303,8 +304,8 @@ impl<'a> Dashboard<'a> {
         }
     }
 
-    /// Passes the app what changes without the user: the latest snapshot, and the terminal's
-    /// background color.
+    /// Passes the app the changes that don't come from user input: the latest snapshot, and the
+    /// terminal's background color.
     fn update(&mut self) {
         if let Some(snapshot) = (self.program.latest)() {
             self.needs_redraw |= self.app.set_run_snapshot(snapshot);
@@ -318,8 +319,8 @@ impl<'a> Dashboard<'a> {
         }
     }
 
-    /// Sets the terminal up again after the process was stopped. Breaks if the run ends while it is
-    /// in the background.
+    /// Sets the terminal up again after the process was suspended. Returns `Break` if the run ends
+    /// while the process is in the background.
     fn return_to_terminal(&mut self) -> io::Result<ControlFlow<()>> {
         if !job_control::wait_for_foreground(self.program.should_stop) {
             return Ok(ControlFlow::Break(()));
@@ -390,8 +391,8 @@ impl<'a> Dashboard<'a> {
         Ok(())
     }
 
-    /// Passes an input to the app, and its results to the host and the clipboard. Breaks if the
-    /// dashboard has to end.
+    /// Passes an input to the app, and forwards any resulting command to the host program and any
+    /// copied text to the clipboard. Returns `Break` if the dashboard has to end.
     fn handle(&mut self, gesture: &Gesture) -> io::Result<ControlFlow<()>> {
         self.last_input = Instant::now();
         self.needs_redraw = true;

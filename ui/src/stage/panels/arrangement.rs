@@ -8,8 +8,8 @@ use rumormill_scenario::preset::{PanelKind, Stage, StagePanel, Subject};
 
 const MAX_PANELS: usize = 3;
 const MAX_FIGURES: usize = 4;
-/// The width in columns from which two panels may stand side by side with a third below. In less,
-/// that is too much to take in.
+/// The minimum width in columns at which two panels may stand side by side with a third below. On a
+/// narrower screen, three panels are too much to take in.
 const ROOM_FOR_THREE: u16 = 100;
 /// The width in columns below which the screen counts as a phone, where only the top of the page is
 /// in view without scrolling.

@@ -28,7 +28,7 @@ pub(super) fn filled(ctx: &RenderContext<'_>, part: u64, whole: u64, columns: us
     }
 }
 
-/// The most rows that a bar takes, with the gap below it.
+/// The most rows that one bar of a bar chart takes, including the gap below it.
 pub(super) const MAX_STEP: u16 = 4;
 
 /// Returns the number of rows from one bar to the next, so that `count` bars fill `rows`. The last
@@ -37,8 +37,8 @@ pub(super) fn step(rows: u16, count: usize) -> usize {
     (usize::from(rows + 1) / count.max(1)).clamp(1, MAX_STEP.into())
 }
 
-/// Draws a bar every `step` rows, between its label and its value. A bar is as thick as that
-/// allows.
+/// Draws a bar chart with a bar every `step` rows, each between its label and its value. The bars
+/// are as thick as `step` allows.
 pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, bars: &[Bar], step: usize) {
     let theme = ctx.theme;
     let label_columns = bars.iter().map(|bar| width(&bar.label) + 1).max().unwrap_or(0);

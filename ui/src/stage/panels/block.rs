@@ -35,7 +35,7 @@ struct Row {
 struct Spacing {
     /// The parts of the block header that are repeated in large type.
     large: Vec<BlockPart>,
-    /// The size of the large type.
+    /// The digit size of the header fields that are repeated in large type.
     size: DigitSize,
     /// The number of empty rows after each row of the block panel.
     step: u16,

@@ -13,13 +13,14 @@ use rumormill_scenario::preset::{Comparison, Stage, StageFigure};
 /// The minimum height in rows of a metric in the comparison: its label, and a bar for each run.
 const FIGURE_ROWS: u16 = 3;
 const MAX_GAP: u16 = 2;
-/// The width in columns of the arrow between the two large numbers.
+/// The width in columns of the arrow between a metric's large before and after values.
 const ARROW: u16 = 9;
 
 /// The layout of a lesson's before-and-after comparison.
 #[derive(Debug)]
 struct AnswerLayout {
-    /// The digit size of the first metric. With [`DigitSize::Text`], it has only its bars.
+    /// The digit size of the first metric's values. With [`DigitSize::Text`], the metric shows only
+    /// its bars, without large numbers.
     digits: DigitSize,
     /// The rows from one bar to the next.
     step: u16,
@@ -55,7 +56,7 @@ impl AnswerLayout {
     }
 }
 
-/// Returns the largest digit size with which both values fit beside each other.
+/// Returns the largest digit size at which a metric's before and after values fit side by side.
 fn digit_size([before, after]: &[String; 2], columns: u16, rows: u16) -> DigitSize {
     let mut sizes = DigitSize::LARGEST_FIRST.into_iter();
     let fitting = sizes.find(|size| {
@@ -119,7 +120,7 @@ pub(super) fn draw(
     }
 }
 
-/// Draws both values in large digits, with an arrow between them.
+/// Draws a metric's before and after values in large digits, with an arrow between them.
 fn draw_change(
     ctx: &mut RenderContext<'_>,
     area: Rect,

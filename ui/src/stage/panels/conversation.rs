@@ -11,16 +11,18 @@ use rumormill_scenario::preset::{Stage, Subject};
 use rumormill_scenario::state::model::{Node, Snapshot};
 use rumormill_scenario::values::format;
 
-/// The most node cards above a conversation: its two ends, and a node that the second one relays
-/// for.
+/// The most node cards above the list of messages between two nodes: one for each of the two, and
+/// one for a node that the second relays for.
 const MAX_CARDS: u16 = 3;
 /// The minimum width of a node's card, in columns.
 const CARD: u16 = 22;
 /// The width in columns of the link between two node cards.
 const LINK: u16 = 3;
-/// The number of rows that must be left for the messages for node cards to be shown.
+/// The minimum number of rows for the list of messages. The node cards above it are shown only if
+/// they leave that many.
 const MESSAGE_ROWS: u16 = 13;
-/// The number of rows that must be left for the messages for node cards to use large digits.
+/// The minimum number of rows that the node cards must leave for the list of messages in order to
+/// use large digits.
 const ROOMY_MESSAGE_ROWS: u16 = 20;
 /// The height of a node's card in rows: its outline, its chain height, and its blocks.
 const CARD_ROWS: u16 = 4;
@@ -28,7 +30,8 @@ const LARGE: DigitSize = DigitSize::Wide;
 
 #[derive(Debug, PartialEq, Eq)]
 struct ConversationLayout {
-    /// The area for the row of node cards, which is empty if the messages need all the room.
+    /// The area for the row of node cards, which is empty if the list of messages needs the whole
+    /// panel.
     row: Rect,
     count: u16,
     is_large: bool,

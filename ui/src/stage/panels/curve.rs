@@ -19,8 +19,8 @@ type Points<'a> = &'a [(Duration, u64)];
 
 /// The step, in parts per million, to which the bounds of a percentage axis are rounded.
 const SHARE_STEP: u64 = 50_000;
-/// The divisor that gives the initial part of a run which is ignored when scaling a percentage
-/// axis. A share jumps while it's based on few blocks.
+/// The first `1 / SETTLING` of a run is ignored when scaling a percentage axis, because a
+/// percentage fluctuates while it's based on few blocks.
 const SETTLING: u32 = 8;
 /// The columns that a legend entry takes in addition to its label and its value.
 const LEGEND_SPACING: usize = 8;

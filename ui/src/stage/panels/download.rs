@@ -45,7 +45,8 @@ struct Step {
     /// A remark that is shown below the progress bar's label, if there is room.
     remark: String,
     count: u64,
-    /// The subject by which a slide's note can mention this step's count, so that it's highlighted.
+    /// The subject by which a slide's note can mention this progress bar's count, so that the count
+    /// is highlighted.
     subject: Subject,
     style: Style,
 }
@@ -147,8 +148,8 @@ fn steps(ctx: &RenderContext<'_>, node: &Node, progress: &Progress) -> [Step; ST
     ]
 }
 
-/// Draws a progress bar. Without a gap below it, it uses lower blocks, since full ones would merge
-/// with the next bar.
+/// Draws a progress bar. If there is no gap below the bar, it is drawn with shorter block
+/// characters, since full-height ones would merge with the next bar.
 fn draw_bar(ctx: &mut RenderContext<'_>, area: Rect, step: &Step, whole: u64, has_gap: bool) {
     let theme = ctx.theme;
     let [full, track] =

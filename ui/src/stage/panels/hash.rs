@@ -16,10 +16,10 @@ use rumormill_scenario::values::format;
 
 /// The height in rows of the text field, with its outline.
 const FIELD_ROWS: u16 = 3;
-/// The number of rows that large digits must leave for the rest of the hash panel: the field, an
-/// arrow, the whole hash, a gap, a heading, and a few below it.
+/// The number of rows that large digits must leave for the rest of the hash panel: the text field,
+/// an arrow, the whole hash, a gap, a heading, and a few rows below the heading.
 const OTHER_ROWS: u16 = FIELD_ROWS + 4 + 4;
-/// Columns between a shorter text and its hash.
+/// The number of columns between a shortened version of the typed text and its hash.
 const GAP: usize = 2;
 
 #[derive(Debug)]
@@ -135,8 +135,8 @@ fn draw_shorter_texts(ctx: &mut RenderContext<'_>, parts: &HashLayout, text: &st
     }
 }
 
-/// Shortens a text to `columns` by replacing its start with an ellipsis, because it changes at its
-/// end.
+/// Shortens a text to `columns` by replacing its start with an ellipsis. The end is kept because
+/// that is the part that changes.
 fn end_of(text: &str, columns: usize, ellipsis: &str) -> String {
     if width(text) <= columns {
         return text.to_owned();

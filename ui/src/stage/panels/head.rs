@@ -102,9 +102,9 @@ struct NoteLayout<'a> {
     card: Rect,
     text: Rect,
     lines: Vec<&'a str>,
-    /// The row at the upper right of the note, for its time.
+    /// The row at the upper right of a slide's note, for the note's timestamp.
     time: Rect,
-    /// The row at the lower right of the note, for its button.
+    /// The row at the lower right of a slide's note, for the button that advances the story.
     corner: Rect,
     /// The area below the note, which is left for the panels.
     rest: Rect,
@@ -255,7 +255,7 @@ pub(crate) fn draw_outlook(
     true
 }
 
-/// Offers the demo or the lesson that follows this one. Returns false if there is none.
+/// Draws a line that suggests the next demo or lesson. Returns false if there is none.
 fn draw_sequel(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage) -> bool {
     let Some(sequel) = &stage.sequel else { return false };
     let theme = ctx.theme;

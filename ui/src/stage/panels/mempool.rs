@@ -19,7 +19,7 @@ use std::cmp::Reverse;
 /// The width in columns, including margins, of the line between the next block's payments and the
 /// others.
 const DIVIDER: u16 = 2;
-/// The most columns from one payment to the next.
+/// The most columns from one payment's bar to the next in the mempool chart.
 const MAX_STEP: usize = 24;
 /// How many of the latest blocks are assumed not to have reached all nodes yet.
 const SPREADING_BLOCKS: usize = 3;
@@ -166,8 +166,8 @@ impl ChartLayout {
         (self.room() / self.count).saturating_sub(1).max(1) as u16
     }
 
-    /// Returns the horizontal offset of the line after the next block's payments, or `None` if all
-    /// payments are in that block.
+    /// Returns the horizontal offset of the line that separates the next block's payments from the
+    /// other pending ones, or `None` if all are in that block.
     fn divider(&self) -> Option<u16> {
         (self.in_block < self.count).then(|| self.x(self.in_block) - DIVIDER)
     }

@@ -99,7 +99,7 @@ fn named<'a>(ctx: &RenderContext<'a>, account: &AccountId) -> Option<&'a Node> {
     ctx.snapshot.nodes.iter().find(|node| node.id == id).filter(|node| is_named(node))
 }
 
-/// Draws a frame, and returns the area inside with a margin, as far as there is room for one.
+/// Draws a panel's frame, and returns the area inside it, less a margin if there is room for one.
 fn frame(ctx: &mut RenderContext<'_>, area: Rect, title: &str, note: &str) -> Rect {
     let inside = ctx.frame(area, title, note);
     let columns = if Size::of(ctx.buf.area) == Size::Full { 2 } else { 1 };
@@ -108,8 +108,8 @@ fn frame(ctx: &mut RenderContext<'_>, area: Rect, title: &str, note: &str) -> Re
         .inner(Margin::new(columns, 0))
 }
 
-/// Highlights already drawn cells if the slide's note mentions their subject. It is for the title
-/// of a frame, which has no style of its own.
+/// Highlights cells that are already drawn if the slide's note mentions their subject. This is
+/// needed for a frame's title, which has no style of its own.
 fn spot_cells(ctx: &mut RenderContext<'_>, cells: Rect, subject: &Subject) {
     if !cells.is_empty() {
         let style = ctx.spot(subject, Style::new());

@@ -24,7 +24,7 @@ const MIN_RATE_SCALE: u64 = 10_000;
 /// The lowest full scale of the reputation bars. It is a little beyond the disconnect threshold, so
 /// that the threshold is in view.
 const MIN_REPUTATION_SCALE: f64 = 25.0;
-/// The most rows from one peer to the next.
+/// The most rows from one peer's line in the table to the next.
 const MAX_STEP: u16 = 5;
 const TITLE: &str = "Peers of ";
 const REPUTATION: &str = "reputation";

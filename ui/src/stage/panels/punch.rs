@@ -17,8 +17,8 @@ const TIME: u16 = 8;
 const TO_ROUTER: u16 = 4;
 /// The number of rows above the sequence diagram, for the nodes' names and the routers' addresses.
 const HEAD: u16 = 2;
-/// The indices of the messages that get extra space above them: the blocked dial, and then the
-/// first of each phase.
+/// The indices of the messages in the hole-punching diagram that get extra space above them: the
+/// blocked dial, and then the first message of each phase.
 const PARAGRAPHS: [u16; 5] = [0, 1, 2, 4, 6];
 const MESSAGES: u16 = 8;
 
@@ -46,7 +46,7 @@ struct DiagramLayout {
     routers: [u16; 2],
     head: Rect,
     body: Rect,
-    /// Rows from one message to the next.
+    /// The number of rows from one message arrow to the next in the hole-punching diagram.
     step: u16,
     /// The number of extra rows before each phase of the hole punch.
     gap: u16,

@@ -16,10 +16,11 @@ use std::time::Duration;
 
 /// The width in columns of the label beside a stream's row.
 const LABEL: u16 = 22;
-/// The minimum height in rows of a stream's lane, which its label needs. With more, the last one is
-/// a gap.
+/// The minimum height in rows of a block stream's lane, which its label needs. In a taller lane,
+/// the last row is left empty as a gap.
 const LANE_ROWS: u16 = 2;
-/// The columns by which a block is wider than those of the next faster stream.
+/// The number of columns by which the blocks of one block stream are drawn wider than those of the
+/// next faster stream.
 const GROWTH: u16 = 2;
 
 struct Lanes {
@@ -46,14 +47,15 @@ impl Lanes {
         }
     }
 
-    /// Returns the part of an area that belongs to the stream with this rank, where the slowest is
-    /// first.
+    /// Returns the part of an area that belongs to the block stream with this rank. The stream with
+    /// the longest block time has rank 0.
     fn lane(&self, area: Rect, rank: u16) -> Rect {
         let gap = u16::from(self.rows > LANE_ROWS);
         layout::top(layout::top(area, rank * self.rows).1, self.rows - gap).0
     }
 
-    /// Returns the caption that says what a stream is good for, if it's the slowest or the fastest.
+    /// Returns the caption that says what a block stream is good for, if it has the longest or the
+    /// shortest block time.
     const fn purpose(&self, rank: u16) -> Option<&'static str> {
         match rank {
             0 => Some("hard to replace"),

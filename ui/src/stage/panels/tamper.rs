@@ -16,7 +16,7 @@ use rumormill_node::chain::{BlockId, Header};
 use rumormill_scenario::preset::Subject;
 use rumormill_scenario::values::format;
 
-/// The columns between two cards.
+/// The number of columns between two block cards in the tampering demo.
 const LINK: u16 = 1;
 /// The number of rows inside a block's card, without gaps between its groups. A payment and a
 /// verdict may take two rows each.

@@ -5,7 +5,7 @@ use crate::keys::Gesture;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Event {
     Gesture(Gesture),
-    /// The `ESC ]` with which the terminal begins to answer a question. The text of the answer
-    /// follows as keys.
+    /// The `ESC ]` that begins the terminal's answer to a query. The text of the answer follows as
+    /// key events.
     Answer,
 }

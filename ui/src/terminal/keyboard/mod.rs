@@ -64,11 +64,11 @@ impl Keyboard {
     }
 }
 
-/// Splits Alt with a key into Esc and that key, unless the app has a use for Alt there, and passes
-/// other input through.
+/// Splits an Alt+key input into Esc followed by the key, unless the app currently uses that Alt
+/// combination. Other input passes through unchanged.
 ///
-/// tmux and screen send Esc and a quick key just like that key with Alt, which only a text field
-/// has a use for.
+/// In tmux and screen, Esc followed quickly by a key is indistinguishable from Alt+key, which only
+/// text fields use.
 pub(crate) fn meaning_of(gesture: Gesture, app: &App) -> Vec<Gesture> {
     match gesture {
         Gesture::Alt(key) if cfg!(unix) && !app.takes_alt(key) => {

@@ -23,18 +23,18 @@ const MOUSE_START: &[u8] = b"\x1b[<";
 /// The bytes with which the terminal's answer about its background color begins.
 const BACKGROUND: &[u8] = b"\x1b]11;";
 
-/// The pause after which input bytes are assumed not to have been sent together. It is also how
-/// long the Esc key takes.
+/// The pause after which input bytes are assumed not to have been sent together. It is also the
+/// delay before a lone Esc is recognized as a key.
 pub(crate) const PAUSE: Duration = Duration::from_millis(100);
-/// How long an incomplete escape sequence normally waits for its rest: long enough for TCP to send
-/// a packet again, twice.
+/// How long the parser normally waits for the rest of an incomplete escape sequence: long enough
+/// for TCP to retransmit a packet twice.
 const SHORT_STALL: Duration = Duration::from_secs(1);
 const LONG_STALL: Duration = Duration::from_secs(5);
 
 /// The most bytes of an escape sequence that are kept. No key is nearly as long.
 pub(super) const MAX_SEQUENCE: usize = 256;
-/// The most bytes of a bracketed paste that are kept. What is left of a longer one is still too
-/// long for any field.
+/// The most bytes of a bracketed paste that are kept. A paste that is truncated to this length is
+/// still too long for any text field.
 pub(super) const MAX_PASTE: usize = 64 << 10;
 
 #[derive(Default)]
@@ -50,10 +50,11 @@ enum Flow {
     /// The input has not paused since the last bytes.
     #[default]
     Steady,
-    /// The input has paused within a sequence, which still waits for its rest.
-    Stalled,
-    /// The pending bytes timed out and have had their effect. They are only kept to recognize their
+    /// The input has paused within an escape sequence, and the parser is still waiting for the
     /// rest.
+    Stalled,
+    /// The pending bytes timed out and have already been handled. They are kept only so that the
+    /// rest of their sequence is recognized if it still arrives.
     Overdue,
 }
 
@@ -225,7 +226,7 @@ impl Splitter {
         }
     }
 
-    /// Emits the first `length` bytes as a key, and parses the rest again from the start.
+    /// Emits the first `length` bytes as a key, and parses the remaining bytes again as new input.
     fn split(&mut self, bytes: &[u8], length: usize) {
         let (first, rest) = bytes.split_at(length);
         self.events.extend(decode(first).map(Event::Gesture));
@@ -233,7 +234,7 @@ impl Splitter {
     }
 }
 
-/// Returns how long an incomplete escape sequence waits for its rest.
+/// Returns how long to wait for the rest of an incomplete escape sequence.
 fn sequence_timeout(pending: &[u8]) -> Duration {
     match without_alt(pending) {
         // This is half of a key such as PgUp, or of the start of a paste, and unlikely to be typed.

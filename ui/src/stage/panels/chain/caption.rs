@@ -45,8 +45,8 @@ impl<'a> Branch<'a> {
         self.blocks.iter().chain([&self.tip]).any(|block| block.tip_of.contains(&node))
     }
 
-    /// Returns how many nodes are on this branch. Once the network's legend counts the nodes of
-    /// each branch, that count applies, which leaves out those that are about to switch.
+    /// Returns how many nodes are on this branch. If the network's legend has a count for the
+    /// branch, that count is used, which leaves out nodes that are about to switch branches.
     fn followers(&self, ctx: &RenderContext<'_>, number: u8) -> u64 {
         let counts = ctx.ui.summary.assessment.counts();
         match counts.iter().find(|(condition, _)| *condition == Condition::Branch(number)) {

@@ -61,7 +61,8 @@ pub(super) fn story_payments<'a>(
     all.filter(|transfer| named(ctx, &transfer.from).is_some()).take(2).collect()
 }
 
-/// Returns whether a block belongs to a stream other than the one with the shortest block time.
+/// Returns whether a block belongs to any block stream other than the fastest, which has the
+/// shortest block time.
 pub(super) fn is_slow(stage: &Stage, block: &ChainBlock) -> bool {
     stage.streams.get(usize::from(block.stream)) > stage.streams.iter().min()
 }
@@ -100,8 +101,8 @@ pub(super) struct Card<'a> {
     pub block: &'a ChainBlock,
     /// How many of the block's payments were in a dropped branch before.
     pub mined_again: u64,
-    /// Whether the card lists the nodes from the slide's note whose tip is this block. In a fork,
-    /// the captions do.
+    /// Whether the card lists the nodes that the slide's note mentions and whose tip is this block.
+    /// During a fork, the branch captions list them instead.
     pub shows_followers: bool,
     /// Whether any recent block has payments other than those of the story's named characters.
     pub has_traffic: bool,
@@ -185,8 +186,8 @@ impl Card<'_> {
         ctx.line(layout::row(area, 2)).put(&count, theme.label);
     }
 
-    /// Returns the lines of text on a block's card. The first always names the miner, or the
-    /// stream.
+    /// Returns the lines of text on a block's card. The first always names the miner or, on a chain
+    /// with several block streams, the block's stream.
     fn lines(&self, ctx: &RenderContext<'_>, stage: &Stage, area: Rect) -> Vec<Phrase> {
         let theme = ctx.theme;
         let columns = area.width;

@@ -32,8 +32,9 @@ impl Focus {
     }
 }
 
-/// Returns the height of the fork that the slide's note is about: that of a reorg whose node and
-/// depth it mentions, or that of the last stale block if it counts stale blocks.
+/// Returns the height of the fork that the slide's note is about. If the note mentions a reorg's
+/// node and depth, this is that reorg's fork. If it counts stale blocks, this is the fork of the
+/// last stale block.
 fn fork(ctx: &RenderContext<'_>) -> Option<u64> {
     let blocks = &ctx.snapshot.chain;
     if let Some(reorg) = ctx.snapshot.reorgs.iter().find(|reorg| names_reorg(ctx, reorg)) {

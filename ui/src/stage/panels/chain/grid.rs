@@ -31,8 +31,9 @@ pub(super) struct Spacing {
 }
 
 impl Spacing {
-    /// Computes the column widths for a chain panel of this width. `has_payments` tells whether
-    /// named nodes may pay each other. The cards are wide before they do, so that they don't jump.
+    /// Computes the column widths for a chain panel of this width. `has_payments` says whether
+    /// named nodes may pay each other. If so, the cards are wide even before the first payment, so
+    /// that the layout doesn't jump.
     pub(super) const fn new(detail: Detail, has_payments: bool, width: u16) -> Self {
         // A card has room for its longest usual text.
         let card = match detail {

@@ -29,11 +29,11 @@ const SMALL_CARD: u16 = 4;
 const CARD: u16 = 5;
 /// The height in rows of a block's card with four lines of text.
 const LARGE_CARD: u16 = 6;
-/// The number of columns that a full frame takes, including a margin.
+/// The number of columns that the chain panel's frame and margin take on a full-size screen.
 const FRAME_COLUMNS: u16 = 3;
 
-/// Returns the fewest and the most rows that the chain panel can use inside its frame. That is room
-/// for two branches, unless the story is about the content of blocks.
+/// Returns the fewest and the most rows that the chain panel can use inside its frame. The range
+/// has room for two branches, unless the slide is about the content of blocks.
 pub(super) fn rows(stage: &Stage) -> RangeInclusive<u16> {
     let follows_payment = stage
         .panels
@@ -149,7 +149,7 @@ fn roles(ctx: &RenderContext<'_>, stage: &Stage, mined_again: &[u64]) -> Vec<Rol
 }
 
 /// Returns, for each block above the tip of the last dropped branch, how many of that branch's
-/// payments it has mined again.
+/// payments the block includes again.
 fn mined_again(blocks: &[ChainBlock]) -> Vec<u64> {
     let Some(tip) =
         (0..blocks.len()).rfind(|position| viewport::dropped_length(blocks, *position) > 1)

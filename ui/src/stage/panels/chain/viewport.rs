@@ -85,8 +85,8 @@ impl Viewport {
         self.fork.is_some_and(|fork| block.height == fork + 1)
     }
 
-    /// Moves later branches out of the lanes of the fork's branches, where they would read as a
-    /// continuation.
+    /// Moves later branches out of the lanes (rows of cards) that the displayed fork's branches
+    /// use, where they would look like a continuation of those branches.
     fn separate_later_forks(&mut self, blocks: &[ChainBlock]) {
         // `is_rival` marks the blocks of the rivals outside of lane 0. Any other block in one of
         // their lanes moves to an unused lane.
@@ -106,8 +106,8 @@ impl Viewport {
         }
     }
 
-    /// Returns the indices of the blocks after the fork. Lone stale blocks are left out, except for
-    /// those that are roots of a fork with no two other rivals.
+    /// Returns the indices of the blocks after the fork. Lone stale blocks are left out, except
+    /// that those directly after the fork are kept if it has fewer than two other branches.
     fn forked(&self, blocks: &[ChainBlock]) -> Vec<usize> {
         let Some(fork) = self.fork else { return Vec::new() };
         let mut forked = Vec::new();
@@ -164,8 +164,8 @@ impl Viewport {
         wanted
     }
 
-    /// Gives a column to each wanted height that has a block and still fits. The first always gets
-    /// one.
+    /// Assigns a column of cards to each wanted block height that has a block and still fits. The
+    /// first height always gets one.
     fn choose_heights(&mut self, blocks: &[ChainBlock], wanted: &[u64], room: &Room<'_>) {
         for height in wanted {
             let Err(column) = self.heights.binary_search(height) else { continue };
@@ -243,8 +243,8 @@ impl Viewport {
         self.shown.iter().copied().filter(|position| self.is_root(&blocks[*position])).collect()
     }
 
-    /// Puts the branches in the order in which they began, and those of adversaries last. Unlike
-    /// their rank, that doesn't change when one of them wins.
+    /// Orders a fork's branches by when they began, with those of adversaries last. Unlike an order
+    /// by rank, this one doesn't change when a branch wins.
     fn order_rivals(&mut self, blocks: &[ChainBlock], roles: &[Role]) {
         let Some(fork) = self.fork else { return };
         let mut roots = self.roots(blocks);

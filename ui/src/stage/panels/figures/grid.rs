@@ -61,8 +61,8 @@ impl Scaled<'_> {
     }
 }
 
-/// Assigns an area and a digit size to each metric. It prefers the largest digits, up to `largest`,
-/// and a column to a row.
+/// Assigns an area and a digit size to each metric. Prefers the largest digits, up to `largest`,
+/// and prefers stacking the metrics to placing them side by side.
 pub(super) fn cells(figures: &[(Rank, &Content)], area: Rect, largest: DigitSize) -> Vec<Cell> {
     for lead in DigitSize::LARGEST_FIRST.into_iter().filter(|size| *size <= largest) {
         for background in DigitSize::LARGEST_FIRST
@@ -105,8 +105,8 @@ fn column(figures: &[Scaled<'_>], area: Rect, gap: u16) -> Option<Vec<Cell>> {
     figures.iter().all(|figure| figure.fits(area.width)).then(|| stack(figures, area, spare))
 }
 
-/// Stacks the metrics below each other. Bars take what they can use of the spare rows, and the rest
-/// goes around the metrics.
+/// Stacks the metrics vertically. Metrics with bars take as many of the spare rows as they can use,
+/// and the remaining rows become space around the metrics.
 fn stack(figures: &[Scaled<'_>], area: Rect, mut spare: u16) -> Vec<Cell> {
     let mut heights = Vec::new();
     for figure in figures {

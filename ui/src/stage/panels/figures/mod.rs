@@ -55,8 +55,8 @@ pub(super) fn unlisted(stage: &Stage) -> Vec<StageFigure> {
     figures
 }
 
-/// Ranks each metric as the slide's main point or as background. The main ones are the preset's own
-/// metrics that the note mentions, or else any that it mentions.
+/// Ranks each metric as the slide's main point or as background. The main ones are those that the
+/// preset lists and the slide's note mentions or, if there are none, any that the note mentions.
 fn ranks(stage: &Stage, figures: &[StageFigure], contents: &[Content]) -> Vec<Rank> {
     let mut leads = Vec::new();
     for (figure, content) in figures.iter().zip(contents) {
@@ -255,7 +255,8 @@ fn rows(
     rows
 }
 
-/// Returns a bar for each distance from the origin, with the number of nodes that many hops away.
+/// Returns a bar for each distance from the node where a relayed item started, with the number of
+/// nodes that many hops away.
 fn hop_rows(ctx: &RenderContext<'_>) -> Vec<(String, u64, Style)> {
     let spread = &ctx.ui.spread;
     let mut counts = SmallMap::<u8, u64>::new();
