@@ -15,7 +15,7 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 const ROUND: Duration = Duration::from_millis(500);
-/// How long the nodes have to connect before they agree on where the rumor starts.
+/// How long the nodes are given to connect before they agree on where the rumor starts.
 const CONNECT: Duration = Duration::from_secs(1);
 /// How long after a node starts the first round begins.
 const START: Duration = Duration::from_secs(3);

@@ -169,7 +169,7 @@ fn runtime() -> Runtime {
     Builder::new_multi_thread().worker_threads(2).enable_all().build().unwrap()
 }
 
-/// Returns the number of frames in a round.
+/// Returns how many copies of a frame are sent in one round of the benchmark.
 fn count(frame: &Bytes) -> usize {
     (ROUND / frame.len()).clamp(1, 200_000)
 }

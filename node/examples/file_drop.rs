@@ -30,7 +30,8 @@ fn hash(path: &Path) -> io::Result<[u8; 32]> {
     }
 }
 
-/// Offers a file to its peer, and sends the parts that the peer does not have.
+/// The sending protocol, which offers a file to its peer and sends the parts that the peer does not
+/// have.
 struct Sender {
     file: File,
     size: u64,

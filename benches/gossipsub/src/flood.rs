@@ -123,8 +123,8 @@ async fn send(
     Ok(())
 }
 
-/// Opens an encrypted connection and returns both ends. The handshake is not measured, so it does
-/// not use the socket.
+/// Opens an encrypted connection and returns both ends. The Noise handshake is not measured, so it
+/// runs in memory rather than over the socket.
 async fn connect(listener: &TcpListener) -> Result<[(TcpStream, StatelessTransportState); 2]> {
     let address = listener.local_addr()?;
     let (dialed, (accepted, _)) = tokio::try_join!(TcpStream::connect(address), listener.accept())?;

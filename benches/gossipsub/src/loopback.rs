@@ -33,8 +33,8 @@ const TIMEOUT: Duration = Duration::from_secs(10);
 /// below the burst.
 const REFILL: Duration = Duration::from_millis(4_100);
 
-/// A row of the table: its name, its value, and the highest accepted ratios of Rumormill to the
-/// flood and to gossipsub.
+/// A row of the results table: its name, its value, and the highest accepted ratios of Rumormill's
+/// value to that of plain flooding and to that of gossipsub.
 type Row = (&'static str, fn(&Sample) -> f64, Option<f64>, Option<f64>);
 
 const ROWS: [Row; 6] = [

@@ -11,7 +11,7 @@ const END: &str = "<!-- end -->";
 
 struct Page {
     text: String,
-    /// The byte range of the approved table within the page's text.
+    /// The byte range of the approved scorecard table within the text of the manual page.
     table: Range<usize>,
 }
 

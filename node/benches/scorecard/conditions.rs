@@ -27,7 +27,7 @@ pub(crate) enum Subject {
         interval: Duration,
     },
     Messages,
-    /// Measures the download of the prepared chain, which counts as a single item.
+    /// Measures the download of the chain that node 0 starts with, which counts as a single item.
     Download,
 }
 
@@ -63,7 +63,7 @@ pub(crate) struct Miners {
     pub(crate) block_time: Duration,
 }
 
-/// The last nodes of a network, whose uplinks are slower than those of the others.
+/// The highest-numbered nodes of a network, which have slower uplinks than the others.
 #[derive(Clone, Copy)]
 pub(crate) struct SlowNodes {
     pub(crate) first: usize,
@@ -136,25 +136,25 @@ impl Condition {
         }
     }
 
-    /// Creates a condition that measures blocks: all nodes mine, and find a block every
-    /// `block_time` between them.
+    /// Creates a scorecard row that measures blocks: all nodes mine, and together find a block
+    /// every `block_time`.
     fn blocks(name: &'static str, graph: &Graph, block_time: Duration) -> Self {
         Self::new(name, Subject::Blocks, graph).mined_by(0..graph.nodes, block_time)
     }
 
-    /// Creates a condition that measures payments: all nodes pay, and node 0 mines.
+    /// Creates a scorecard row that measures payments: all nodes pay, and node 0 mines.
     fn payments(name: &'static str, graph: &Graph, mean_gap: Duration) -> Self {
         Self::new(name, Subject::Payments, graph)
             .with_flow(Item::Payment, mean_gap)
             .mined_by(0..1, seconds(5))
     }
 
-    /// Creates a condition that measures published messages: all nodes publish, and none mines.
+    /// Creates a scorecard row that measures published messages: all nodes publish, and none mines.
     fn messages(name: &'static str, graph: &Graph, bytes: usize, mean_gap: Duration) -> Self {
         Self::new(name, Subject::Messages, graph).with_flow(Item::Message { bytes }, mean_gap)
     }
 
-    /// Creates a condition in which all other nodes download the chain of node 0.
+    /// Creates a scorecard row in which all other nodes download the chain of node 0.
     fn download(
         name: &'static str,
         graph: &Graph,
@@ -303,8 +303,8 @@ fn payments_on_slow_links(mesh: &Graph, seed: u64) -> Vec<Condition> {
     vec![one_payer.with_uplink(256 * KBIT), busy, after_split]
 }
 
-/// Returns the condition in which a node publishes messages while a chain download fills its uplink
-/// for the first two minutes.
+/// Returns the scorecard row in which a node publishes messages while a chain download fills its
+/// uplink for the first two minutes.
 fn messages_beside_a_download() -> Condition {
     let messages =
         Condition::messages("messages beside a download", &Graph::mesh(2, 20), 100, seconds(2))
@@ -349,8 +349,8 @@ fn downloads() -> Vec<Condition> {
     ]
 }
 
-/// Returns the condition of a node that pays rarely. Its only peer is a gateway, which is 60 ms
-/// from a group of ten nodes that pay each other all the time.
+/// Returns the scorecard row for a node that pays rarely. Its only peer is a relay node, which is
+/// 60 ms from a group of ten nodes that pay each other all the time.
 fn occasional_payer() -> Condition {
     const GROUP: usize = 10;
     const GATEWAY: usize = 10;
@@ -372,8 +372,9 @@ fn occasional_payer() -> Condition {
     }
 }
 
-/// Returns the condition in which two relays lie between a publisher and four receivers. The nearer
-/// relay announces messages but never delivers them, and its announcement always comes first.
+/// Returns the scorecard row in which two relays lie between a publisher and four receivers. The
+/// nearer relay announces messages but never delivers them, and its announcement always comes
+/// first.
 fn withheld_messages() -> Condition {
     const PUBLISHER: Range<usize> = 0..1;
     const RECEIVERS: Range<usize> = 1..5;

@@ -29,7 +29,7 @@ pub(crate) fn floor(condition: &Condition) -> Duration {
     paths.max(upload * doublings + nearest)
 }
 
-/// Returns the size in bytes of the item that a condition measures. A block counts only its
+/// Returns the size in bytes of the item that a scorecard row measures. A block counts only its
 /// padding, because peers may already know its payments.
 pub(crate) fn item_bytes(condition: &Condition) -> usize {
     match condition.subject {
@@ -46,8 +46,8 @@ fn upload_time(condition: &Condition) -> Duration {
     Duration::from_secs(item_bytes(condition) as u64) / bandwidth as u32
 }
 
-/// Returns how many times node 0 has to upload the chain: once, unless the newcomers have no links
-/// with each other.
+/// Returns how many times node 0 has to upload the chain: once, or once per peer if the downloading
+/// nodes have no links with each other.
 fn copies_from_source(condition: &Condition) -> u32 {
     let links = &condition.graph.links;
     if links.iter().all(|link| link.has_end(0)) { links.len() as u32 } else { 1 }

@@ -36,7 +36,7 @@ use std::{env, thread};
 
 const USAGE: &str = "usage: cargo bench --profile dev --bench scorecard -- [--seed NUMBER] [WORD]";
 
-/// The seed of the table in the manual.
+/// The random seed with which the approved scorecard in the manual was generated.
 const APPROVED_SEED: u64 = 1;
 
 /// The name of the one quick scorecard row that `--test` runs.
@@ -72,7 +72,7 @@ impl Options {
     }
 }
 
-/// Runs the conditions on all cores, and returns their scores in the order of the conditions.
+/// Runs the scorecard rows on all cores, and returns their scores in the same order as the rows.
 fn score_all(conditions: &[Condition], seed: u64) -> Vec<Score> {
     let scores: Vec<_> = conditions.iter().map(|_| OnceLock::new()).collect();
     let next = AtomicUsize::new(0);

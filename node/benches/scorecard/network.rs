@@ -29,7 +29,7 @@ pub(crate) struct Network {
     pub(crate) accounts: Vec<AccountId>,
 }
 
-/// Builds a condition's simulation and starts all its nodes, which report to `events`.
+/// Builds the simulation for a scorecard row and starts all its nodes, which report to `events`.
 pub(crate) fn start(condition: &Condition, seed: u64, events: EventSink) -> Network {
     let keys: Vec<_> = (0..condition.graph.nodes).map(|node| keys(seed, node)).collect();
     let accounts: Vec<_> = keys.iter().map(KeyPair::account_id).collect();
@@ -141,8 +141,8 @@ fn config(condition: &Condition, node: usize) -> Config {
     }
 }
 
-/// Returns the protocol timing for a condition, with timeouts of at least three round trips, and
-/// without periodic reports.
+/// Returns the protocol timing for a scorecard row, with timeouts of at least three round trips,
+/// and without periodic reports.
 fn timing(condition: &Condition) -> Timing {
     let longest_round_trip =
         condition.graph.links.iter().map(|link| 2 * link.delay).max().unwrap_or_default();

@@ -10,7 +10,7 @@ Penalties |
 |---|---|---|---|---|---|---|---|
 ";
 
-/// The placeholder for a table cell whose figure a row doesn't have.
+/// The placeholder for a scorecard cell whose metric doesn't apply to its row.
 const NO_FIGURE: &str = "–";
 
 pub(crate) fn format(scores: &[Score]) -> String {

@@ -28,7 +28,7 @@ pub(crate) enum Action {
 }
 
 pub(crate) struct Step {
-    /// When the step happens, measured from the start of the nodes.
+    /// When this step of the traffic schedule happens, measured from the start of the nodes.
     pub(crate) at: Duration,
     pub(crate) action: Action,
 }
@@ -71,7 +71,8 @@ pub(crate) fn timeline(condition: &Condition, accounts: &[AccountId], seed: u64)
     steps
 }
 
-/// Draws the items of a flow as a Poisson process.
+/// Generates the payments or messages of a traffic flow, at random times that follow a Poisson
+/// process.
 fn flow_steps(condition: &Condition, flow: &Flow, accounts: &[AccountId], seed: u64) -> Vec<Step> {
     let mut random = ChaCha8Rng::seed_from_u64(seed ^ u64::from_le_bytes(*b"traffic "));
     let is_subject = matches!(condition.subject, Subject::Payments | Subject::Messages);

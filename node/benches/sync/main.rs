@@ -359,7 +359,8 @@ fn print_downloads(runtime: &tokio::runtime::Runtime, scaled: impl Fn(usize) -> 
     }
 }
 
-/// Prints what more peers and a snapshot save on large chains, and how much memory those need.
+/// Prints how much time more peers and a state snapshot save when syncing large chains, and how
+/// much memory downloading those chains needs.
 fn print_large_chains(runtime: &tokio::runtime::Runtime, scaled: impl Fn(usize) -> usize) {
     let chain_of_1_mb = chain(scaled(100), 6_400);
     let [one, four] = [1, 4].map(|peers| join_over_slow_links(&chain_of_1_mb, peers));

@@ -30,7 +30,8 @@ struct Content {
     regions: Vec<Region>,
     /// The index of each node's region, if it has one.
     region_of: Vec<Option<usize>>,
-    /// The index of each node by its name, leaving out names such as `n3`, which select by number.
+    /// The index of each node by its name. Names such as `n3` are left out, because presets use
+    /// them to select a node by its number.
     names: HashMap<String, u32>,
     /// The total hash power of all nodes, or zero if the file gives none.
     hash_power: f64,
@@ -206,7 +207,7 @@ impl NetworkFile {
     }
 
     /// Returns a node's name for the dashboard. Presets select nodes by number, so a name such as
-    /// `n3` or `3` gets the node's real index in front if that differs.
+    /// `n3` or `3` is prefixed with the node's real index if the two numbers differ.
     pub fn name(&self, node: u32) -> Option<String> {
         let name = &self.node(node)?.name;
         Some(match name.strip_prefix('n').unwrap_or(name).parse::<u32>() {

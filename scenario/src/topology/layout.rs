@@ -14,8 +14,8 @@ use std::f64::consts::TAU;
 const ROUNDS: usize = 200;
 /// How many nodes of a line topology are drawn in a row before it turns back.
 const LINE_WIDTH: u32 = 8;
-/// The places of [`REGIONS`] on a map from the west of America to Australia, in percent. They are
-/// as far apart as a drawing allows.
+/// The positions of [`REGIONS`] on a map from the west of America to Australia, in percent. They
+/// are spread as far apart as the drawing allows.
 const MAP: [Point; 9] = [
     (30.0, 35.0),
     (0.0, 0.0),

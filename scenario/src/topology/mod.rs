@@ -66,7 +66,7 @@ pub enum Topology {
         /// Links per node before rewiring. Must be even.
         #[schemars(range(min = 1, max = MAX_CONNECTIONS))]
         degree: u32,
-        /// Links that lead to a random node.
+        /// Share of the links that are rewired to a random node.
         // A tenth: paths are short already, and neighbors are still linked to each other (Watts and
         // Strogatz, figure 2).
         #[serde(default = "number::<100_000>")]
@@ -81,14 +81,14 @@ pub enum Topology {
     },
     /// Regions of the world, with realistic latencies.
     Regions {
-        /// The regions.
+        /// The regions that the nodes are divided into.
         #[serde(rename = "region")]
         regions: Vec<Region>,
         /// The most links per node within its region.
         #[serde(default = "number::<4>")]
         #[schemars(range(min = 1, max = MAX_CONNECTIONS))]
         degree: u32,
-        /// Links between any two regions.
+        /// Number of links between each pair of regions.
         // The loss of one bridge does not separate two regions.
         #[serde(default = "number::<2>")]
         #[schemars(range(min = 1, max = MAX_CONNECTIONS))]
@@ -99,7 +99,7 @@ pub enum Topology {
     },
     /// Random links with a given degree distribution.
     Degrees {
-        /// Entries such as `{ degree = 2, share = "75%" }`.
+        /// The degree distribution, as entries such as `{ degree = 2, share = "75%" }`.
         degrees: Vec<DegreeShare>,
     },
     /// Only the links that you list. You can omit `kind`.
@@ -115,24 +115,25 @@ pub enum Topology {
         /// The path of a network file, relative to the preset.
         #[schemars(with = "String")]
         file: NetworkFile,
-        /// The file's SHA-256, as in reports. You get a warning if it doesn't match.
+        /// The network file's SHA-256, as shown in reports. You get a warning if it doesn't match.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         sha256: Option<String>,
-        /// Derives missing latencies from the nodes' coordinates. Light in a fiber takes 5us.
+        /// Latency per kilometer, which derives missing latencies from the nodes' coordinates.
+        /// Light in a fiber takes 5us.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         #[schemars(schema_with = "duration", extend("maximum" = 0.001))]
         latency_per_km: Option<Duration>,
     },
 }
 
-/// The nodes with a number of links.
+/// A share of the nodes, and the number of links that each of them has.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct DegreeShare {
-    /// Number of links of a node. Some nodes get fewer, because links to itself and second links
-    /// between two nodes are left out.
+    /// Number of links per node. Some nodes get fewer, because self-links and duplicate links are
+    /// left out.
     #[schemars(range(min = 1, max = MAX_CONNECTIONS))]
     pub degree: u32,
-    /// Share of the nodes.
+    /// Share of the nodes that have this number of links.
     #[schemars(schema_with = "share")]
     pub share: u32,
 }
@@ -346,7 +347,7 @@ fn grid_width(count: u32, width: Option<u32>) -> u32 {
     width.unwrap_or(count.isqrt() + u32::from(count.isqrt().pow(2) < count)).max(1)
 }
 
-/// The table `topology` of a file.
+/// The `topology` table of a preset file.
 #[derive(Deserialize, JsonSchema)]
 pub struct TopologyTable {
     #[serde(flatten)]
@@ -360,7 +361,7 @@ pub struct TopologyTable {
 pub struct AdditionalLinks {
     /// Nodes on one side of the links.
     pub from: Selection,
-    /// Nodes on the other side.
+    /// Nodes on the other side of the links.
     pub to: Selection,
     /// Links each node in `from` to this many random ones in `to`. Default: all of them.
     #[serde(default)]

@@ -25,7 +25,7 @@ pub struct RegionLatency {
     /// The regions: two names, or the same name twice.
     #[schemars(length(min = 2, max = 2))]
     pub between: Vec<String>,
-    /// One-way latency.
+    /// One-way latency between the regions.
     #[schemars(schema_with = "duration", extend("maximum" = MAX_LINK_LATENCY.as_secs()))]
     pub latency: Duration,
 }

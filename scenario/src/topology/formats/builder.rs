@@ -63,7 +63,7 @@ impl<'t> Values<'t> {
         self.slots[field as usize].is_some()
     }
 
-    /// Takes a field as a name, and returns it with its byte offset.
+    /// Removes a field's text, validates it as a name, and returns it with its byte offset.
     fn text(&mut self, field: Field) -> Result<Option<(String, usize)>, ParseError> {
         let Some((_, text, at)) = self.slots[field as usize].take() else { return Ok(None) };
         if text.chars().count() > limits::NAME {

@@ -235,8 +235,9 @@ impl Column {
 
     /// Recognizes a node attribute of a GraphML file by its name.
     ///
-    /// Shadow 1 has two names whose numbers are in KiB/s. In GML, the same two are what igraph
-    /// makes of `bandwidth_up` and `bandwidth_down`.
+    /// Version 1 of the Shadow simulator writes `bandwidthup` and `bandwidthdown` in KiB/s. That
+    /// unit isn't assumed in GML, where igraph writes `bandwidth_up` and `bandwidth_down` under the
+    /// same two names.
     pub(super) fn of_graphml_nodes(name: &str) -> Option<Self> {
         let mut column = Self::of_nodes(name)?;
         if matches!(name, "bandwidthup" | "bandwidthdown") {

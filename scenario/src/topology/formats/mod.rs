@@ -34,11 +34,12 @@ use std::time::Duration;
 
 /// Limits of network files, each with its unit and reason.
 pub mod limits {
-    /// The maximum size of a network file in bytes. GraphML with 600,000 directions and four
-    /// conditions for each takes 150 MB.
+    /// The maximum size of a network file in bytes. A GraphML file with 600,000 directed links and
+    /// four attributes for each takes 150 MB.
     pub const FILE: u64 = 256 << 20;
 
-    /// The most links that a network file may have. Networks that were measured have up to 300,000.
+    /// The most links that a network file may have. Measured real-world networks have up to
+    /// 300,000.
     pub const LINKS: usize = 500_000;
 
     /// The maximum length of a name in characters. Longer ones are descriptions, and no table has

@@ -83,8 +83,9 @@ fn rows_from(text: &str, start: usize) -> Option<Vec<Row>> {
     Some(rows)
 }
 
-/// Returns whether a line is a title, rather than a row of values or a link. A link has only
-/// numbers after its two ends, and at least one if it's as wide as a matrix.
+/// Returns whether a line is a title, rather than a row of values or a link. To count as a link, a
+/// line must have only numbers after its two ends, and at least one, since it has to be as wide as
+/// a matrix.
 fn is_title(line: &str) -> bool {
     let Some(cells) = split(line, delimiter(line)) else { return false };
     let cells: Vec<_> = cells.iter().filter(|cell| !cell.is_empty()).collect();
@@ -188,8 +189,8 @@ fn error_in_labeled_rows(body: &[Row], columns: usize) -> Option<ParseError> {
     None
 }
 
-/// Returns the error in the shape or cells of a table whose numbers look like latencies, if there
-/// is one. The table may have labels on its rows or its columns.
+/// Returns the error in the shape or cells of a table that seems meant as a latency matrix, if
+/// there is one. The table may have labels on its rows or its columns.
 fn error_in_shape(rows: &[Row]) -> Option<ParseError> {
     // `table` is what remains without the labels.
     let header =
@@ -237,8 +238,8 @@ fn error_in_shape(rows: &[Row]) -> Option<ParseError> {
 }
 
 /// Returns whether the table's top left square looks like a latency matrix, with an empty diagonal
-/// and mostly numbers elsewhere. The smallest one can do so by chance, so it also has to be
-/// symmetric, or be followed by its sums.
+/// and mostly numbers elsewhere. A square of the minimum size can look like one by chance, so it
+/// also has to be symmetric, or be followed by its sums.
 fn has_latencies(table: &[Vec<&str>], side: usize) -> bool {
     let mut links = 0;
     let mut is_symmetric = true;

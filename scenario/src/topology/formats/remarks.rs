@@ -76,7 +76,8 @@ impl Remarks {
 }
 
 impl ColumnUsage {
-    /// Returns the column's sentence, or `None` if no number was read from it.
+    /// Returns a sentence that describes how the column was read, or `None` if no number was read
+    /// from it.
     fn describe(&self) -> Option<String> {
         let column = &self.column;
         let (low, high) = self.range?;

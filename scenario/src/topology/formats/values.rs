@@ -164,7 +164,7 @@ pub(super) struct NumberParser {
 /// What the numbers so far show about the role of one mark, the comma or the point.
 #[derive(Debug, Default)]
 struct MarkEvidence {
-    /// Whether any number has shown that this is a decimal mark.
+    /// Whether any number has shown that this comma or point is the decimal mark.
     is_decimal: bool,
     /// The byte offset and text of the first number such as `1,234`, in which the mark may separate
     /// either decimals or thousands.
@@ -172,7 +172,8 @@ struct MarkEvidence {
 }
 
 impl MarkEvidence {
-    /// Records a number with a single mark, either as proof of a decimal mark or as ambiguous.
+    /// Records a number that contains a single comma or point, either as proof that this is the
+    /// decimal mark or as ambiguous.
     fn note_only_mark(&mut self, text: &str, mark: char, at: usize) {
         let (whole, decimals) = text.split_once(mark).unwrap_or((text, ""));
         let may_be_thousands = decimals.len() == 3
