@@ -22,8 +22,9 @@ pub const RELAYS: [usize; 4] = [128, 96, 64, 96];
 /// The most chat messages that are kept among the published messages. Other messages don't evict
 /// them.
 pub(super) const RUMORS: usize = 2 * RUMORS_OF_SENDER + 8;
-/// The most chat messages that are kept from one sender. A flood then leaves those of others alone,
-/// and all that a returning peer offers at once have room.
+/// The most chat messages that are kept from one sender. The limit keeps a flood from evicting
+/// other senders' messages, and is high enough for all the messages that a returning peer offers at
+/// once.
 pub(super) const RUMORS_OF_SENDER: usize = rumormill_node::proto::chat::OFFERED;
 /// The most nodes in the displayed path of a relayed message. Longer paths lose their beginning.
 pub const MAX_PATH: usize = 64;
@@ -65,22 +66,23 @@ pub(super) const PEER_TRAFFIC_SAMPLES: usize = 12;
 pub(super) const RECENT_EVENTS: [usize; 2] = [48, 96];
 /// The most starts and ends of faults that the list of events keeps.
 pub(super) const ACTIONS: usize = 96;
-/// The number of an experiment's latest incidents that the dashboard groups under their causes. Of
-/// earlier ones, only repeats are merged.
+/// The number of latest incidents of a cluster or class that the dashboard groups under their
+/// causes. Earlier incidents only have their repeats merged.
 pub(super) const GROUPED_REPORTS: usize = 512;
 /// The most entries in a node's journal about its starts, stops and interruptions.
 pub(super) const JOURNAL_RUNS: usize = 48;
 /// The most entries in a node's journal about its connections.
 pub(super) const JOURNAL_CONNECTIONS: usize = 48;
-/// The most entries in a node's journal that are about neither its runs nor its connections.
+/// The most entries in a node's journal that are about neither its starts, stops and interruptions
+/// nor its connections.
 pub(super) const JOURNAL_OTHERS: usize = 64;
 /// How much two timestamps of the same moment can differ, because the clock of a watched node is
 /// measured afresh each time.
 pub(super) const CLOCK_TOLERANCE: Duration = Duration::from_secs(2);
 /// The longest time that a watcher takes to notice a node's outage.
 pub(super) const NOTICED_WITHIN: Duration = Duration::from_secs(10);
-/// The most transfers of blocks in the history that a node sends to a watcher: about a megabyte as
-/// JSON. Those of older blocks are left out.
+/// The most transfers that the blocks in a node's history for a watcher can list: about a megabyte
+/// as JSON. The transfers of older blocks are left out.
 pub(super) const HISTORY_TRANSFERS: usize = 4_096;
 /// The most bytes of log text in the history that a node sends to a watcher. A protocol can log
 /// lines of any length; the newest ones that fit are kept.
@@ -132,12 +134,12 @@ pub const TREE_HEIGHTS: u64 = 100;
 /// The most blocks in the block tree. A synchronizing node downloads up to 1,024 blocks before it
 /// validates them.
 pub const TREE_BLOCKS: usize = 1_280;
-/// The minimum number of recent payments that are kept: more than a screen shows, and those of a
-/// few blocks in a demo.
+/// The minimum number of recent payments that are kept. It is more than a screen shows, and covers
+/// a few blocks in a demo.
 pub const PAYMENTS: usize = 256;
 /// The number of latest payments that a single node always keeps, however many of its own it has.
 pub(super) const LATEST_PAYMENTS: u64 = 64;
-/// The most entries in the list of events that say who has paid a single node.
+/// The most entries about incoming payments that the list of events has in a run of a single node.
 pub(super) const INCOME_ROWS: usize = 8;
 /// The time within which payments from the same payer are listed as one event.
 pub(super) const INCOME_GAP: Duration = Duration::from_secs(30);
@@ -251,14 +253,14 @@ pub(super) const SEQUENCE_BYTES: usize = 256 << 10;
 pub(super) const SEQUENCE_FAULTS: usize = 1_000;
 /// The most reports of protocols that are kept beside the rows of the sequence diagram.
 pub(super) const SEQUENCE_REPORTS: usize = 200;
-/// The most names of protocols that are kept, and likewise of their values. Recordings can contain
-/// anything.
+/// The most names of custom protocols that the sequence diagram keeps, and likewise the most names
+/// of their values. The limit is needed because a recording can contain anything.
 pub(super) const SEQUENCE_NAMES: usize = 64;
 /// The delay at which a message's arrival gets a row of its own in the sequence diagram, because it
 /// is no longer close to the row in which it was sent.
 pub(super) const LATE_MESSAGE: Duration = Duration::from_secs(1);
-/// The most failures that are kept for a run. It has a few of protocols, and one for each
-/// expectation.
+/// The most failures that are kept for a run. A run can have a few failures of custom protocols,
+/// and one for each expectation.
 pub(super) const FAILURES: usize = 64;
 
 /// The most lines of a conversation that a dashboard keeps while the user looks at it: what a node
@@ -271,7 +273,7 @@ pub const CONVERSATIONS: usize = 16;
 pub(super) const BREAKS_WINDOW: Duration = Duration::from_secs(300);
 /// The most broken connections that are remembered for each node: several for each of its peers.
 pub(super) const BREAKS: usize = 64;
-/// The gap between a watched node's reports at which its information counts as stale. It reports
-/// every second, and its watcher gives up on it after 3.5 s, so a longer gap means that the watcher
-/// itself was away.
+/// The gap between a watched node's reports at which its information counts as stale. A node
+/// reports every second, and its watcher gives up on it after 3.5 s, so a longer gap means that the
+/// watcher itself was asleep or frozen.
 pub(super) const REPORT_GAP: Duration = Duration::from_secs(5);

@@ -32,10 +32,10 @@ const EVENTS: Panel = 1;
 /// protocol.
 const RELAYS: Panel = 2;
 const TOPOLOGY: Panel = 3;
-/// The panel with the bandwidth chart, or with the ranking in a class.
+/// The panel with the bandwidth chart. In a class, it shows the ranking of the students instead.
 const BANDWIDTH: Panel = 4;
-/// The panel with the chain's cards, or with the reports if the cluster runs only a custom
-/// protocol.
+/// The panel that draws the chain's blocks as cards. If the cluster runs only a custom protocol, it
+/// shows that protocol's reports instead.
 const CHAIN: Panel = 5;
 /// The height of a list with one item, including its frame.
 const MIN_LIST: u16 = 3;
@@ -49,7 +49,7 @@ const WIDE_WATCH_PAGE: u16 = 100;
 /// The minimum height below the table of watched nodes at which the chain's cards get their full
 /// height.
 const ROOM_FOR_BRANCHES: u16 = 24;
-/// The height of the chain's cards if the watched nodes leave little room below them.
+/// The height of the chain panel if the table of watched nodes leaves little room below it.
 const LOW_CARDS: u16 = 6;
 
 /// The height of a topology that looks about square, as a percentage of its width in columns.
@@ -63,8 +63,8 @@ const MIN_TOPOLOGY: u16 = 30;
 const WIDE_TABLE: u16 = 84;
 /// The minimum width of the link matrix, which its legend needs.
 const MIN_MATRIX: u16 = 44;
-/// The width that the table of watched nodes keeps beside the link matrix. It also has to show
-/// their last half hour.
+/// The width that the table of watched nodes keeps beside the link matrix. This table needs extra
+/// room for each node's uptime in the last half hour.
 const WIDE_WATCHED_TABLE: u16 = 98;
 /// The minimum width of the link matrix beside the table of watched nodes.
 const MIN_WATCHED_MATRIX: u16 = 32;
@@ -75,8 +75,8 @@ pub(crate) struct Cluster {
     events: Events,
     relays: Relays,
     topology: Topology,
-    /// The screen rows that the table of nodes last drew, while the network is shown as a matrix
-    /// that shares them.
+    /// The screen rows in which the table of nodes was last drawn. It is only set while the link
+    /// matrix is shown beside the table, because the matrix uses the same rows.
     shared_rows: Option<SharedRows>,
     ranking: Ranking,
     diagram: Diagram,
@@ -100,7 +100,7 @@ impl Default for Cluster {
 
 /// Lays out the Cluster view for a large screen: the topology above the messages on the left;
 /// nodes, events and bandwidth on the right; and the chain below them. The sizes depend only on the
-/// screen and on the room for the nodes.
+/// screen and on the expected number of nodes.
 fn full_areas(ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)> {
     let (upper, chain) = layout::bottom(area, cards::height(ctx, area));
     let (left, right) = layout::left(upper, layout::share(area.width, 46));
@@ -279,15 +279,17 @@ fn watch_areas(ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)> {
 struct WatchBands {
     table: Rect,
     events: Rect,
-    /// The band for the messages and the bandwidth. It is empty if the events need its rows.
+    /// The area for the messages and the bandwidth chart. It is empty if the list of events needs
+    /// those rows.
     traffic: Rect,
-    /// The band for the chain's cards. It is empty if the events need its rows.
+    /// The area of the chain panel. It is empty if the list of events needs those rows.
     chain: Rect,
 }
 
 impl WatchBands {
-    /// Divides the page. The events keep their minimum height, and the rest goes first to the
-    /// table, which wants `table_rows`, then to the chain, and then to the traffic.
+    /// Divides the page for watched nodes into horizontal bands. The events keep their minimum
+    /// height, and the rest goes first to the table, which wants `table_rows`, then to the chain,
+    /// and then to the traffic.
     fn new(ctx: &RenderContext<'_>, page: Rect, table_rows: u16) -> Self {
         let is_large = Size::of(ctx.buf.area) == Size::Full;
         let min_events = if is_large { MIN_WATCHED_EVENTS } else { MIN_WATCHED_EVENTS_COMPACT };

@@ -31,7 +31,8 @@ const DIAGRAM_SHARE: u16 = 30;
 /// The width of a hex dump with eight bytes in a row.
 const BYTES_WIDTH: u16 = 33;
 
-/// Opens the messages on a link, or says why there are none to open.
+/// Opens the page with the captured messages of a link, or asks the user to select a link if there
+/// is none.
 pub(super) fn open(link: Option<ObservedLink>) -> Outcome {
     match link {
         Some(link) => Outcome::Open(Screen::Conversation(link)),

@@ -36,7 +36,8 @@ const REPEAT_GAP: Duration = Duration::from_secs(60);
 /// An older row could be off the screen, and the repeat would go unnoticed.
 const REPEAT_ROWS: usize = 8;
 
-/// A row of the log: identical lines of one node, merged. It stays where the first one is.
+/// A row of the log, which merges identical lines of one node. The row stays at the position of its
+/// first line.
 struct Row<'a> {
     first: &'a LogLine,
     last: &'a LogLine,
@@ -63,8 +64,9 @@ pub(crate) struct Logs {
     /// The time of the event for which the log was opened. The line that is nearest to it is
     /// marked.
     moment: Option<Duration>,
-    /// Whether the marked log line is kept in view, which lasts until the user scrolls. Lines of
-    /// nodes that attach later can be inserted anywhere.
+    /// Whether the marked log line is kept in view, which lasts until the user scrolls. The line
+    /// could otherwise move away, because the lines of nodes that attach later can be inserted
+    /// anywhere.
     seeks_moment: bool,
 }
 
@@ -149,8 +151,9 @@ impl Logs {
         rows
     }
 
-    /// Returns whether two identical log lines may share a row. Counts start over with the run, and
-    /// at the event for which the log was opened, whose line needs a row to be marked.
+    /// Returns whether two identical log lines may share a row. They may not if the start of the
+    /// run lies between them, or the event for which the log was opened, because that event's line
+    /// needs its own row to be marked.
     fn is_same_period(&self, earlier: &LogLine, later: &LogLine) -> bool {
         let spans_moment = self
             .moment

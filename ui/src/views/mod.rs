@@ -42,8 +42,8 @@ pub(crate) trait View: CopyView {
     fn show_failure(&mut self, _ui: &mut UiState) {}
     /// Called after the focus moved to another panel, or a filter was accepted.
     fn focused(&mut self, _ui: &mut UiState) {}
-    /// Called before a panel without the focus is drawn. Its list follows new rows again, unless
-    /// the user is reading about its selection.
+    /// Called before a panel without the focus is drawn. The panel's list should resume following
+    /// new rows, unless the user is reading about the selected row.
     fn unfocused(&mut self, _ui: &UiState, _panel: Panel) {}
     /// Returns whether a panel has anything to show in this run. If not, it gets neither room nor
     /// the focus.
@@ -68,7 +68,8 @@ pub(crate) trait View: CopyView {
     fn table(&mut self, _ui: &UiState) -> Option<&mut Table> {
         None
     }
-    /// Applies a pop-up that chooses what is shown. An error is a message for the user.
+    /// Applies the user's choices in a pop-up that selects what is shown, such as a table's
+    /// columns. An error is a message for the user.
     fn choose(&mut self, popup: &PopUp, ui: &UiState) -> Result<(), String> {
         if let Some(table) = self.table(ui) {
             table.hidden = table

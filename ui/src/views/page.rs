@@ -8,7 +8,8 @@ use crate::state::UiState;
 
 pub(crate) struct Page {
     pub view: Box<dyn View>,
-    /// The number of the visit, on the stack of screens, that the page's view currently shows.
+    /// The number that identifies which entry of the navigation stack the page's view currently
+    /// shows.
     visit: u64,
     /// Copies of the view as earlier visits left it, with the numbers of those visits.
     earlier: Vec<(u64, Box<dyn View>)>,

@@ -182,7 +182,8 @@ fn table_rows(count: usize, size: Size) -> u16 {
     rows(count.max(1), size.border_rows() + 1)
 }
 
-/// Lays out the progress of all nodes, above the blocks and the lag chart as far as they fit.
+/// Lays out the table with the sync progress of all nodes, and below it the blocks panel and the
+/// lag chart as far as they fit.
 fn all_nodes_areas(ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)> {
     let size = Size::of(ctx.buf.area);
     let (nodes, rest) = layout::top(area, table_rows(ctx.expected_nodes(), size));

@@ -34,7 +34,8 @@ fn connections_to<'a>(snapshot: &'a Snapshot, node: &'a Node) -> impl Iterator<I
 }
 
 /// Returns when a node started, or when its last sleep, freeze or silence ended, whichever is
-/// later. Those absences are the only warnings that have a length.
+/// later. In its track record, those are the only troubles with the severity of a warning that have
+/// a duration.
 pub(super) fn awake_since(node: &Node) -> Duration {
     let troubles = node.record.iter().flat_map(|record| &record.troubles);
     let absences = troubles

@@ -61,8 +61,8 @@ fn ungrouped(problem: &Problem) -> ProblemGroup {
 }
 
 impl Assessment {
-    /// Assesses a snapshot. If a program has put problems of its own into it, they are listed as
-    /// they are.
+    /// Assesses a snapshot. If a program has put problems of its own into the snapshot, they are
+    /// listed unchanged and ungrouped.
     pub fn new(snapshot: &Snapshot) -> Self {
         let Diagnosis { mut assessment, problems, .. } = examine(snapshot, None);
         if snapshot.problems != problems {

@@ -87,7 +87,8 @@ impl FailingComponent<'_> {
 #[derive(Clone, Copy)]
 pub(super) enum Barrier<'a> {
     Fault,
-    /// A ban keeps the nodes apart: the node that imposed it, and the ban that ends first.
+    /// A ban keeps the nodes apart. The fields are the node that imposed the ban, and the ban
+    /// itself. Of several bans, it is the one that ends first.
     Ban(&'a Node, &'a Ban),
 }
 
@@ -235,8 +236,8 @@ impl<'a> Finding<'a> {
         }
     }
 
-    /// Returns whether the finding is a problem at this moment. Scripts poll only now and then, so
-    /// the findings also cover downloads and the recent past.
+    /// Returns whether the finding is a problem at this moment. Not all are, because findings also
+    /// cover downloads and the recent past, for scripts that poll only now and then.
     pub(super) fn is_wrong_now(&self, snapshot: &Snapshot) -> bool {
         match self {
             Self::Syncing(_) | Self::Reversed(..) | Self::Warned(..) => false,

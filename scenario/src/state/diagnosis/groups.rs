@@ -88,7 +88,8 @@ impl<'a> Grouping<'a> {
         self.groups.push(Group { cause, symptoms });
     }
 
-    /// Makes each ungrouped finding that `is_cause` accepts the cause of a group.
+    /// Starts a group for each ungrouped finding that `is_cause` accepts, with that finding as the
+    /// group's cause.
     fn lead_with(&mut self, is_cause: fn(&Finding<'_>) -> bool) {
         while let Some(position) = self.ungrouped.iter().position(is_cause) {
             let cause = self.ungrouped.remove(position);
@@ -137,8 +138,9 @@ impl<'a> Grouping<'a> {
         self.groups.push(Group { cause: sides.finding(snapshot), symptoms });
     }
 
-    /// Adds a group for each node whose clock differs from most of its peers'. The node that
-    /// differs from the most peers goes first and takes the symptoms, so its peers aren't blamed.
+    /// Adds a problem group for each node whose clock differs from most of its peers' clocks. The
+    /// node that differs from the most peers is handled first and gets the related findings, so
+    /// that its peers aren't blamed.
     fn odd_clocks(&mut self) {
         let mut suspects = Vec::new();
         for node in &self.snapshot.nodes {

@@ -51,8 +51,9 @@ impl Cause {
         }
     }
 
-    /// Returns whether the snapshot would show the end of this cause. A node that is down says
-    /// nothing about its disk, and one without peers nothing about its clock.
+    /// Returns whether the snapshot could show that this cause of a problem has ended. A node that
+    /// is down reports nothing about its disk, and one without peers reports nothing about its
+    /// clock.
     fn is_observable(&self, snapshot: &Snapshot) -> bool {
         let mut nodes = self.nodes().into_iter().filter_map(|index| snapshot.node(index));
         nodes.any(|node| node.is_running() && (matches!(self, Self::Disk(_)) || !is_alone(node)))
@@ -86,7 +87,8 @@ pub(super) struct Period {
 pub(crate) struct History {
     /// The periods of the causes that have lasted long enough to be events, oldest first.
     pub(super) periods: Vec<Period>,
-    /// The periods of the causes that are still too new to be events.
+    /// The periods of the problem causes that haven't lasted long enough yet to be listed as
+    /// events.
     pending: Vec<Period>,
     /// The indices of the watched nodes that their peers reach, but the watcher doesn't.
     pub(super) unreachable: Vec<u32>,

@@ -80,8 +80,9 @@ fn why_alone<'a>(snapshot: &'a Snapshot, node: &'a Node) -> Isolation<'a> {
     absent.unwrap_or(Isolation::Unknown)
 }
 
-/// Returns whether a node has warned that another node has its key, and lost its last peer before
-/// that warning grew old. The warning is seldom repeated.
+/// Returns whether a node has warned that another node has its key, and that warning was still
+/// recent when the node lost its last peer. An old warning has to count, because it is seldom
+/// repeated.
 fn has_duplicate_key(node: &Node) -> bool {
     node.warnings.iter().any(|(at, text)| {
         Reason::of(text) == Reason::SameKey && at.saturating_add(RECENT) >= node.alone_since

@@ -11,8 +11,8 @@ use std::time::Duration;
 
 /// How long a node's warning stays among the problems that scripts get.
 pub(super) const RECENT: Duration = Duration::from_secs(300);
-/// The components whose failure makes a node unready: it loses its new blocks when it stops, or may
-/// not get any.
+/// The components whose failure makes a node unready. With a failing store, the node loses its new
+/// blocks when it stops, and with a wrong clock, it may not get any.
 const DISABLING: [&str; 2] = [Failure::STORE, Failure::CLOCK];
 
 /// The name under which a node reports that its RPC server isn't on the usual port.

@@ -192,8 +192,8 @@ fn name_issues(survey: &Survey<'_>, assessment: &Assessment, issues: &[Issue]) -
     sentences.join(", ")
 }
 
-/// Returns whether a failure of the run should still be shown as its status. A protocol's failure
-/// stays, but after a missed expectation the run goes on, and has other news.
+/// Returns whether a failure of the run should still be shown as the run's status. A protocol's
+/// failure stays, but a missed expectation is shown only briefly, because the run goes on.
 fn is_current(snapshot: &Snapshot, failure: &RunFailure) -> bool {
     failure.is_of_protocol() || snapshot.clock.elapsed <= failure.at.saturating_add(RECENT)
 }

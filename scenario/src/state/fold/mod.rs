@@ -51,8 +51,8 @@ pub(crate) struct Fold {
     /// A counter that rises whenever a journal, a name, or what the events say about a node's coins
     /// changes.
     revision: u64,
-    /// The last period in which a node slept or was frozen. Unless they are watched, all nodes do
-    /// that together.
+    /// The last period in which a node slept or was frozen. All nodes of a run do so together,
+    /// unless they are watched nodes in other processes.
     last_absence: Option<Range<RunTime>>,
     /// When a pause fault last ended for each node, by node index.
     pub resumed_at: BTreeMap<u32, RunTime>,
@@ -78,8 +78,8 @@ pub(crate) struct Fold {
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Novelty {
     Live,
-    /// The events are from before the subscription. They say how things are, but not when a message
-    /// arrived where.
+    /// The events are from before the subscription. They describe the node's state, but don't say
+    /// when a message arrived where.
     Past,
     /// The events are from before the subscription, and the watcher has already seen and counted
     /// this run of the node.
@@ -323,8 +323,8 @@ impl Fold {
         Some(self.journals.entry(index).or_default())
     }
 
-    /// Excludes the time that a node slept or was frozen from its rates, unless that ended before
-    /// the observer began.
+    /// Records that a node slept or was frozen, and excludes that time from its rates. A period
+    /// that ended before the observer began is ignored.
     pub(crate) fn note_absence(&mut self, index: u32, from: Time, until: Time) {
         let absence = self.run_time(from)..self.run_time(until);
         if absence.end <= self.began {
@@ -351,8 +351,9 @@ impl Fold {
         RunTime::new(Duration::from_millis(self.ticks.saturating_mul(TICK.as_millis() as u64)))
     }
 
-    /// Updates what depends on the time, in steps counted from the start of the run. A replay then
-    /// shows the same as the dashboard did, although its snapshots are taken at other moments.
+    /// Advances the time-dependent state to `to`, in fixed ticks counted from the start of the run.
+    /// A replay therefore shows the same as the live dashboard did, although its snapshots are
+    /// taken at other moments.
     pub(crate) fn advance(&mut self, to: RunTime) {
         let due = ticks_until(to);
         self.ticks = self.ticks.max(due.saturating_sub(MAX_TICKS));
@@ -400,8 +401,8 @@ impl Fold {
     }
 }
 
-/// Returns the height against which a node's lag is measured: the end of its branch, or the best
-/// height if it is alone on that branch.
+/// Returns the height against which a node's lag is measured: that of the end of its branch, or the
+/// best height if no other node follows that branch.
 fn goal(end: Option<&BranchEnd>, best: u64) -> u64 {
     end.filter(|end| end.is_shared).map_or(best, |end| end.height)
 }

@@ -31,7 +31,8 @@ pub(crate) struct NodeTopics {
 }
 
 impl NodeTopics {
-    /// Tells every topic that the node has stopped, and returns the last values of its protocols.
+    /// Tells each part of the node's state that the node has stopped, and returns the last values
+    /// that its custom protocols have set.
     pub(super) fn stop(&mut self, at: RunTime, reason: &str) -> NodeValues {
         self.lifecycle.stop(at, reason);
         self.connections.stop();
@@ -68,8 +69,8 @@ impl NodeTopics {
         }
     }
 
-    /// Fills in a snapshot's node from its topics. The order matters: `sync` and `traffic` add to
-    /// the peers that `connections` lists.
+    /// Fills in a snapshot's node from each part of the node's state. The order matters: `sync` and
+    /// `traffic` add to the peers that `connections` lists.
     pub(super) fn fill(&self, node: &mut Node, now: RunTime, goal: u64) {
         self.lifecycle.fill(node, now, self.state(now, goal));
         self.condition.fill(node);

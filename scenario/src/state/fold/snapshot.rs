@@ -111,9 +111,9 @@ impl Fold {
         Some(TrackRecord { since: from, troubles: vec![trouble], ..TrackRecord::default() })
     }
 
-    /// Returns since when the information about a running node is stale, if it is. After a sleep,
-    /// the last reports of a watched node are old until the next one arrives, and a node knows
-    /// nothing about the chain until it hears from a peer again.
+    /// Returns the time since which the information about a running node is stale, or `None` if it
+    /// is current. After a machine has slept, a watched node's reports are stale until the next one
+    /// arrives, and a node knows nothing about the chain until it hears from a peer again.
     fn outdated_since(&self, topics: &NodeTopics, node: &Node, now: RunTime) -> Option<RunTime> {
         if !node.is_running() {
             return None;

@@ -101,8 +101,8 @@ impl Remedy {
         format!("Press {key} to {purpose}")
     }
 
-    /// Returns the default key for the remedy. It is only for the released [`Problem::keys`]; the
-    /// dashboard knows the user's own key bindings.
+    /// Returns the default key binding for the remedy. It is only used for [`Problem::keys`], which
+    /// is part of the released API. The dashboard shows the user's own key bindings instead.
     pub(crate) const fn default_key(self) -> &'static str {
         match self {
             Self::Restart => "r",

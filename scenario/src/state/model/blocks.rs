@@ -97,7 +97,7 @@ pub struct EarlierBlocks {
     pub work: Option<u64>,
     /// The number of transactions in the unlisted blocks, or `None` if it is unknown.
     pub transactions: Option<u64>,
-    /// When the first node had the lowest of the unlisted blocks, if that is known.
+    /// When the lowest of the unlisted blocks first reached a node, if that is known.
     pub at: Option<Duration>,
 }
 

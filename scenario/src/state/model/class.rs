@@ -10,7 +10,7 @@ use strum::{EnumString, IntoStaticStr, VariantNames as _};
 )]
 #[strum(serialize_all = "kebab-case", const_into_str)]
 pub enum ClassTopology {
-    /// No topology is imposed: the members find their peers themselves.
+    /// No topology is imposed: the students' nodes find their peers themselves.
     #[default]
     Free,
     Line,
@@ -28,11 +28,12 @@ impl ClassTopology {
 /// The place of a student's node in the ranking of a class.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Standing {
-    /// The member's rank, counted from 1. Members with the same blocks and balance share a place.
+    /// The student's rank, counted from 1. Students with the same number of blocks and the same
+    /// balance share a rank.
     pub place: u32,
     pub node: u32,
-    /// The number of blocks on the main chain that the member has mined.
+    /// The number of blocks on the main chain that the student's node has mined.
     pub blocks: u64,
-    /// The member's balance, in hundredths of a coin.
+    /// The balance of the student's account, in hundredths of a coin.
     pub balance: u64,
 }

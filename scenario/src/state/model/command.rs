@@ -173,7 +173,7 @@ pub enum RunRequest {
     SaveChains,
     /// Restart all nodes with the chains of this snapshot, or the last one.
     RestoreChains(Option<usize>),
-    /// Link the members of a class in another way.
+    /// Link the students' nodes of a class in another topology.
     Topology(ClassTopology),
     /// Remove a watched node that doesn't run from the dashboard, until it starts again.
     Dismiss(u32),

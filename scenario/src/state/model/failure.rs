@@ -64,9 +64,9 @@ impl RunFailure {
         matches!(self.kind, FailureKind::Violation(_) | FailureKind::Error(_))
     }
 
-    /// Returns whether the dashboard should stop at this failure. A missed expectation doesn't
-    /// interrupt an alternative story, which is about a run that goes differently than its preset
-    /// expects.
+    /// Returns whether the dashboard should stop at this failure. A missed expectation doesn't stop
+    /// a demo that tells an alternative story, because such a story is about a run that goes
+    /// differently than its preset expects.
     pub fn interrupts(&self, stage: Option<&Stage>) -> bool {
         self.is_of_protocol() || stage.is_none_or(|stage| !stage.is_alternative)
     }

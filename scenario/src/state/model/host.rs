@@ -33,7 +33,7 @@ pub struct Abilities {
 pub enum HostKind {
     /// The nodes of a preset, simulated or on this machine.
     Cluster,
-    /// A teacher's node, and the members who have joined it.
+    /// A teacher's node, and the students' nodes that have joined it.
     Class,
     /// One node in a network of others, running in this process or in a web page.
     #[default]
@@ -50,24 +50,25 @@ pub enum Capability {
     NodeRequests,
     /// The ability to stop and resume a node's mining.
     Mining,
-    /// Mine blocks on request, which needs proof of work.
+    /// The ability to mine blocks on request, which needs proof of work.
     InstantBlocks,
     /// The ability to slow links down, and to undo faults.
     Faults,
-    /// Pause nodes, and cut the links between them.
+    /// The ability to pause nodes, and to cut the links between them.
     NetworkFaults,
-    /// Kill, remove and link nodes, and save those changes.
+    /// The ability to kill, remove and link nodes, and to save those changes.
     ClusterFaults,
-    /// Add a node to a cluster, or a practice peer to a single node.
+    /// The ability to add a node to a cluster, or a practice peer to a single node.
     AddNodes,
-    /// Run peers for a single node inside its process.
+    /// The ability to run practice peers: extra nodes inside a single node's process, for it to
+    /// connect to.
     PracticePeers,
     /// The ability to take a single node offline.
     OwnFaults,
     Misbehavior,
     /// The ability to start and stop the automatic payments.
     Traffic,
-    /// Choose how the members of a class are linked.
+    /// The ability to choose how the students' nodes of a class are linked.
     Topology,
     /// The ability to hide a watched node that is down.
     Dismiss,
@@ -77,8 +78,8 @@ pub enum Capability {
     Seek,
 }
 
-/// The set of commands that the program behind a dashboard understands. One written for an earlier
-/// release knows only some.
+/// The set of commands that the program behind a dashboard understands. A program written for an
+/// earlier release understands only some of them.
 #[doc(hidden)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum CommandSet {
@@ -159,8 +160,8 @@ impl Host {
         Self::new(HostKind::Node, Abilities { peers: true, ..Abilities::default() })
     }
 
-    /// Describes the host of `watch`, which reaches its nodes by RPC. `expects_more` says whether
-    /// further nodes may appear after the first.
+    /// Describes the host for the `watch` command, which reaches its nodes by RPC. `expects_more`
+    /// says whether further nodes may appear after the first.
     pub fn watch(expects_more: bool) -> Self {
         Self::new(
             HostKind::Watch,
@@ -173,8 +174,8 @@ impl Host {
         Self { is_replay: true, ..Self::new(recorded, abilities) }
     }
 
-    /// Returns this host with all its abilities turned off, as it appears to somebody who has no
-    /// keys to press.
+    /// Returns this host with all its abilities turned off, for a run without a dashboard, where
+    /// nobody can press keys.
     pub fn without_controls(self) -> Self {
         Self { abilities: Abilities::default(), ..self }
     }
@@ -260,7 +261,8 @@ impl Host {
         }
     }
 
-    /// Why the host cannot have practice peers, if it cannot.
+    /// Returns why the host cannot run practice peers, which are extra nodes in a single node's
+    /// process, or `None` if it can.
     fn obstacle_to_practice(&self) -> Option<&'static str> {
         if self.kind == HostKind::Cluster {
             Some("only for a single node: a cluster's nodes are added in the Cluster view")

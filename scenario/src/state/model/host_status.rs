@@ -94,7 +94,8 @@ pub struct Undoable {
     pub id: Option<EntryId>,
     /// The number of the fault, or `None` for another kind of change.
     pub fault: Option<u32>,
-    /// A name of a word or two that can follow "undo", such as `kill n3` or `latency`.
+    /// A short name for the fault or change that can follow the word "undo", such as `kill n3` or
+    /// `latency`.
     pub name: String,
     /// The full description of the fault or change, such as `latency 200ms n3 <-> all`.
     pub text: String,

@@ -78,7 +78,7 @@ impl Snapshot {
             .map_or_else(|| format!("n{index}").into(), |node| node.name.as_str().into())
     }
 
-    /// The latest note of the story, with its time.
+    /// Returns the latest explanatory note of a demo or lesson, with its time.
     pub fn note(&self) -> Option<(Duration, &str)> {
         let last = self
             .story
@@ -88,9 +88,11 @@ impl Snapshot {
         last.filter(|(_, note)| !note.is_empty())
     }
 
-    /// Whether the story has paused the run, rather than the user at a later time.
+    /// Returns whether the run is paused because a scene of a demo or lesson paused it, and not
+    /// because the user did so later.
     pub fn waits_for_reader(&self) -> bool {
-        /// The longest delay between a scene of the story and the pause that it causes.
+        /// The longest delay between a scene of a demo or lesson and the pause that the scene
+        /// causes.
         const PAUSE_DELAY: Duration = Duration::from_millis(500);
         let Some(moment) = self.story.last() else { return false };
         // A note without `pause` waits too if a presenter has asked for it.
@@ -114,8 +116,8 @@ impl Snapshot {
         }
     }
 
-    /// Looks up the name for a node id: among the observed nodes, the other members of a class, the
-    /// peers, and the absent peers, in that order.
+    /// Looks up the name for a node id. It searches the observed nodes, the other students' nodes
+    /// of a class, the connected peers and the absent peers, in that order.
     fn name_of_id(&self, id: &str) -> Option<&str> {
         if let Some(node) = self.nodes.iter().find(|node| node.id == id) {
             return Some(&node.name);
@@ -281,7 +283,8 @@ impl Node {
     }
 
     /// Returns the name that scripts get for the node: its own, or else its [default
-    /// name](crate::state::default_name), because a port can change.
+    /// name](crate::state::default_name). The port isn't used as a name here, because it can
+    /// change.
     pub fn stable_name(&self) -> &str {
         if self.is_unnamed { format::short_id(&self.id) } else { &self.name }
     }

@@ -127,12 +127,13 @@ pub struct Snapshot {
     pub faults: Vec<FaultLine>,
     /// Past and future events of the scenario, in order of time.
     pub timeline: Vec<TimelineLine>,
-    /// The scenes of the story so far; of a very long one, the latest.
+    /// The scenes of a demo or lesson so far. If there are very many, only the latest are listed.
     pub story: Vec<Moment>,
     pub expectations: Vec<ExpectationLine>,
-    /// Names and ids of nodes elsewhere: the other members of a class.
+    /// The names and ids of nodes that aren't observed here: those of the other students in a
+    /// class.
     pub others: Vec<(String, String)>,
-    /// The members of a class, the best first; `None` in other runs.
+    /// The ranking of the students in a class, the best first. `None` in other runs.
     pub ranking: Option<Vec<Standing>>,
     /// The message counters of all nodes together, sorted by message kind.
     pub messages: Vec<MessageCount>,
@@ -170,8 +171,8 @@ pub struct Snapshot {
     pub unlisted_reversals: u64,
     /// The number of earlier scenes that [`story`](Self::story) has no room for.
     pub unlisted_scenes: usize,
-    /// The payments that a miner has selected for its next block, in order; `None` unless the stage
-    /// shows them.
+    /// The payments that a miner has selected for its next block, in order. `None` unless a demo or
+    /// lesson shows them.
     pub next_block: Option<Arc<[TxId]>>,
     /// The name of the watched nodes' network, if they report it.
     pub network: Option<String>,
@@ -304,7 +305,7 @@ pub struct Recording {
     pub marks: Vec<(Duration, String)>,
     /// Whether the recording's file ends in the middle of a line.
     pub truncated: bool,
-    /// The times of the notes in the recording's story.
+    /// The times at which the preset's explanatory notes appear in the recording.
     pub notes: Vec<Duration>,
     /// The number of recorded events that are skipped, because only a newer version knows their
     /// kind.

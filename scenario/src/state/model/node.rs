@@ -111,8 +111,8 @@ pub struct Node {
     /// Whether this is a watched node that hasn't sent its history, so that its counts of blocks
     /// and reorgs are too low.
     pub lacks_history: bool,
-    /// The node's recent outages and troubles. Only watched nodes have a record, and other nodes
-    /// that run after a sleep or a freeze.
+    /// The node's recent outages and troubles. Watched nodes have such a record. Other nodes only
+    /// have one if they are running after a sleep or a freeze.
     #[serde(skip)]
     pub record: Option<TrackRecord>,
     pub dials: Dials,
@@ -208,8 +208,8 @@ pub struct Sync {
     pub history: u64,
     /// Height at which the synchronization began.
     pub start: u64,
-    /// Blocks above the tip that are requested or waiting for validation, in order and without gaps
-    /// between equal states.
+    /// The ranges of blocks above the tip that are requested or waiting for validation, in order.
+    /// Adjacent blocks in the same state form one range.
     pub ranges: Vec<BlockRange>,
     /// When the download last made progress, if that was too long ago.
     pub stalled_since: Option<Duration>,

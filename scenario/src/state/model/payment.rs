@@ -15,8 +15,8 @@ pub struct Payment {
     pub at: Duration,
     /// The index of the node that the payment was submitted to, if that node is observed.
     pub sent_by: Option<u32>,
-    /// Whether a user made the payment through an observed node, which keeps it. Generated traffic
-    /// is not kept.
+    /// Whether a user made the payment through an observed node, so that the node keeps it. Nodes
+    /// don't keep automatically generated payments.
     pub is_kept: bool,
     /// Whether the payment's receiver is an observed node.
     pub is_received: bool,
@@ -24,8 +24,8 @@ pub struct Payment {
     /// the last.
     pub reached: (u32, Duration),
     pub status: PaymentStatus,
-    /// The node that reported the status: the receiver if it is observed, because in a fork it has
-    /// the most to lose.
+    /// The node that reported the payment's status. That is the payee's node if it is observed,
+    /// because the payee has the most to lose in a fork.
     pub node: u32,
     /// Every status that the payment has had, oldest first. If there are many, only the latest.
     pub steps: Vec<PaymentStep>,

@@ -11,7 +11,8 @@ use std::time::Duration;
 /// is what several nodes do at the same moment.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RecentEvent {
-    /// When the event last happened. For several nodes, it is the time of the first.
+    /// When the event last happened. If it happened on several nodes, this is the time on the first
+    /// of them.
     pub at: Duration,
     /// How serious the event is, or `None` if it is part of a network's normal life.
     pub severity: Option<Severity>,
@@ -71,18 +72,18 @@ pub struct TrackRecord {
 }
 
 impl TrackRecord {
-    /// How far back a node's track record goes.
+    /// The length of the period that a node's record of restarts and troubles covers.
     pub const LENGTH: Duration = Duration::from_secs(30 * 60);
 }
 
-/// A time in which a node did not work as usual.
+/// A period in which a node did not work as usual.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Trouble {
     pub from: Duration,
     /// The end of the period of trouble. It equals `from` for a single moment, such as a ban.
     pub until: Duration,
-    /// How serious the trouble was: critical while the node didn't run, a notice while it
-    /// downloaded blocks, and otherwise a warning.
+    /// How serious the trouble was: critical if the node was down, a notice if it was downloading
+    /// blocks, and otherwise a warning.
     pub severity: Severity,
     /// Whether the node was down because it had been asked to stop.
     pub is_planned: bool,

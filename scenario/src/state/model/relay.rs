@@ -58,7 +58,8 @@ impl Relay {
     /// clocks of several machines are too imprecise for a fast network.
     pub const SHORTEST_TIME: Duration = Duration::from_micros(100);
 
-    /// Returns whether it is known how long the message took from its origin to the nodes.
+    /// Returns whether the message's propagation time from its origin is known and long enough to
+    /// be trusted.
     pub fn is_timed(&self) -> bool {
         !self.has_unknown_start && self.took >= Self::SHORTEST_TIME
     }

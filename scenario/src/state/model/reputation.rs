@@ -24,7 +24,7 @@ pub enum ReputationCause {
 
 impl ReputationCause {
     /// Returns the most reputation points that this cause can earn in an hour, if it has a limit.
-    /// Its count then leaves out what went beyond the limit.
+    /// The cause's `count` then omits the rewards beyond that limit.
     pub fn hourly_limit(&self) -> Option<f64> {
         let Self::Conduct { reason, .. } = self else { return None };
         // Histories and RPC identify a cause by its name.

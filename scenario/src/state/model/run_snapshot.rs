@@ -18,12 +18,12 @@ pub struct RunSnapshot {
     pub pasts: Arc<[Past]>,
     #[doc(hidden)]
     pub host: Arc<HostStatus>,
-    /// The reason why each invalid block is invalid, by its id. A block's place only says that it
-    /// is on no main chain.
+    /// The reason why each invalid block is invalid, by block id. A block's `place` only says that
+    /// it is on no main chain.
     #[doc(hidden)]
     pub flaws: Arc<SmallMap<BlockId, String>>,
-    /// The name of each chat message's sender, by the [key](super::Relay::key) of its relay. The
-    /// relay's note is the text.
+    /// The name of each chat message's sender, by the [key](super::Relay::key) of the message's
+    /// entry in the feed of relayed messages. That entry's `note` holds the message's text.
     #[doc(hidden)]
     pub rumor_senders: Arc<SmallMap<u64, String>>,
 }

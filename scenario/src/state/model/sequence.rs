@@ -25,8 +25,8 @@ pub struct Sequence {
     pub value_names: Vec<String>,
     /// The rows of the sequence diagram, oldest first.
     pub rows: Vec<Arc<SequenceRow>>,
-    /// The latest rows that are reports of protocols, including those that traffic has evicted from
-    /// `rows`.
+    /// The latest rows that show reports of custom protocols, including those that newer messages
+    /// have evicted from `rows`.
     pub reports: Vec<Arc<SequenceRow>>,
     /// The protocol values of the running nodes before the diagram's first row, by node name.
     pub earlier: Arc<BTreeMap<String, NodeValues>>,
@@ -50,8 +50,8 @@ pub struct SequenceRow {
 pub enum SequenceEntry {
     /// A message, at the time at which it was sent if that is known.
     Message(SequenceMessage),
-    /// The arrival of a message of an earlier row: out of its order, after its receiver has
-    /// changed, or a second time.
+    /// The arrival of a message that was sent in an earlier row. It gets its own row if the message
+    /// arrives out of order, after its receiver's state has changed, or for a second time.
     Arrival(SequenceMessage),
     /// Something that happened on one node.
     Mark {
@@ -111,7 +111,8 @@ pub struct SequenceMessage {
     pub arrivals: Vec<(String, Duration)>,
     /// Why the message was lost, if it was.
     pub loss: Option<String>,
-    /// Whether the message's arrival would be observed.
+    /// Whether the message's arrival would be observed, so that a missing arrival means that it
+    /// hasn't arrived.
     pub is_followed: bool,
     /// The captured frames that this message stands for. If there are any, `data` is their summary.
     pub frames: Vec<Arc<ConversationLine>>,
@@ -154,9 +155,9 @@ impl Sequence {
 
     /// Returns, for each row, whether it only repeats an earlier message, as a heartbeat does.
     ///
-    /// That is the case if the same message has been sent with the same outcome, there has been no
-    /// fault and no mark on either node since, and it has neither changed its receiver nor drawn a
-    /// new answer.
+    /// A message is a repeat if the same one was sent before with the same outcome, no fault and no
+    /// local event on either node has been recorded since, and it has neither changed its
+    /// receiver's state nor prompted a new answer.
     pub fn repeats(&self) -> Vec<bool> {
         // A conversation has no repeats to hide, because they are already folded into one row.
         if self.ends.is_some() {
@@ -240,8 +241,9 @@ impl Sequence {
         result
     }
 
-    /// Whether the row of a timer is followed by a mark that it has caused. A claim has none,
-    /// unless it is part of a failure.
+    /// Returns whether the timer in the row at `position` has a visible effect: a local event of
+    /// the same node at the same moment. A protocol's claim has no row of its own, unless it is
+    /// part of a failure.
     fn is_followed_by_effect(&self, position: usize, node: &str) -> bool {
         let at = self.rows[position].at;
         let mut same_moment = self.rows[position + 1..].iter().take_while(|row| row.at == at);

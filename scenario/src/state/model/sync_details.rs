@@ -47,7 +47,8 @@ pub struct AwaitedBlock {
 #[non_exhaustive]
 pub struct FinishedCatchUp {
     /// The height above which blocks were downloaded, and the node's height afterwards. The first
-    /// is below the node's earlier height if the download has replaced some of its blocks.
+    /// number is below the node's earlier height if the download has replaced some of the node's
+    /// blocks.
     pub heights: (u64, u64),
     /// The number of blocks that peers have sent.
     pub blocks: u64,
@@ -56,7 +57,8 @@ pub struct FinishedCatchUp {
     pub senders: Arc<Senders>,
 }
 
-/// The most cells that [`Senders`] has: about as many as a large screen has symbols for.
+/// The most cells in [`Senders`], each of which stands for a range of blocks. It is about as many
+/// as a large screen can draw.
 const CELLS: u64 = 1_024;
 /// The most peers that [`Senders`] tells apart. A cell stores its peer in one byte.
 const NAMES: usize = u8::MAX as usize;

@@ -34,7 +34,7 @@ pub struct ConversationReader {
 impl ConversationReader {
     /// How often to poll for the conversation that a user is looking at: once for each snapshot.
     pub const INTERVAL: Duration = Duration::from_millis(250);
-    /// The error for a node that has no capture to read.
+    /// The error message for reading the captured messages of a node that isn't running.
     pub const NOT_RUNNING: &str = "the node is not running, and its messages are gone with it";
 
     pub fn new(node: u32, peer: String) -> Self {

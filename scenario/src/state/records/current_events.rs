@@ -22,7 +22,8 @@ enum Subject {
     Connection(ConnectionId),
     Peer(NodeId),
     Address(IpAddr),
-    /// The value of a protocol, by the position of its name.
+    /// A value that a custom protocol has set, identified by the position of its name in
+    /// `value_names`.
     Value(usize),
 }
 
@@ -54,10 +55,10 @@ pub struct CurrentEvents {
     /// The records of recent blocks, keyed by node index and by whether they list the blocks'
     /// transfers.
     blocks: HashMap<(u32, bool), VecDeque<BlockEntry>>,
-    /// The last status of recent payments: of those that need attention, and of the others, which
-    /// are frequent.
+    /// The record of each recent payment's last status. One queue is for the payments that need
+    /// attention, and one for the others, which are frequent.
     payments: [VecDeque<(u32, TxId, u64, Record)>; 2],
-    /// The names of the values of protocols, in the order in which they appeared.
+    /// The names of the values that custom protocols have set, in the order in which they appeared.
     value_names: Vec<String>,
     /// The number of records added so far.
     count: u64,
@@ -206,7 +207,7 @@ impl CurrentEvents {
     }
 }
 
-/// Returns whether a late subscriber gets the latest event of the run of this kind.
+/// Returns whether the latest run event of this kind is kept for late subscribers.
 const fn is_kept(control: &RunEvent) -> bool {
     !matches!(
         control,

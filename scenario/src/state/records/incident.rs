@@ -21,10 +21,11 @@ pub struct Incident {
 
 impl Incident {
     /// Returns the sleep or freeze that delayed a heartbeat thread, which wakes up every second, or
-    /// `None` if it wasn't delayed.
+    /// `None` if the thread wasn't delayed.
     ///
-    /// The beat began `at`, took as long as `waited`, and ended `now`. A computer that sleeps
-    /// doesn't count the time that threads wait.
+    /// By the clock, the thread's wait lasted from `at` to `now`, while the thread itself measured
+    /// `waited`. The two differ after a sleep, because a thread's wait doesn't include the time
+    /// that the computer sleeps.
     pub fn of_late_beat(at: Time, waited: Duration, now: Time) -> Option<Self> {
         let time = now.since(at);
         let what = if time.saturating_sub(waited) >= LATE_BEAT {
@@ -120,7 +121,7 @@ pub enum Happening {
     Reorg {
         depth: u64,
     },
-    /// A payment from or to the node has lost its block for good.
+    /// A reorg has permanently removed a payment from or to the node from the chain.
     Reversed {
         payment: TxId,
         text: String,

@@ -139,8 +139,8 @@ pub enum RunEvent {
     Faults { faults: Vec<FaultLine> },
     /// All pairs of nodes whose link is cut by a fault.
     Cuts { pairs: Vec<(u32, u32)> },
-    /// The timeline of the scenario: all of it at the start and the end, and in between what is
-    /// near the present.
+    /// The scenario's timeline. It is complete at the start and the end of the run, and in between
+    /// has only the entries near the current time.
     Timeline { lines: Vec<TimelineLine> },
     /// All expectations of the scenario.
     Expectations { lines: Vec<ExpectationLine> },
@@ -151,7 +151,7 @@ pub enum RunEvent {
     },
     /// The configured conditions of all links.
     Links { links: Vec<LinkLine> },
-    /// The members of a class, the best first.
+    /// The ranking of the students in a class, the best first.
     Ranking { places: Vec<Standing> },
     /// The names of nodes that are not observed themselves.
     PeerNames { names: Vec<(NodeId, String)> },

@@ -22,8 +22,8 @@ impl EventFold {
         Self { state: RunState::new(run), queue, current: None, buffer: Vec::new() }
     }
 
-    /// Makes the fold keep the records that a late subscriber needs, which
-    /// [`current`](Self::current) returns.
+    /// Enables keeping the records that a late subscriber needs to rebuild the current state.
+    /// [`current`](Self::current) returns them.
     #[must_use]
     pub fn keeping_current(self) -> Self {
         Self { current: Some(CurrentEvents::default()), ..self }

@@ -79,8 +79,8 @@ impl RunState {
 
     /// Applies an update of the host's status, such as the answer to a command.
     ///
-    /// Call it after the records that came before the report, so that a snapshot with a receipt
-    /// also lists its fault.
+    /// Call this after applying the records that came before the update, so that a snapshot that
+    /// confirms a command also lists the fault that the command injected.
     #[doc(hidden)]
     pub fn report(&mut self, report: HostReport) {
         if let HostReport::Identity(host) = report {
@@ -89,7 +89,8 @@ impl RunState {
         Arc::make_mut(&mut self.host).update(report);
     }
 
-    /// Sets [`HostStatus::unreachable`], for which the released [`HostReport`] has no variant.
+    /// Sets [`HostStatus::unreachable`]. This is a separate method because [`HostReport`], which is
+    /// part of the released API, has no variant for it.
     #[doc(hidden)]
     pub fn set_unreachable(&mut self, sentences: Vec<String>) {
         Arc::make_mut(&mut self.host).unreachable = sentences;
@@ -243,8 +244,9 @@ impl RunState {
         self.snapshot_without(0, now)
     }
 
-    /// Takes a snapshot that leaves out the first `hidden_expectations` expectations. If there are
-    /// any, it also leaves out the failures that don't come from the protocol.
+    /// Takes a snapshot that leaves out the first `hidden_expectations` expectations. If that
+    /// number isn't zero, the snapshot also leaves out the failures that don't come from a custom
+    /// protocol.
     fn snapshot_without(&mut self, hidden_expectations: usize, now: Time) -> Arc<Snapshot> {
         let at = self.fold.run_time(now);
         self.fold.advance(at);
@@ -340,7 +342,8 @@ fn wording_context(host: Host, fold: &Fold) -> WordingContext<'_> {
     }
 }
 
-/// Returns the stage to show, or `None` if it has no panels.
+/// Returns the layout that a demo or lesson shows in place of the usual views, or `None` if it has
+/// no panels.
 fn opened(stage: &Stage) -> Option<Arc<Stage>> {
     (!stage.panels.is_empty()).then(|| Arc::new(stage.clone()))
 }

@@ -63,8 +63,8 @@ enum Precedence {
     /// A failure replaces an earlier failure. Why the peer left says more than either, and that the
     /// node is dialing again says less.
     Usual,
-    /// The outcome replaces any reason: the peer has returned with other settings, or has banned
-    /// the node.
+    /// The dial's outcome replaces any listed reason, because the peer has returned with other
+    /// settings, or has banned the node.
     Overriding,
 }
 
@@ -168,8 +168,9 @@ impl AbsentPeers {
         self.0.iter().any(|known| known.id == Some(id) && known.is_in_handover())
     }
 
-    /// Gives up on a peer whose duplicate connection was closed, and whose other one hasn't taken
-    /// over in time. Returns its departure, with the time at which the connection ended.
+    /// Gives up on a peer whose connection was closed as a duplicate, and whose other connection
+    /// hasn't become ready in time. Returns the peer's departure, with the time at which the first
+    /// connection ended.
     pub(crate) fn fail_handover(&mut self, now: RunTime) -> Option<(RunTime, Happening)> {
         let oldest_overdue = self
             .0
@@ -211,8 +212,8 @@ impl AbsentPeers {
         self.note_attempt(attempt, precedence);
     }
 
-    /// Records an attempt to dial a peer. If its address is already listed, that entry keeps the
-    /// more telling reason.
+    /// Records an attempt to dial a peer. If the address is already listed, `precedence` decides
+    /// whether the outcome replaces the listed reason for the peer's absence.
     fn note_attempt(&mut self, attempt: AbsentPeer, precedence: Precedence) {
         let Some(known) = self.0.iter_mut().find(|known| known.address == attempt.address) else {
             self.insert(attempt);
@@ -234,8 +235,9 @@ impl AbsentPeers {
         }
     }
 
-    /// Adds a peer in place of any entry for its address, and evicts the oldest entry of the same
-    /// sort if there are too many.
+    /// Adds an absent peer, replacing any entry for its address. Former peers and unreached
+    /// addresses have separate limits, and the oldest entry of the same sort is evicted if there
+    /// are too many.
     fn insert(&mut self, peer: AbsentPeer) {
         let is_former = peer.is_former();
         self.remove(peer.address);

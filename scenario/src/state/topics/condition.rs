@@ -69,8 +69,8 @@ impl Condition {
     }
 }
 
-/// Whether a failure's error contains a warning. Figures don't count, because a failure keeps them
-/// up to date while it lasts.
+/// Returns whether a failing component's `error` contains the text of a `warning`. Digits are
+/// ignored, because the numbers in the error are updated while the failure lasts.
 fn is_part_of(warning: &str, error: &str) -> bool {
     let without_figures =
         |text: &str| text.replace(|character: char| character.is_ascii_digit(), "");

@@ -83,7 +83,8 @@ impl Kind {
 pub(crate) struct LogBuffer {
     /// The log lines of each [`Kind`], oldest first.
     lines: [VecDeque<Arc<LogLine>>; Kind::VARIANTS.len()],
-    /// The number of watched nodes, each of which adds to the room for routine lines.
+    /// The number of watched nodes, each of which raises the limit on the routine log lines that
+    /// are kept.
     nodes: usize,
     next: u64,
 }

@@ -145,13 +145,14 @@ impl Names {
         self.peers = names.iter().map(|(id, name)| (*id, own_name(id, name))).collect();
     }
 
-    /// Sets the id of a node. Returns whether it is new.
+    /// Records the id of the observed node with this index. Returns whether the id wasn't already
+    /// known as that node's.
     pub fn set_id(&mut self, index: u32, id: NodeId) -> bool {
         self.ids.insert(id, index) != Some(index)
     }
 
-    /// Names an observed node after the address that the user typed, or else its short id, if it
-    /// only has its [`default_name`].
+    /// Renames an observed node that only has its [`default_name`]. The new name is the address
+    /// that the user typed for the node, or else its short id.
     pub(crate) fn name_by_id(&mut self, index: u32, id: NodeId) {
         let (new_name, called_by) = match self.typed_address(index) {
             Some(address) => (address, CalledBy::TypedAddress),
@@ -233,11 +234,12 @@ impl Names {
         self.sources.push_back(address);
     }
 
-    /// Names a peer after the name in its user agent, or else its address, which is only the port
-    /// on this machine.
+    /// Names a peer after the name in its user agent, or else after its address, which is shortened
+    /// to the port for a peer on this machine.
     ///
-    /// A name is just a claim: if another node has it, the start of the id is added. Returns
-    /// whether a name was learned, which is the case unless the peer is observed or in a class.
+    /// The name in a user agent is just a claim: if another node has it, the start of the peer's id
+    /// is appended. Returns whether a name was learned, which is the case unless the peer is
+    /// observed or in a class.
     pub fn learn(&mut self, id: NodeId, agent: &str, address: SocketAddr) -> bool {
         if self.ids.contains_key(&id) || self.peers.contains_key(&id) {
             return false;

@@ -53,8 +53,8 @@ pub(crate) fn incident_note(fold: &Fold, index: u32, incident: &Incident) -> Opt
     })
 }
 
-/// Returns the feed's row for addresses that a peer has sent, which are too frequent to be an
-/// incident.
+/// Returns the row in the feed of relayed messages for addresses that a peer has sent. Such
+/// messages are too frequent to be recorded as incidents.
 pub(crate) fn addresses_note(fold: &Fold, at: RunTime, index: u32, event: &Event) -> Option<Note> {
     let Event::AddressesReceived { connection, count, .. } = event else { return None };
     let sender = fold.nodes.get(&index)?.connections.get(*connection)?.name();

@@ -18,8 +18,8 @@ enum Kind {
     Refusal,
     /// A peer has come or gone.
     Connection,
-    /// News of a payment to the node that costs its payer next to nothing: it's small, or no block
-    /// has it.
+    /// A line about a payment to the node that costs its payer next to nothing, because it is small
+    /// or isn't in a block.
     Payment,
 }
 

@@ -11,8 +11,9 @@ use crate::state::topics::time::RunTime;
 use crate::values::format::coins;
 use rumormill_node::proto::{BanReason, DisconnectReason, Event, host_name};
 
-/// Returns the incident that a node's event amounts to, if it is worth remembering. Call it before
-/// the fold applies the event, or a connection that it closes would be gone.
+/// Returns the incident that a node's event amounts to, if it is worth remembering. Call this
+/// before the event is applied to the state, while a connection that the event closes is still
+/// known.
 pub(crate) fn happening(
     context: WordingContext<'_>,
     at: RunTime,

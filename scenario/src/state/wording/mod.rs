@@ -47,8 +47,8 @@ pub(crate) struct WordingContext<'a> {
 }
 
 impl WordingContext<'_> {
-    /// Returns a copy that words events as if there were a single node, for the page of one of
-    /// several nodes.
+    /// Returns a copy of the context that describes events as if the run had a single node. It is
+    /// used for one node's own page in a run with several.
     const fn alone(self) -> Self {
         Self { is_single: true, ..self }
     }

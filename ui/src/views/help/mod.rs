@@ -136,8 +136,8 @@ fn key_lines(ctx: &RenderContext<'_>, view: ViewId, columns: usize, search: &str
     lines
 }
 
-/// Returns whether a binding has keys that work somewhere in this run. Those of pop-ups count only
-/// if the host takes requests for nodes.
+/// Returns whether a binding has keys that work somewhere in this run. Bindings for pop-ups count
+/// only if the user can send requests to nodes in this run.
 fn is_available(ctx: &RenderContext<'_>, binding: &KeyBinding) -> bool {
     let context = ctx.ui.key_context();
     let is_for_popups = matches!(binding.scope, Scope::PopUp | Scope::Number);

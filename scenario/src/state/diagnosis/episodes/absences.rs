@@ -63,9 +63,10 @@ impl Grouping {
         outages
     }
 
-    /// Makes one episode of a quick restart, and otherwise one each of the end and the start.
+    /// Groups the reports of a node's outage into episodes: one for a quick restart, and otherwise
+    /// one for the stop and one for the start.
     ///
-    /// `unreachable` lists the nodes that the watcher has lost although they still run.
+    /// `unreachable` lists the nodes that the watcher can't reach although they still run.
     fn outage(&mut self, Outage { node, ends, start }: Outage, unreachable: &[u32]) {
         let started_at = start.as_ref().map(|start| start.incident.at);
         let ended_at = ends.first().map(|end| end.incident.at);
@@ -122,8 +123,8 @@ impl Grouping {
         })
     }
 
-    /// Takes the first reconnection on each link of a node after its start. A peer that isn't
-    /// observed counts only if the node has had it before.
+    /// Removes and returns the reports of the first reconnection on each link of a node after its
+    /// start. A peer that isn't observed counts only if the node was connected to it before.
     fn take_returns(&mut self, node: u32, started_at: Time, has_run: bool) -> Vec<Report> {
         let earlier =
             self.ungrouped.iter().filter(|candidate| has_run && candidate.at() < started_at);
@@ -197,8 +198,8 @@ impl Grouping {
         }
     }
 
-    /// Returns the position of the report of a peer's quick return, if the report at `position`
-    /// says that the peer has shut down.
+    /// Finds the report that a peer has reconnected soon after shutting down, and returns its
+    /// position. Returns `None` unless the report at `position` is about such a shutdown.
     fn find_return(&self, position: usize) -> Option<usize> {
         let left = &self.ungrouped[position];
         if left.other.is_some() || left.what().reason().map(Reason::of) != Some(Reason::Stopped) {

@@ -62,7 +62,8 @@ pub(crate) enum Summary {
     Expelled(SanctionKind, Vec<NamedPeer>),
     Readmitted(Vec<NamedPeer>),
     Began(Cause),
-    /// The cause of a problem was already there when a watcher found it, so its start is unknown.
+    /// A watcher found the cause of a problem already present, so it is unknown when the problem
+    /// began.
     Found(Cause),
     Ended(Cause),
 }
@@ -193,8 +194,8 @@ fn is_within(time: Time, from: Time, length: Duration) -> bool {
 }
 
 impl Action {
-    /// Returns whether the candidate is the end or start of a node's run that follows the action at
-    /// once.
+    /// Returns whether the candidate incident is a node stopping or starting immediately after this
+    /// action.
     fn has_stopped_or_started(&self, candidate: &Candidate) -> bool {
         let is_at_once = match self.node {
             Some(node) => candidate.report.node == node && candidate.at() < self.at + SAME_MOMENT,
@@ -218,7 +219,8 @@ impl Action {
 }
 
 impl Grouping {
-    /// Removes and returns the ungrouped reports that `is_part` accepts. It is asked oldest first.
+    /// Removes and returns the ungrouped incident reports that `is_part` accepts. The predicate is
+    /// called on the oldest report first.
     fn take(&mut self, is_part: &mut dyn FnMut(&Candidate) -> bool) -> Vec<Report> {
         self.ungrouped
             .extract_if(.., |candidate| is_part(candidate))

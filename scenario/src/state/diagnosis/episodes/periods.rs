@@ -50,7 +50,8 @@ impl Grouping {
         }
     }
 
-    /// Adds reports to the episode of the last action at or before `time`.
+    /// Adds incident reports to the group of the last action, such as a fault, that happened at or
+    /// before `time`.
     fn add_to_action(&mut self, time: Time, parts: Vec<Report>) {
         let action = self.episodes.iter_mut().rfind(
             |it| matches!(it.headline, Headline::Summary(at, Summary::Action(_)) if at <= time),

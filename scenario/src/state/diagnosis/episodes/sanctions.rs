@@ -76,8 +76,8 @@ impl Grouping {
         }
     }
 
-    /// Returns when and how the node's earliest ungrouped expulsion ended: with the first ban, or
-    /// with the last of a series of drops that led to none.
+    /// Returns when and how the earliest ungrouped series of sanctions against the node ended: with
+    /// the first ban, or with the last of a series of disconnects that led to no ban.
     fn end_of_expulsion(&self) -> Option<(Time, SanctionKind)> {
         let mut sanctions = self
             .ungrouped
@@ -94,7 +94,8 @@ impl Grouping {
         Some((last_at, last_kind))
     }
 
-    /// Groups the first return of each `missing` peer after an expulsion into one episode.
+    /// Groups the first reconnection of each `missing` peer into one episode, after those peers
+    /// dropped or banned the node at `expelled_at`.
     fn readmission(&mut self, expelled_at: Time, mut missing: Vec<NamedPeer>) {
         let returns = self.take(&mut |candidate| {
             let Happening::Joined { peer } = candidate.what() else { return false };
@@ -123,8 +124,9 @@ impl Grouping {
         }
     }
 
-    /// Rewrites each drop that the offender reported as if the punishing node had reported it. The
-    /// offender often reports first, but only the other side knows the offense.
+    /// Rewrites each disconnect for misbehavior that the offender reported, as if the punishing
+    /// node had reported it. The offender often reports first, but only the punishing node knows
+    /// the offense.
     fn restate_rejections(&mut self) {
         for position in 0..self.ungrouped.len() {
             let left = &self.ungrouped[position];
@@ -148,8 +150,8 @@ impl Grouping {
         }
     }
 
-    /// Groups the sanctions that repeat `first` in quick succession into one episode, with whatever
-    /// happens on their links meanwhile.
+    /// Groups the sanction `first` (a drop or a ban) and its repeats in quick succession into one
+    /// episode, together with whatever happens on their links meanwhile.
     fn series(&mut self, mut first: Sanction) {
         let mut times = Vec::new();
         let mut links = Vec::new();

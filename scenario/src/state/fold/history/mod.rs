@@ -28,8 +28,8 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use serde_json::value::RawValue;
 
-/// The version of the saved history format. Adding or removing an `Option` keeps it. Any other
-/// change to the saved fields needs a new version, and an upgrade from this one.
+/// The version of the saved history format. Adding or removing an `Option` field doesn't change the
+/// version. Any other change to the saved fields needs a new version, and an upgrade from this one.
 const VERSION: u64 = 2;
 
 /// The saved state of a single node, which it sends to a watcher that attaches.

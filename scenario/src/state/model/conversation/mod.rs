@@ -105,8 +105,8 @@ impl Conversation {
         }
     }
 
-    /// Drops the oldest lines beyond the limit. Those at the start of a connection go last, as in
-    /// the node.
+    /// Drops the oldest lines beyond the limit. The first lines of each connection are dropped
+    /// last, as they are in the node's own capture.
     pub(in crate::state) fn trim(&mut self) {
         let mut excess = self.lines.len().saturating_sub(CONVERSATION_LINES);
         // The number of lines that each connection has had so far.
@@ -131,8 +131,8 @@ impl Conversation {
     }
 
     /// Iterates over the lines, each with the number of frames on its connection that are missing
-    /// right before it. The number is `None` for a note, and if no earlier line of the connection
-    /// is here.
+    /// right before it. The number is `None` for a note, and if the conversation has no earlier
+    /// line of that connection.
     pub fn with_gaps(&self) -> impl Iterator<Item = (&Arc<ConversationLine>, Option<u64>)> {
         let mut expected: SmallMap<ConnectionId, u64> = SmallMap::new();
         self.lines.iter().map(move |line| {

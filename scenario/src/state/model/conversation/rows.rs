@@ -19,7 +19,8 @@ use std::time::Duration;
 const RUN_PAUSE: Duration = Duration::from_secs(1);
 /// The number of latest rows that are searched for a run of similar lines that a new line can join.
 const INTERLEAVED_RUNS: usize = 6;
-/// The bit that distinguishes the row number of a gap from that of the frame after it.
+/// The bit that is set in the row number of a gap in a conversation, to distinguish it from the row
+/// number of the frame after the gap.
 const GAP: u64 = 1 << 63;
 
 /// The user's choice of which messages of a conversation are hidden, and which folded rows are
@@ -43,12 +44,13 @@ impl ConversationFilter {
     }
 }
 
-/// A row of the diagram before it is put into words.
+/// A row of a conversation's sequence diagram, before its text is formatted.
 enum Draft<'a> {
     /// A run of one or more similar lines, which are folded into one row.
     Run {
         lines: Vec<&'a Arc<ConversationLine>>,
-        /// Whether the row takes no further lines, and none may move up past it.
+        /// Whether the row is closed to further lines, and also keeps later lines from joining a
+        /// row above it.
         is_barrier: bool,
     },
     Gap {
@@ -57,8 +59,9 @@ enum Draft<'a> {
     },
 }
 
-/// The step of a download that a line belongs to. When lines are folded, one only moves up past
-/// rows of a later step, so it never appears before its cause.
+/// The step of a download that a line of a captured conversation belongs to. When similar lines are
+/// folded into one row, a line only moves up past rows of a later step, so it never appears before
+/// its cause.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 enum DownloadStep {
     Request,
@@ -117,7 +120,8 @@ impl Conversation {
         }
     }
 
-    /// Sorts the visible lines into runs, with gaps where frames are missing.
+    /// Groups the visible lines of the conversation into draft rows: runs of similar lines, and
+    /// gaps where frames are missing.
     fn drafts(&self, filter: &ConversationFilter) -> Vec<Draft<'_>> {
         let mut drafts = Vec::new();
         for (position, (line, missing)) in self.with_gaps().enumerate() {
@@ -160,8 +164,9 @@ fn can_repeat(line: &ConversationLine) -> bool {
     matches!(line.note(), None | Some(Note::Valid { .. } | Note::Dropped { .. }))
 }
 
-/// Inserts a row for `messages` frames that weren't kept. Only frames are counted, so the gap may
-/// have ended a few notes before `next`.
+/// Inserts a gap row for `messages` frames that weren't captured. The gap goes above any notes that
+/// come right before `next`, because only frames are numbered, so it may have ended before those
+/// notes.
 fn add_gap<'a>(drafts: &mut Vec<Draft<'a>>, next: &'a ConversationLine, messages: u64) {
     let mut before = next;
     let mut position = drafts.len();
@@ -176,7 +181,7 @@ fn add_gap<'a>(drafts: &mut Vec<Draft<'a>>, next: &'a ConversationLine, messages
     drafts.insert(position, Draft::Gap { before, messages });
 }
 
-/// Returns the run among the latest rows that `line` can join, if any.
+/// Returns the lines of a recent row that `line` can be folded into, if there is such a row.
 fn find_run<'a, 'b>(
     drafts: &'b mut [Draft<'a>],
     line: &ConversationLine,

@@ -150,7 +150,8 @@ impl TreeBlock {
         self.block.height
     }
 
-    /// Keeps the block's transfers only if they fit into the budget `room`, which they then reduce.
+    /// Keeps the block's transfers if at most `room` are listed, and subtracts their number from
+    /// `room`. Otherwise drops them.
     pub(super) fn limit_transfers(&mut self, room: &mut usize) {
         let Some(transfers) = &self.transfers else { return };
         if transfers.len() <= *room {

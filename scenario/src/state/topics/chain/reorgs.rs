@@ -131,8 +131,8 @@ impl Reorgs {
         self.recent.truncate(REORGS);
     }
 
-    /// Removes the letters of each reorg if another branch has got one of them. The reorg then
-    /// names its branches by their ids.
+    /// Clears the branch letters (`A`, `B`) of each reorg if one of them has since been given to
+    /// another branch. The reorg then names its branches by their ids.
     pub(crate) fn forget_reused_letters(&mut self, tree: &BlockTree) {
         for reorg in &mut self.recent {
             if reorg.old.has_lost_number(tree) || reorg.new.has_lost_number(tree) {

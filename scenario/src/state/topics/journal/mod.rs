@@ -124,8 +124,8 @@ impl Journal {
         }
     }
 
-    /// Returns whether an incident is a penalty for a peer that has another one shortly before it,
-    /// or at any time after it.
+    /// Returns whether an incident is a penalty for a peer that the journal already has a penalty
+    /// for, from shortly before the incident or any time after it.
     fn repeats_penalty(&self, incident: &Incident) -> bool {
         let Happening::Penalized { peer, .. } = &incident.what else { return false };
         self.incidents.iter().any(|known| {
@@ -153,8 +153,9 @@ impl Journal {
         }
     }
 
-    /// Finds the first round of a restart loop among `positions`: a start, and a failure that
-    /// repeats the one before it. The latest incident is never part of it.
+    /// Finds the first round of a restart loop among the incidents at `positions`: a start,
+    /// followed by the same failure as before that start. Returns the positions of the two. The
+    /// latest incident is never one of them.
     fn repeated_failure(&self, positions: &[usize]) -> Option<[usize; 2]> {
         let what = |position: usize| &self.incidents[position].what;
         for window in positions.windows(4) {
@@ -192,8 +193,8 @@ impl Journal {
         about_runs(&self.incidents).next_back().is_some_and(|last| last.what == Happening::Stopped)
     }
 
-    /// The beginning and the end of the latest time in which the node was asleep or frozen, unless
-    /// it has started since.
+    /// Returns the start and the end of the node's latest sleep or freeze, or `None` if the node
+    /// has started since.
     pub(crate) fn last_absence(&self) -> Option<(Time, Time)> {
         about_runs(&self.incidents).next_back()?.absence()
     }

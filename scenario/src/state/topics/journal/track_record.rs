@@ -32,8 +32,8 @@ impl Journal {
         }
     }
 
-    /// The time in which an incident kept the node from working as usual. One that has not ended
-    /// lasts until `now`.
+    /// Returns the period in which an incident kept the node from working as usual, if it did. A
+    /// period that has not ended lasts until `now`.
     fn trouble(&self, incident: &Incident, now: Duration) -> Option<Trouble> {
         let at = time_of(incident);
         let mut later = about_runs(&self.incidents).filter(|other| other.at > incident.at);

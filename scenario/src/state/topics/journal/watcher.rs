@@ -18,7 +18,8 @@ use rumormill_node::proto::Time;
 use std::time::Duration;
 
 impl Journal {
-    /// Replaces what the watcher has seen with the node's own journal.
+    /// Replaces the incidents that the watcher has observed with those in `own`, the node's own
+    /// journal.
     pub(crate) fn adopt(&mut self, own: Vec<Incident>) {
         let Some(first) = own.iter().map(|incident| incident.at).min() else { return };
         self.count_missed_restarts(&own);
@@ -58,8 +59,8 @@ impl Journal {
         push_bounded(&mut self.new_identities, at, JOURNAL_RUNS);
     }
 
-    /// Returns whether the node had a new id at the start at time `start`. A new identity belongs
-    /// to the start that is closest to when the watcher saw it.
+    /// Returns whether the node had a new id when it started at the time `start`. A new id is
+    /// attributed to the start that is closest to when the watcher saw that id.
     pub(super) fn has_new_identity(&self, start: Time) -> bool {
         self.new_identities.iter().any(|seen| {
             distance(start, *seen) < CLOCK_TOLERANCE && self.closest_start(*seen) == Some(start)
@@ -71,8 +72,8 @@ impl Journal {
     }
 }
 
-/// Whether a node's own journal has an end or an interruption during a silence, or just before the
-/// watcher noticed that.
+/// Returns whether a node's own journal explains why the node didn't answer its watcher: it records
+/// a stop or an interruption during that silence, or just before the watcher noticed it.
 fn explains_silence(own: &[Incident], from: Time, length: Duration) -> bool {
     let mut outages = about_runs(own).filter(|incident| incident.what != Happening::Started);
     outages.any(|outage| from <= outage.at + NOTICED_WITHIN && outage.at <= from + length)

@@ -26,8 +26,8 @@ pub(crate) struct RecentPayments {
     listed: SmallMap<TxId, Shared<Payment, model::Payment>>,
     last_number: u64,
     unlisted_reversals: Unlisted<TxId>,
-    /// The payments that a miner last selected for its next block. Only clusters ask for them, and
-    /// they have no history.
+    /// The payments that a miner last selected for its next block. They aren't saved, because only
+    /// clusters ask for them, and clusters have no saved history.
     #[serde(skip)]
     next_block: Option<Arc<[TxId]>>,
 }
@@ -156,8 +156,8 @@ impl RecentPayments {
         payment.edit()
     }
 
-    /// Evicts the least important payments if the list is full. `own` is the account of a single
-    /// node.
+    /// Evicts the least important payments if the list is full. `own` is the node's account in a
+    /// run of a single node, and `None` otherwise.
     pub(crate) fn shrink(&mut self, now: RunTime, own: Option<AccountId>) {
         // Let the list grow to twice its size and evict many at once, because choosing them takes a
         // pass over all.

@@ -344,8 +344,9 @@ impl Connections {
         }
     }
 
-    /// Returns why the node can't follow its peers, if one has proved a better chain that it
-    /// refuses, and more than half are on that side.
+    /// Returns why the node can't follow its peers' chain. That requires that a peer has proved a
+    /// better chain which the node refuses, and that more than half of the peers are on that peer's
+    /// side.
     pub(crate) fn obstacle(&self) -> Option<Obstacle> {
         let obstacle = self.open.values().find_map(|open| open.facts.better_chain())?;
         let is_clock = matches!(obstacle, Obstacle::Clock { .. });

@@ -69,7 +69,7 @@ impl Reputation {
         self.reading.or(self.last_change().map(|last| (last.at, last.value)))
     }
 
-    /// Adds a penalty that `changes` has evicted to the unlisted ones.
+    /// Adds a penalty that was evicted from `changes` to the per-second sums in `unlisted`.
     fn sum_up(&mut self, Change { at, delta, reason, .. }: Change) {
         let loss = u64::from(delta.unsigned_abs());
         match self

@@ -74,7 +74,7 @@ impl CatchUp {
     }
 
     /// Returns the height above which blocks have been downloaded. It is below `start` if the
-    /// node's own branch has lost.
+    /// download replaces blocks of the node's own branch.
     pub(super) fn base(&self, start: u64) -> u64 {
         self.sources.lowest.map_or(start, |lowest| start.min(lowest.saturating_sub(1)))
     }

@@ -24,7 +24,8 @@ pub(crate) struct Progress {
     began: RunTime,
     /// The time and the block count of the last reading.
     last: (RunTime, u64),
-    /// The block count at the last update, which may have come too soon to be a reading.
+    /// The block count at the last update, even if that update came too soon after the previous one
+    /// to be used for measuring the speed.
     latest: Option<u64>,
     /// The smoothed speed in blocks per second, or `None` before the second reading.
     rate: Option<f64>,
@@ -52,7 +53,8 @@ impl Pace {
         Self { average, held: average, steady_since: Some(at) }
     }
 
-    /// Takes a new average. The held speed changes only if the average has left its tolerance.
+    /// Returns this pace updated with a new average speed. The `held` speed, from which the time
+    /// left is estimated, changes only if the average differs from it by more than the tolerance.
     fn follow(self, average: f64, elapsed: Duration, at: RunTime) -> Self {
         let Some(steady_since) = self.steady_since else { return Self::new(average, at) };
         if (self.held / ESTIMATE_TOLERANCE..=self.held * ESTIMATE_TOLERANCE).contains(&average) {

@@ -40,7 +40,7 @@ pub(super) fn json_line(event: &NodeEvent, names: &Names) -> Option<String> {
     Some(line.to_string())
 }
 
-/// Returns whether an event has a JSON line.
+/// Returns whether an event is printed in the JSON output.
 fn is_printed(event: &Event) -> bool {
     match event {
         Event::RoundTrip { .. }

@@ -425,8 +425,8 @@ impl<W: Write> Lines<W> {
         self.ignore_closed_pipe(result)
     }
 
-    /// Draws the bar of a node, unless another node's is there: they would replace each other
-    /// several times a second.
+    /// Draws a node's sync progress bar, unless another node's bar is on the screen. The two would
+    /// otherwise replace each other several times a second.
     fn draw_bar(&mut self, node: u32, bar: &str) -> std::io::Result<()> {
         if self.is_closed || self.bar.is_some_and(|other| other != node) {
             return Ok(());

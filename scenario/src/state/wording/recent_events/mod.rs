@@ -38,8 +38,8 @@ use std::sync::Arc;
 pub(crate) struct RecentEvents {
     /// The latest incidents of an experiment, which has no journals to read them from.
     recent: VecDeque<Report>,
-    /// The rows of an experiment's older incidents, whose repeats are merged, but which are no
-    /// longer grouped by cause.
+    /// The rows for the older incidents of a cluster or class. Their repeats are merged, but they
+    /// are no longer grouped by cause.
     settled: Rows,
     actions: Vec<Action>,
     /// The time of the latest fault or change that came with a short sentence of its own.
@@ -50,7 +50,7 @@ pub(crate) struct RecentEvents {
     revision: u64,
 
     for_scripts: Lists,
-    /// The dashboard's lists, as they were last built.
+    /// The dashboard's lists of events, as they were last built.
     past: Past,
     /// The revision for which `past` was built.
     past_revision: Option<u64>,
@@ -79,8 +79,9 @@ impl RecentEvents {
         Some(self.actions.last()?.at)
     }
 
-    /// Lists the log line of a fault. It normally follows the fault's short sentence; in recordings
-    /// of earlier versions, which have none, it stands in for that.
+    /// Adds the log line of a fault to the events for scripts. The line normally follows a short
+    /// sentence about the fault for the dashboard. Recordings of earlier versions have no such
+    /// sentence, so the dashboard then shows the line instead.
     pub(crate) fn add_fault(&mut self, context: WordingContext<'_>, at: Time, line: &str) {
         if self.announced_at.is_none_or(|announced| at.since(announced) >= RESTART_GAP) {
             push_bounded(
@@ -132,7 +133,8 @@ impl RecentEvents {
         }
     }
 
-    /// The events as the dashboard lists them, for the snapshot that was filled last.
+    /// Returns the events as the dashboard lists them, for the snapshot that was last passed to
+    /// `fill`.
     pub(crate) fn past(
         &mut self,
         context: WordingContext<'_>,
@@ -211,7 +213,8 @@ impl RecentEvents {
         reports
     }
 
-    /// Builds the list of events for scripts, of the run or of the node `only`, newest first.
+    /// Builds the list of events that scripts get, newest first. It covers the whole run, or just
+    /// the node `only` if that is set.
     fn script_events(
         &self,
         context: WordingContext<'_>,
@@ -250,7 +253,8 @@ fn in_full(
     rows.into_rows().filter_map(|row| sentences::event(context, &row, Length::Full)).collect()
 }
 
-/// Words the reports that are grouped under one of the dashboard's events, newest first.
+/// Turns the incident reports that are grouped under one of the dashboard's events into full
+/// sentences, newest first.
 fn details(context: WordingContext<'_>, mut reports: Vec<Report>) -> Vec<Arc<RecentEvent>> {
     reports.shared_sort_by_key(|report| report.incident.at);
     newest_first(in_full(context, Rows::default(), reports))

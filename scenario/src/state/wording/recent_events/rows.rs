@@ -21,8 +21,8 @@ use std::collections::BTreeMap;
 use std::mem::{Discriminant, discriminant};
 use std::time::Duration;
 
-/// The key by which incidents are merged into one row: all that a sentence about several of them
-/// says.
+/// The key by which incidents are merged into one row of the event list. It holds everything that a
+/// sentence about several such incidents says.
 #[derive(Clone, PartialEq, Eq)]
 pub(super) enum Kind {
     Start,
@@ -92,8 +92,9 @@ impl Kind {
         if self.is_about_link() { 0 } else { 1 }
     }
 
-    /// Returns whether repeats of this kind of incident are counted. A journal has only some of a
-    /// peer's penalties, and a payment is reversed once, so counts of those would mislead.
+    /// Returns whether repeats of this kind of incident are counted. Penalties and reversals
+    /// aren't, because their counts would mislead: a journal has only some of a peer's penalties,
+    /// and a payment is reversed only once.
     const fn is_counted(&self) -> bool {
         !matches!(self, Self::Penalty(_) | Self::Reversal(_))
     }
@@ -157,8 +158,8 @@ impl Row {
         self.kind == *kind && are_in_step && distance(self.began, item.last) < self.moment(item)
     }
 
-    /// Returns the time within which an item counts as simultaneous with the row: how long all
-    /// nodes take to do what the row says.
+    /// Returns the time within which an item counts as simultaneous with this row of the event
+    /// list. That is how long it can take until all nodes have reported the row's kind of incident.
     fn moment(&self, item: &Item) -> Duration {
         let peer = |item: &Item| item.report.incident.what.peer().map(|peer| peer.id);
         match self.kind {
@@ -264,8 +265,8 @@ impl List {
         self.place(kind, subject, item);
     }
 
-    /// Removes a node's "down" entry if it starts again right away. It was then restarted, and the
-    /// fault that did so has its own row.
+    /// Removes a node's "down" entry if the node starts again right away. That means that a fault
+    /// restarted it, and the fault has its own row.
     fn forget_short_outage(&mut self, subject: Subject, now: Time) {
         let Some(position) = self.find(subject, now, &|known| *known == Kind::Down) else { return };
         let down = self.0[position].items.get(&subject);
@@ -298,8 +299,8 @@ impl List {
         Some(item)
     }
 
-    /// Puts an item into a matching row, or else a new one. It never moves before an earlier item
-    /// about the same subject, which would put them in the wrong order.
+    /// Puts an item into a matching row of the event list, or else into a new row. The item is
+    /// never placed before an earlier item about the same subject, so that the two stay in order.
     fn place(&mut self, kind: Kind, subject: Subject, item: Item) {
         let mut later_rows =
             self.0.iter_mut().rev().take_while(|row| !row.items.contains_key(&subject));

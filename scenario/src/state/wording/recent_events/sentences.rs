@@ -173,7 +173,8 @@ const fn severity(report: &Report) -> Option<Severity> {
     }
 }
 
-/// The sentence of a row that isn't about links: who did what, how often, and why.
+/// Returns the sentence for a row of the event list that isn't about links: who did what, how
+/// often, and why.
 fn sentence(
     context: WordingContext<'_>,
     row: &Row,

@@ -99,8 +99,8 @@ impl BlockTree {
         heads
     }
 
-    /// Returns whether a tip heads a branch of its own: it is known to be an ancestor of none of
-    /// the higher heads.
+    /// Returns whether a tip is the head of a separate branch, that is, known not to be an ancestor
+    /// of any of the `higher` heads.
     fn is_further_head(&self, tip: usize, higher: &Heads) -> bool {
         if higher.positions.is_empty() {
             return true;

@@ -96,7 +96,8 @@ impl BlockTree {
         self.merge(TreeBlock { header: header.copied(), ..TreeBlock::new(block) });
     }
 
-    /// Adds a recent block, or what is new about a known one.
+    /// Adds a recent block to the tree. If the block is already known, fills in its missing details
+    /// instead.
     fn merge(&mut self, mut new: TreeBlock) {
         if let Some(position) = self.position(new.height(), &new.block.id) {
             let known = &mut self.blocks[position];
@@ -170,8 +171,9 @@ impl BlockTree {
         has_changed
     }
 
-    /// Returns a copy of the blocks for a watcher's history. The highest keep their transfers, as
-    /// long as the budget `room` lasts.
+    /// Returns a copy of the blocks for the history that is sent to a watcher. At most `room`
+    /// transfers are included, starting with the highest block, and `room` is reduced by their
+    /// number.
     pub(crate) fn save(&self, room: &mut usize) -> Vec<TreeBlock> {
         let mut blocks = self.blocks.clone();
         for block in blocks.iter_mut().rev() {

@@ -28,7 +28,8 @@ impl BlockTree {
         self.drop_lowest(count);
     }
 
-    /// Drops stale blocks, and the lowest ones if that is not enough.
+    /// Drops the blocks that are on no node's main chain, and then the lowest blocks if the tree is
+    /// still more than half full.
     pub(super) fn shrink(&mut self) {
         let mut places = self.places(&self.parents()).into_iter();
         self.blocks.retain(|_| places.next() != Some(BlockPlace::Stale));

@@ -196,7 +196,8 @@ impl Relays {
         }
     }
 
-    /// Adds the name of each chat message's sender to `senders`, by the key of its relay.
+    /// Adds the name of each chat message's sender to `senders`, under the key of the message's
+    /// entry in the feed of relayed messages.
     pub(crate) fn list_rumor_senders(&self, names: &Names, senders: &mut SmallMap<u64, String>) {
         for entry in &self.lists[list_of(RelayKind::Message)] {
             if let Entry::Trace(trace) = entry
@@ -212,8 +213,9 @@ impl Relays {
         push_bounded(&mut self.lists[list], Entry::Note(Shared::new(note)), RELAYS[list]);
     }
 
-    /// Returns all entries of the feed for a snapshot, list by list. If `with_miners` is set, the
-    /// path of a block begins with its miner, even if that isn't observed.
+    /// Returns all entries of the feed of relayed messages for a snapshot, one list after the
+    /// other. If `with_miners` is set, the path of a block begins with its miner, even if the miner
+    /// isn't observed.
     pub(crate) fn output(&mut self, names: &Names, with_miners: bool) -> Vec<Arc<Relay>> {
         let rows = self.lists.iter_mut().flatten().map(|entry| match entry {
             Entry::Trace(trace) => trace.output(names, with_miners),

@@ -46,8 +46,8 @@ impl Item<'_> {
 pub(super) enum Source {
     /// The node created the item itself, or the connection on which it arrived is no longer known.
     Local,
-    /// The node is only known to have the item because it sent it to another one. Its own event is
-    /// lost, or arrives later, as in a class.
+    /// The node is only known to have the item because it sent it to another node. Its own report
+    /// of the item was lost, or arrives later, as can happen in a class.
     Unreported,
     /// The item came from the observed node with the given index.
     Node(u32),
@@ -86,7 +86,7 @@ pub(super) struct Trace {
     at: RunTime,
     /// All nodes that have the item, each with its source.
     arrivals: BTreeMap<u32, Source>,
-    /// The time of each arrival since the first one, sorted.
+    /// The time from the item's first arrival at any node to each of its arrivals, sorted.
     times: Vec<Duration>,
     /// The time from the first arrival to the last.
     took: Duration,
@@ -211,8 +211,8 @@ impl Trace {
         *assumed = hop;
     }
 
-    /// Moves the start of the trace back to `at`, if that is earlier, and adjusts all times. The
-    /// events of several processes do not come in order.
+    /// Moves the start of the trace back to `at`, if that is earlier, and adjusts all times. This
+    /// is needed because events from several processes can arrive out of order.
     fn move_start_back(&mut self, at: RunTime) {
         let shift = self.at.since(at);
         if shift.is_zero() {

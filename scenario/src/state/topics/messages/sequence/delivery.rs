@@ -85,7 +85,8 @@ impl SequenceFold {
         self.forget_excess();
     }
 
-    /// Adds a message to the last row if the two are a broadcast, or else gives it a row.
+    /// Adds a sent message to the diagram's last row if it is part of the same broadcast, or else
+    /// gives it a new row. Returns its location.
     fn add_sent(&mut self, at: Duration, message: SequenceMessage) -> Place {
         if let Some(row) = self.rows.back_mut().filter(|row| is_broadcast(row, &message))
             && let SequenceRow { number, entry: SequenceEntry::Message(first), .. } =

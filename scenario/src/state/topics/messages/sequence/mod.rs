@@ -48,8 +48,8 @@ struct Activity {
     received_at: Duration,
     /// The places in the diagram that show the message which the node received last.
     received: Vec<Place>,
-    /// The number of the first row after the node's last change. A message of an earlier row that
-    /// arrives now was sent before that change.
+    /// The number of the first diagram row after the node's state last changed. A message from an
+    /// earlier row that arrives now was sent before that change.
     changed_before: u64,
 }
 
@@ -377,7 +377,7 @@ fn link(first: &str, second: &str) -> [String; 2] {
     [first.min(second).to_owned(), first.max(second).to_owned()]
 }
 
-/// Adds a name to a list, if it is new and there is room.
+/// Adds a name to a list, unless the list already has it or is full.
 fn remember_name(names: &mut Vec<String>, name: &str) {
     if names.len() < SEQUENCE_NAMES && names.iter().all(|known| known != name) {
         names.push(name.to_owned());
