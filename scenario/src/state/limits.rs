@@ -43,8 +43,8 @@ pub const LOG_LINES: usize = 600;
 pub(super) const LOGGED_NODES: usize = 16;
 /// The number of a node's last log lines that are set aside when it stops: about a screen.
 pub const LAST_LINES: usize = 40;
-/// The most log lines that are set aside for all stopped nodes together. Only further stops evict
-/// them.
+/// The most log lines that are set aside for all stopped nodes together. They are only evicted by
+/// the lines of nodes that stop later.
 pub(super) const LAST_LINES_OF_ALL: usize = 32 * LAST_LINES;
 /// The most networks that a watcher tells apart. The nodes of further ones are shown with the
 /// first.
@@ -53,8 +53,8 @@ pub(super) const NETWORKS: usize = 16;
 pub const DEBUG_LOG_LINES: usize = 400;
 /// The number of seconds over which all traffic rates are averaged.
 pub const RATE_SECONDS: usize = 5;
-/// The shortest interval at which a reading of the traffic counters completes a second. One that
-/// comes sooner is an extra reading.
+/// The shortest interval after which a reading of the traffic counters ends the current one-second
+/// sample. A reading that comes sooner is only added to that sample.
 pub(super) const EARLY_READING: Duration = Duration::from_millis(900);
 /// The number of traffic samples that are kept, at one a second.
 pub const TRAFFIC_SAMPLES: usize = 120;
@@ -185,8 +185,9 @@ pub(super) const ESTIMATE_TOLERANCE: f64 = 1.25;
 /// shown.
 pub(super) const ESTIMATE_EVIDENCE: (Duration, Duration) =
     (Duration::from_secs(3), Duration::from_secs(15));
-/// The sync rate must be steady for the time left divided by this before that estimate is shown,
-/// within [`ESTIMATE_EVIDENCE`]. A longer forecast needs more evidence.
+/// The divisor that determines how long the sync rate must be steady before the time left is shown:
+/// for the estimated time left divided by this, clamped to [`ESTIMATE_EVIDENCE`]. A longer forecast
+/// needs more evidence.
 pub(super) const ESTIMATE_REACH: u32 = 20;
 /// The factor by which the current sync rate must exceed the one used for the time left before that
 /// estimate is hidden. Pauses for headers explain a factor of up to two.
@@ -244,7 +245,7 @@ pub(super) const FAR_BEHIND: u64 = 6;
 pub(super) const EXCESSIVE_FEE_FACTOR: u64 = 10;
 
 /// The most rows of the sequence diagram that are kept: most of a minute of a small cluster. Each
-/// kept snapshot can have other ones.
+/// snapshot that is kept can hold a different set of rows.
 pub(super) const SEQUENCE_ROWS: usize = 2_048;
 /// The most bytes of text and data in the rows of the sequence diagram.
 pub(super) const SEQUENCE_BYTES: usize = 256 << 10;
@@ -263,8 +264,8 @@ pub(super) const LATE_MESSAGE: Duration = Duration::from_secs(1);
 /// and one for each expectation.
 pub(super) const FAILURES: usize = 64;
 
-/// The most lines of a conversation that a dashboard keeps while the user looks at it: what a node
-/// keeps of five connections.
+/// The most lines of a captured conversation that a dashboard keeps while the user looks at it.
+/// That is as many as a node keeps for five connections.
 pub const CONVERSATION_LINES: usize = 1_500;
 /// The most captured conversations that a run keeps for a demo or lesson. The latest ones stay.
 pub const CONVERSATIONS: usize = 16;

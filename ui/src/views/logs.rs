@@ -76,7 +76,7 @@ pub(crate) fn is_watched_and_down(node: &Node) -> bool {
     node.record.is_some() && node.state == NodeState::Down
 }
 
-/// Opens the log of the selected node where it ends.
+/// Opens the log of the selected node at its last line.
 pub(super) fn open_last_lines(ui: &UiState) -> Outcome {
     let last = ui.snapshot.logs.iter().rfind(|line| line.node == Some(ui.node));
     let at = last.map_or(ui.snapshot.clock.elapsed, |line| line.at);

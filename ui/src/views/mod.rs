@@ -30,8 +30,8 @@ use page::CopyView;
 use ratatui::layout::Rect;
 use rumormill_scenario::state::model::{RunKind, Snapshot};
 
-/// A page of panels. It keeps their scroll positions and sort orders; the screen's arguments and
-/// its focus are in the location.
+/// A page of panels. A view keeps the scroll positions and sort orders of its panels, while the
+/// screen's arguments and the focus are in the UI's `Location`.
 pub(crate) trait View: CopyView {
     /// Called when one of the view's screens is opened, to drop the selections and scroll positions
     /// of an earlier visit. What the user has set up, such as filters and columns, stays.

@@ -221,9 +221,10 @@ impl View for NodePage {
         Some(&mut self.peers.table)
     }
 
-    /// Lays out the Node view. During a download, its map takes the place of the messages, which
-    /// are few and move to the place of the chain's cards. A user who is typing rumors needs the
-    /// room for them more than the map, and on a small screen more than the cards.
+    /// Lays out the Node view. During a download, the download map takes the place of the messages,
+    /// which are then few and move to the place of the chain panel. While the user types a chat
+    /// message, the messages take priority over the map, and on a small screen also over the chain
+    /// panel.
     fn areas(&self, ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)> {
         let is_chatting = ctx.rumor_line.is_some();
         let shows_download = !is_chatting

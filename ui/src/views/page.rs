@@ -11,7 +11,8 @@ pub(crate) struct Page {
     /// The number that identifies which entry of the navigation stack the page's view currently
     /// shows.
     visit: u64,
-    /// Copies of the view as earlier visits left it, with the numbers of those visits.
+    /// Copies of the view as it was left in earlier entries of the navigation stack, with the
+    /// numbers of those entries.
     earlier: Vec<(u64, Box<dyn View>)>,
 }
 

@@ -19,8 +19,8 @@ pub(super) struct Stack {
 }
 
 impl Stack {
-    /// Lays out a page whose top panel gets up to `top_rows`. The chain gives way to it, but the
-    /// lists and the chart keep their minimum sizes.
+    /// Lays out a page whose top panel gets up to `top_rows` rows. The chain panel is dropped if
+    /// the top panel needs the room, but the lists and the chart keep their minimum sizes.
     pub(super) fn new(ctx: &RenderContext<'_>, page: Rect, top_rows: u16) -> Self {
         let top_rows = top_rows.min(page.height.saturating_sub(2 * MIN_PANEL)).max(MIN_PANEL + 1);
         let (top, rest) = layout::top(page, top_rows);
@@ -38,7 +38,7 @@ impl Stack {
         Self { top, relays, events, bandwidth, chain }
     }
 
-    /// Leaves out the chain, and makes the list of relayed messages taller by its rows.
+    /// Removes the chain panel, and gives its rows to the list of relayed messages.
     pub(super) fn give_chain_to_relays(&mut self) {
         let rows = std::mem::take(&mut self.chain.height);
         self.relays.height += rows;

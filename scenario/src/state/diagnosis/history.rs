@@ -136,7 +136,8 @@ impl History {
         }
     }
 
-    /// Records that a cause is present. `seen` is the period that begins now if the cause is new.
+    /// Records that the cause of a problem is present, and extends its period. If the cause is new,
+    /// `seen` becomes its period, which begins now.
     fn extend_period(&mut self, seen: Period) {
         let now = seen.began;
         let cause = seen.cause.clone();

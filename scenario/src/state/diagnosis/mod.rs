@@ -80,7 +80,7 @@ pub fn diagnose(snapshot: &Snapshot) -> Vec<Problem> {
     examine(snapshot, None).problems
 }
 
-/// A snapshot, with the facts about its network that several steps need.
+/// A snapshot, with the facts about its network that several steps of the diagnosis need.
 struct Survey<'a> {
     snapshot: &'a Snapshot,
     parts: Vec<Vec<&'a Node>>,

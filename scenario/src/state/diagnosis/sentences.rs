@@ -415,8 +415,8 @@ fn describe_ban(snapshot: &Snapshot, by: &Node, ban: &Ban) -> String {
     )
 }
 
-/// Returns the name of a banned peer. The observed node's name is preferred, because a node knows
-/// no name for a peer that it has never met.
+/// Returns the name of a banned peer. If the peer is an observed node, that node's name is used,
+/// because the banning node knows no name for a peer that it has never met.
 fn banned<'a>(snapshot: &'a Snapshot, ban: &'a Ban) -> &'a str {
     snapshot.nodes.iter().find(|node| node.id == ban.id).map_or(&ban.name, |node| &node.name)
 }

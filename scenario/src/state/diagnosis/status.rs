@@ -10,7 +10,8 @@ use rumormill_node::shared_sort::SharedSort;
 use std::cmp::Reverse;
 use std::time::Duration;
 
-/// How long a missed expectation is shown as the run's status. The run notices it within that time.
+/// How long a missed expectation is shown as the run's status. The run notices the miss within that
+/// time.
 const RECENT: Duration = Duration::from_secs(1);
 /// The most characters of a protocol's text that the status shows, so that the clock has room on a
 /// small screen.

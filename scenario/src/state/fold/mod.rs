@@ -46,7 +46,7 @@ pub(crate) struct Fold {
     traffic_totals: TrafficTotals,
     /// The traffic of all nodes together, one sample a second.
     traffic: Vec<TrafficSample>,
-    /// The journal of incidents of each node, by node index. An experiment has none.
+    /// The journal of incidents of each node, by node index. It is empty for a cluster or a class.
     journals: BTreeMap<u32, Journal>,
     /// A counter that rises whenever a journal, a name, or what the events say about a node's coins
     /// changes.
@@ -82,7 +82,7 @@ pub(crate) enum Novelty {
     /// when a message arrived where.
     Past,
     /// The events are from before the subscription, and the watcher has already seen and counted
-    /// this run of the node.
+    /// them, because the node hasn't restarted since it was last attached.
     Repeated,
 }
 
@@ -244,8 +244,9 @@ impl Fold {
         self.rename(names.iter().map(|(id, _)| *id));
     }
 
-    /// Updates the names of the nodes with these ids wherever they appear as peers or miners.
-    /// Topics keep a name beside each id, because [`Names`] forgets old peers.
+    /// Updates the names of the nodes with these ids wherever they appear as peers or miners. The
+    /// parts of the state keep their own copy of a name beside each id, because [`Names`] forgets
+    /// old peers.
     fn rename(&mut self, ids: impl IntoIterator<Item = NodeId>) {
         let ids: BTreeSet<NodeId> = ids.into_iter().collect();
         for node in self.nodes.values_mut() {

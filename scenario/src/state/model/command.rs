@@ -41,10 +41,11 @@ pub enum PlaybackRequest {
     /// Go to a moment of the recording.
     Seek(Duration),
     /// Go to the [slide](super::Snapshot::slide) with this number, and pause there. A live run can
-    /// only go to its next one. Asking for that again while it is on its way skips the wait.
+    /// only go to its next slide. Asking for that slide again while the run is heading there skips
+    /// the wait.
     Slide(u32),
-    /// Show the messages between a node and the peer with this id or address, in place of any
-    /// others; `None` when the user has left.
+    /// Show the messages between a node and the peer with this id or address, in place of any that
+    /// were shown before. `None` means that the user has stopped looking at them.
     Listen(Option<(u32, String)>),
 }
 
@@ -151,9 +152,9 @@ pub enum UndoTarget {
     /// The fault with this number, or else the latest fault.
     Fault(Option<u32>),
     AllFaults,
-    /// The fault that pauses this node.
+    /// The fault that pauses the node with this index.
     Pause(u32),
-    /// This node's misbehavior or double spend.
+    /// The misbehavior or double spend of the node with this index.
     Misbehavior(u32),
 }
 

@@ -10,7 +10,7 @@ const POINTS: usize = 512;
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Curve {
     points: Vec<(Duration, u64)>,
-    /// The least time between two points, except before the last one.
+    /// The least time between two points of the curve. Only the last point can follow sooner.
     interval: Duration,
 }
 

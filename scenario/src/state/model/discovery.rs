@@ -9,8 +9,8 @@ use std::collections::BTreeMap;
 use std::net::Ipv6Addr;
 use std::time::Duration;
 
-/// The [`KnownAddress::source`] of an address that the user has given. RPC has released this value
-/// and the other two, so they can't change.
+/// The [`KnownAddress::source`] of an address that the user has given. This value, `KEPT` and
+/// `FROM_ITSELF` are part of the released RPC API, so they can't change.
 const GIVEN: &str = "given";
 const KEPT: &str = "kept";
 const FROM_ITSELF: &str = "from itself";

@@ -30,10 +30,11 @@ pub struct RunFailure {
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
 pub enum FailureKind {
-    /// A safety violation: nodes have given a key different values, or have conflicting final
-    /// blocks. It holds the words of the key, without its numbers and ids.
+    /// A safety violation: nodes have claimed different values for the same key, or have
+    /// conflicting final blocks. The string holds the words of that key, without its numbers and
+    /// ids.
     Violation(String),
-    /// A custom protocol has failed and can't go on. It holds the type of the exception.
+    /// A custom protocol has failed and can't go on. The string is the type of the exception.
     Error(String),
     /// The expectation with this text is missed.
     Expectation(String),

@@ -57,8 +57,9 @@ impl HostStatus {
         }
     }
 
-    /// Returns the host's description as of one of its snapshots, whose
-    /// [`controls`](Snapshot::controls) a program can narrow at any time.
+    /// Returns the host's description, with the abilities that `snapshot` lists. Those come from
+    /// the snapshot because a program can restrict its [`controls`](Snapshot::controls) at any
+    /// time.
     pub fn identity(&self, snapshot: &Snapshot) -> Host {
         match self.identity {
             Some(host) => Host { abilities: snapshot.controls, ..host },

@@ -40,7 +40,8 @@ impl Snapshot {
             .find(|conversation| conversation.node == node && conversation.peer == peer)
     }
 
-    /// Whether this is the run of `rumormill node`, rather than a view of it from elsewhere.
+    /// Returns whether this is the run of `rumormill node` itself, rather than a view of the node
+    /// from another process.
     #[doc(hidden)]
     pub const fn is_own_node(&self) -> bool {
         matches!(self.kind, super::RunKind::Node)

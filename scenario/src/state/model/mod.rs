@@ -169,7 +169,8 @@ pub struct Snapshot {
     pub waiting_payments: Option<u64>,
     /// The number of recently reversed payments that [`payments`](Self::payments) has no room for.
     pub unlisted_reversals: u64,
-    /// The number of earlier scenes that [`story`](Self::story) has no room for.
+    /// The number of earlier scenes of a demo or lesson that [`story`](Self::story) has no room
+    /// for.
     pub unlisted_scenes: usize,
     /// The payments that a miner has selected for its next block, in order. `None` unless a demo or
     /// lesson shows them.
@@ -180,7 +181,8 @@ pub struct Snapshot {
     pub other_networks: Vec<Arc<Snapshot>>,
     /// Whether the single node sends small sample payments to its peers.
     pub sends_sample_payments: bool,
-    /// The number of notes so far. Each note is a slide, which a presenter can return to.
+    /// The number of explanatory notes that a demo or lesson has shown so far. Each note counts as
+    /// a slide, which a presenter can return to.
     pub slide: u32,
     /// The highest index of a removed node.
     pub last_removed: Option<u32>,
@@ -211,7 +213,8 @@ pub struct Clock {
     pub measured_percent: Option<u32>,
     /// The run time at which the dashboard or the recording began.
     pub began: Duration,
-    /// The time of day at the run time zero; `None` in an experiment, where only run times matter.
+    /// The time of day at which the run time was zero. `None` for a cluster or a class, where only
+    /// run times matter.
     pub origin: Option<Time>,
 }
 

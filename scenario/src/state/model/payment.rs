@@ -53,8 +53,8 @@ pub enum Involvement {
 }
 
 impl Payment {
-    /// Returns how closely the payment concerns the user. `own` is the account of a single node; a
-    /// cluster has none, because its nodes pay each other all the time.
+    /// Returns how closely the payment concerns the user. `own` is the node's account in a run of a
+    /// single node. It is `None` for a cluster, because its nodes pay each other all the time.
     #[doc(hidden)]
     pub fn involvement(&self, own: Option<AccountId>) -> Involvement {
         let is_payer = own == Some(self.transfer.from);

@@ -36,7 +36,7 @@ impl Deref for RunSnapshot {
     }
 }
 
-/// Wraps a snapshot, and leaves the further facts empty.
+/// Wraps a snapshot, and leaves the fields that only a dashboard needs empty.
 impl From<Arc<Snapshot>> for RunSnapshot {
     fn from(snapshot: Arc<Snapshot>) -> Self {
         Self { snapshot, ..Self::default() }

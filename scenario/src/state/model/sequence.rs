@@ -111,8 +111,8 @@ pub struct SequenceMessage {
     pub arrivals: Vec<(String, Duration)>,
     /// Why the message was lost, if it was.
     pub loss: Option<String>,
-    /// Whether the message's arrival would be observed, so that a missing arrival means that it
-    /// hasn't arrived.
+    /// Whether the message's arrival would be observed. If not, only its receiver knows whether it
+    /// has arrived.
     pub is_followed: bool,
     /// The captured frames that this message stands for. If there are any, `data` is their summary.
     pub frames: Vec<Arc<ConversationLine>>,
@@ -189,7 +189,7 @@ impl Sequence {
     }
 
     /// Returns, for each row, whether the same message or timer has already appeared since the last
-    /// fault and the last marks on its nodes.
+    /// fault and the last local events on its nodes.
     fn seen_before(&self) -> Vec<bool> {
         // These hold the position of the latest row of each sort. As an `Option`, a position is
         // greater than `None`, so `previous > barrier` means that there is a previous row, after
@@ -291,7 +291,8 @@ impl SequenceEntry {
 }
 
 impl Mark {
-    /// Applies the mark to a node's protocol values, which are `None` while it is down.
+    /// Applies the changes that this diagram entry shows to a node's protocol values, which are
+    /// `None` while the node is down.
     pub(in crate::state) fn apply(&self, all: &mut Option<NodeValues>) {
         match self {
             Self::Values { values, before_restart } => {

@@ -18,8 +18,9 @@ pub struct SyncDetails {
     pub awaited: Option<AwaitedBlock>,
     /// The latest catch-up of more than a few blocks.
     pub last: Option<FinishedCatchUp>,
-    /// How many blocks the node has lacked from each time on, oldest first. A single block counts
-    /// as none, because it may be on its way.
+    /// The history of the node's lag, oldest first: each entry has a time, and the number of blocks
+    /// that the node lacked from then on. A lag of one block counts as none, because that block may
+    /// be on its way.
     pub lag: Vec<(Duration, u64)>,
 }
 
@@ -116,7 +117,8 @@ impl Senders {
     }
 
     /// Extends the recorded range down to `height`, for a block that replaces one of the node's
-    /// own. The senders of a fork deeper than the cells stay unknown.
+    /// own. If the fork is too deep for the remaining cells, the senders of its blocks stay
+    /// unknown.
     fn extend_down_to(&mut self, height: u64) {
         let gap = self.first.saturating_sub(height);
         if self.cells.is_empty() {

@@ -31,7 +31,7 @@ enum Subject {
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 enum Key {
     Event(u32, Subject, Discriminant<Event>),
-    /// A control about one node, or the whole run.
+    /// An event of the run itself, by its kind and the node that it is about, if any.
     RunEvent(Option<u32>, Discriminant<RunEvent>),
 }
 
@@ -104,8 +104,8 @@ impl CurrentEvents {
         }
     }
 
-    /// Returns the part of a node's state that an event describes, if only the latest event of its
-    /// kind about that part is kept.
+    /// Returns the part of a node's state that an event describes, for the kinds of event of which
+    /// only the latest about each part is kept. Returns `None` for other events.
     fn subject_of(&mut self, event: &Event) -> Option<Subject> {
         match event {
             Event::Connected { connection, .. }

@@ -164,8 +164,8 @@ impl Happening {
         }
     }
 
-    /// Describes how the node's run ended, such as `crashed or was killed`, if this incident is the
-    /// end according to its own journal.
+    /// Describes how the node's process ended, such as `crashed or was killed`, if this incident is
+    /// the node's own journal entry for that end.
     pub fn ending(&self) -> Option<String> {
         match self {
             Self::Stopped => Some("stopped".to_owned()),

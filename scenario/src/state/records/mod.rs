@@ -192,8 +192,8 @@ pub enum RunEvent {
     Stage { stage: Stage },
     /// A watched node belongs to this network. Nodes are compared only with those of the same one.
     Network { node: u32, name: String },
-    /// A watched node cannot be reached, but its data directory can. The journal ends with its
-    /// stop, its crash or its silence.
+    /// A watched node cannot be reached, but its data directory can be read. `incidents` is its
+    /// journal, which ends with the node's stop, crash or silence.
     Offline { node: u32, id: NodeId, address: SocketAddr, incidents: Vec<Incident> },
     /// A single node or a cluster has started or stopped its automatic payments.
     SamplePayments { is_on: bool },

@@ -184,8 +184,8 @@ impl RunState {
         self.log(now, LogLevel::Warn, Some(index), "node", &format!("down: {reason}"));
     }
 
-    /// Marks a watched node as down, using the journal in its data directory. That says what became
-    /// of the node and when, and replaces the watcher's guess.
+    /// Marks a watched node as down, using the journal in its data directory. The journal says what
+    /// became of the node and when, and replaces the watcher's guess.
     fn set_offline(
         &mut self,
         at: RunTime,

@@ -143,8 +143,8 @@ impl RunState {
         }
     }
 
-    /// Reports the peers whose connection was closed as a duplicate, and whose other one has not
-    /// taken over in time.
+    /// Records the departure of each peer whose connection was closed as a duplicate, and whose
+    /// other connection has not become ready in time.
     fn fail_handovers(&mut self, now: RunTime, index: u32) {
         while let Some((at, what)) =
             self.fold.nodes.get_mut(&index).and_then(|node| node.absent_peers.fail_handover(now))
@@ -199,7 +199,8 @@ impl RunState {
         }
     }
 
-    /// Notes an incident in the feed, and adds it to the node's journal or the recent events.
+    /// Adds an incident to the feed of relayed messages, and to the node's journal or else the
+    /// recent events.
     fn add_incident(&mut self, index: u32, incident: Incident) {
         let is_news = self.fold.novelty(index) == Novelty::Live
             && !self.echoes.is_echo(&self.fold.names, index, &incident.what);
@@ -214,8 +215,8 @@ impl RunState {
         }
     }
 
-    /// Returns the incidents in a node's journal, oldest first. The nodes of an experiment have no
-    /// journal.
+    /// Returns the incidents in a node's journal, oldest first. The nodes of a cluster or a class
+    /// have no journal.
     pub fn journal(&self, index: u32) -> &[Incident] {
         self.fold.journals().get(&index).map_or(&[], Journal::incidents)
     }

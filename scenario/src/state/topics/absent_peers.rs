@@ -60,8 +60,8 @@ struct LastSeen {
 /// Whether the outcome of a dial replaces the reason that is already listed for its address.
 #[derive(Clone, Copy)]
 enum Precedence {
-    /// A failure replaces an earlier failure. Why the peer left says more than either, and that the
-    /// node is dialing again says less.
+    /// A failed dial replaces the reason of an earlier failed dial, but not the reason why the peer
+    /// left, which is more informative. A dial without a result yet replaces neither.
     Usual,
     /// The dial's outcome replaces any listed reason, because the peer has returned with other
     /// settings, or has banned the node.

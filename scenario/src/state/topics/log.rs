@@ -21,8 +21,8 @@ pub fn is_users_payment(event: &Event, generated: u64) -> bool {
     *is_kept || (*is_received && transfer.amount > generated)
 }
 
-/// Returns whether an info log line is about a block or a payment, or counts them. It goes by the
-/// text, because histories hold lines as text.
+/// Returns whether an info log line is about a block or a payment, or counts them. The check uses
+/// the line's text, because saved histories hold log lines as text.
 fn is_routine(target: &str, text: &str) -> bool {
     match target {
         "chain" | "pool" | "payments" => true,

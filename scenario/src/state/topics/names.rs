@@ -99,8 +99,8 @@ pub struct Names {
     nodes: Vec<String>,
     /// The observed nodes that have no name of their own, by index.
     unnamed: SmallMap<u32, CalledBy>,
-    /// The remote host and port that the user typed for each watched node, by index. A node has
-    /// that as its name until it answers.
+    /// The remote host and port that the user typed for each watched node, by index. A node is
+    /// named after that address until it answers.
     typed: SmallMap<u32, (String, u16)>,
     // The random order of the maps has no effect on any result.
     ids: HashMap<NodeId, u32>,
@@ -295,8 +295,8 @@ impl Names {
         self.learned.iter().cloned().chain(given).collect()
     }
 
-    /// Takes over a watched node's name for one of its peers, unless that peer is observed itself.
-    /// If the name is taken, the start of the id is added.
+    /// Adopts the name that a watched node uses for one of its peers, unless that peer is observed
+    /// itself. If the name is taken, the start of the peer's id is appended.
     pub(crate) fn adopt(&mut self, id: NodeId, name: String) {
         if !self.ids.contains_key(&id) {
             self.learned.retain(|(known, _)| *known != id);

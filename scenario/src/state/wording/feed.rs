@@ -13,8 +13,9 @@ use rumormill_node::proto::Event;
 use rumormill_node::shared_sort::SharedSort;
 use std::sync::Arc;
 
-/// Returns the feed's row for an incident, if it has one. The fold must already have applied it,
-/// and supplies the details that a journal doesn't keep.
+/// Returns the row in the feed of relayed messages for an incident, if it has one. The incident's
+/// event must already have been applied to `fold`, which supplies the details that a journal
+/// doesn't keep.
 pub(crate) fn incident_note(fold: &Fold, index: u32, incident: &Incident) -> Option<Note> {
     let node = fold.nodes.get(&index)?;
     let own = &*fold.names.node(index);

@@ -116,8 +116,8 @@ fn payment_level(status: &PaymentStatus, is_kept: bool, is_received: bool) -> Lo
     }
 }
 
-/// Returns an event's line for the Logs view, if it differs from [`describe`]. That view counts
-/// equal lines, so these leave out what changes each time.
+/// Returns an event's line for the Logs view, if it differs from [`describe`]. That view merges and
+/// counts equal lines, so the line leaves out details that change each time, such as a port.
 pub(crate) fn describe_repeatable(event: &Event, names: &Names) -> Option<String> {
     let line = match event {
         Event::NewPeer { peer, address, agent, .. } => {

@@ -108,7 +108,7 @@ impl Grouping {
         self.episodes.push(Episode { headline: Headline::Report(headline), parts });
     }
 
-    /// Takes the reports of the links that a node loses while it is down.
+    /// Removes and returns the reports of the links that a node loses while it is down.
     fn take_losses(&mut self, node: u32, ended_at: Time, started_at: Option<Time>) -> Vec<Report> {
         self.take(&mut |candidate| {
             let is_meanwhile = ended_at <= candidate.at() + SAME_MOMENT
@@ -153,8 +153,8 @@ impl Grouping {
         })
     }
 
-    /// Groups the links that a node loses and regains under the sleep, freeze or silence that
-    /// caused it.
+    /// Groups each sleep, freeze or silence of a node into one episode with the disconnects and
+    /// reconnections that it caused.
     pub(super) fn freezes(&mut self) {
         for headline in self.take(&mut |candidate| time_away(candidate.what()).is_some()) {
             let length = time_away(&headline.incident.what).unwrap_or_default();

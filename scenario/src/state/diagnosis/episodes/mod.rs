@@ -204,7 +204,8 @@ impl Action {
         is_at_once && self.at <= candidate.at() && ends_or_starts_run(candidate.what())
     }
 
-    /// Returns whether the candidate's kind and time fit an effect of the action on a link.
+    /// Returns whether the candidate incident could be an effect of this action on a link, judging
+    /// by its kind and time.
     fn may_have_caused(&self, candidate: &Candidate) -> bool {
         let delay = match candidate.what() {
             Happening::Joined { .. } | Happening::Unbanned { .. } => REJOINING,
@@ -232,8 +233,8 @@ impl Grouping {
         self.episodes.push(Episode { headline: Headline::Summary(at, summary), parts });
     }
 
-    /// Groups the effects of an action under it: the nodes that stop or start at once, and what
-    /// happens to their links.
+    /// Groups the effects of an action, such as a fault, into one episode: the nodes that stop or
+    /// start immediately, and what happens to their links.
     fn action(&mut self, action: &Action) {
         let mut parts = self.take(&mut |candidate| action.has_stopped_or_started(candidate));
 

@@ -61,7 +61,8 @@ impl Grouping {
         }
     }
 
-    /// Takes the reports about the links between the sides of a split.
+    /// Removes and returns the ungrouped reports about the links between the sides of a network
+    /// split.
     fn split(&mut self, period: &Period, sides: &Sides) -> Evidence {
         // The links end one by one, and the split begins when the last one does. That may be long
         // before a watcher finds the split.

@@ -67,7 +67,8 @@ fn outer(fields: &[Field]) -> impl Iterator<Item = &Field> {
     fields.iter().filter(|field| field.depth == 0 && !INCIDENTAL.contains(&&*field.name))
 }
 
-/// Whether the message says that it answers no request, although others of its kind do.
+/// Returns whether a message's fields say that it is unsolicited, although messages of its kind can
+/// answer a request.
 fn is_unasked(fields: &[Field]) -> bool {
     fields.iter().any(|field| {
         field.name == "answer" && matches!(&field.value, Value::Word(word) if word == "false")

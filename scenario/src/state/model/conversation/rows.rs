@@ -214,7 +214,7 @@ fn is_alike(one: &ConversationLine, other: &ConversationLine) -> bool {
     }
 }
 
-/// Puts a run of lines, which must not be empty, into words.
+/// Builds the diagram row for a run of similar conversation lines. `lines` must not be empty.
 fn row(
     glossary: &Glossary<'_>,
     [node, peer]: &[String; 2],

@@ -204,7 +204,7 @@ impl TreeBlock {
 #[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Stretch {
     pub first: BlockId,
-    /// The height of the first block of the run.
+    /// The height of the first block in the range.
     pub height: u64,
     at: RunTime,
     count: u64,
@@ -214,7 +214,7 @@ pub(super) struct Stretch {
 }
 
 impl Stretch {
-    /// Creates an empty run of blocks that will begin with `first`.
+    /// Creates empty totals for a range of consecutive blocks that will begin with `first`.
     pub(super) const fn before(first: &Block) -> Self {
         Self {
             first: first.id,

@@ -143,8 +143,9 @@ impl Reorgs {
         }
     }
 
-    /// Returns a copy of the reorgs for a watcher's history. The newest keep the transfers of their
-    /// blocks, as long as the budget `room` lasts.
+    /// Returns a copy of the reorgs for the history that is sent to a watcher. Their blocks include
+    /// at most `room` transfers, starting with the newest reorg, and `room` is reduced by their
+    /// number.
     pub(crate) fn save(&self, room: &mut usize) -> Self {
         let mut saved = self.clone();
         for Reorg { old, new, .. } in saved.recent.iter_mut().map(Shared::edit) {
@@ -155,8 +156,8 @@ impl Reorgs {
         saved
     }
 
-    /// Adds the reorgs from the history of a watched node. Its totals are those of the run if it is
-    /// the only node.
+    /// Adds the reorgs from the history of a watched node. If it is the only node, its totals
+    /// become those of the run.
     pub(crate) fn restore(&mut self, saved: Self, node: u32, is_single: bool) {
         if is_single {
             self.total = saved.total;

@@ -53,8 +53,7 @@ impl Journal {
         }
     }
 
-    /// Records that the start observed at `at` is that of a node with another id, in the same
-    /// place.
+    /// Records that the watched node started at `at` with a different id than it had before.
     pub(crate) fn note_new_identity(&mut self, at: Time) {
         push_bounded(&mut self.new_identities, at, JOURNAL_RUNS);
     }
@@ -79,8 +78,9 @@ fn explains_silence(own: &[Incident], from: Time, length: Duration) -> bool {
     outages.any(|outage| from <= outage.at + NOTICED_WITHIN && outage.at <= from + length)
 }
 
-/// Whether a watcher saw something before a node's own journal begins. A restart can be quicker
-/// than the tolerance, so the end of a run gets none.
+/// Returns whether an incident that a watcher saw is older than `first`, the start of the node's
+/// own journal. The clock tolerance doesn't apply to a node's stop, because a restart can be
+/// quicker than that tolerance.
 fn is_before(seen: &Incident, first: Time) -> bool {
     let tolerance = if ends_run(&seen.what) { Duration::ZERO } else { CLOCK_TOLERANCE };
     seen.at + tolerance < first

@@ -32,8 +32,8 @@ struct ReasonSum {
 }
 
 impl Sums {
-    /// Adds a penalty or a reward to the sums, with the decay in the time that has `passed` since
-    /// the reputation was `before`.
+    /// Adds a penalty or a reward to the sums. Also accounts for the decay during the time
+    /// `passed`, at the start of which the reputation was `before`.
     pub(super) fn add_change(&mut self, before: i32, passed: Duration, change: &Change) {
         let delta = i64::from(change.delta);
         let value = i64::from(change.value);

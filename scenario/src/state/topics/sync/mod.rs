@@ -247,8 +247,9 @@ impl SyncState {
         self.past.last = Some(Finished { heights, blocks, took, ended_at: at, senders });
     }
 
-    /// Notes which peer sent the headers and when the last ones arrived, as the node reports its
-    /// best header. If that is far above the previous one, it is from the peer that was asked.
+    /// Records which peer sent the headers and when the last ones arrived, when the node reports
+    /// the height of its best header. If that height is far above the previous one, the headers are
+    /// attributed to the peer that was asked for them.
     fn record_headers(&mut self, at: RunTime, headers: u64, target: u64) {
         let Some((_, time)) = self.catch_up_totals(at) else { return };
         let Some(catch_up) = &mut self.catch_up else { return };

@@ -42,9 +42,9 @@ struct Pace {
     average: f64,
     /// The average speed at its last significant change, from which the time left is estimated.
     held: f64,
-    /// Since when the average speed has been steady. Once the average covers its full time, only a
-    /// leap resets this, or the time left would flicker. `None` in the histories of earlier
-    /// releases.
+    /// Since when the average speed has been steady. Once the average covers its full smoothing
+    /// time, only a large increase resets this, because the time left would otherwise flicker.
+    /// `None` in the histories of earlier releases.
     steady_since: Option<RunTime>,
 }
 
@@ -71,7 +71,8 @@ impl Progress {
         Self { began: at, last: (at, height), latest: None, rate: None, pause: None, pace: None }
     }
 
-    /// Records that the count of blocks is `height`, and updates the speeds if that is a reading.
+    /// Records that the count of blocks is `height`. Updates the speeds if the count has risen and
+    /// enough time has passed since the last measurement.
     pub(crate) fn update(&mut self, at: RunTime, height: u64) {
         let (last_at, last_height) = self.last;
         let interval = at.since(last_at);

@@ -20,7 +20,7 @@ struct SyncReport {
     target: u64,
     progress: Progress,
     is_printed: bool,
-    /// The time of the last report that was printed.
+    /// The time of the last sync progress report that was printed.
     printed_at: Time,
 }
 

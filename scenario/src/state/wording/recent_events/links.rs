@@ -82,7 +82,8 @@ fn ends_of_links(context: WordingContext<'_>, row: &Row) -> Vec<Ends> {
     links
 }
 
-/// Works the reason into the short sentence about a departure. Some reasons replace the sentence.
+/// Adds the reason to the short sentence about a peer's departure. For some reasons, returns a
+/// different sentence instead.
 fn with_short_reason(
     context: WordingContext<'_>,
     links: &[Ends],

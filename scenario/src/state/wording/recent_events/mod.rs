@@ -36,7 +36,8 @@ use std::sync::Arc;
 
 #[derive(Clone, Default)]
 pub(crate) struct RecentEvents {
-    /// The latest incidents of an experiment, which has no journals to read them from.
+    /// The latest incidents of a cluster or a class, whose nodes have no journals to read them
+    /// from.
     recent: VecDeque<Report>,
     /// The rows for the older incidents of a cluster or class. Their repeats are merged, but they
     /// are no longer grouped by cause.
@@ -308,7 +309,8 @@ fn grouped(
     groups.into()
 }
 
-/// Words a row as a short sentence, with the incidents behind it as its details.
+/// Turns a row of incidents into an entry of the event list: a short sentence, with the individual
+/// incidents as its details.
 fn row_group(context: WordingContext<'_>, row: Row) -> Option<EventGroup> {
     let short = sentences::event(context, &row, Length::Short)?;
     let full = sentences::event(context, &row, Length::Full).filter(|full| *full != short);

@@ -10,8 +10,8 @@ use crate::state::wording::WordingContext;
 use crate::values::format::plural;
 use std::sync::Arc;
 
-/// Returns the events for the reorgs that no journal has, oldest first. `reorgs` are given newest
-/// first, and `only` leaves out those of other nodes.
+/// Returns the events for the reorgs that no journal has, oldest first. `reorgs` must be newest
+/// first. If `only` is set, the reorgs of other nodes are left out.
 pub(super) fn events(
     context: WordingContext<'_>,
     reorgs: &[Arc<Reorg>],

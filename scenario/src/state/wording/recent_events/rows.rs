@@ -136,7 +136,8 @@ pub(super) struct Item {
     pub count: u64,
     pub first: Time,
     pub last: Time,
-    /// The related incidents that this one stands for, if it is the headline of episodes.
+    /// The related incidents that this item summarizes, if it is the headline of one or more groups
+    /// of incidents.
     pub parts: Vec<Report>,
 }
 
@@ -180,7 +181,8 @@ pub(super) fn distance(one: Time, other: Time) -> Duration {
 
 #[derive(Clone, Default)]
 pub(super) struct Rows {
-    /// The rows about links, and the others, each oldest first.
+    /// The rows of the event list, oldest first: one list for those about links, and one for all
+    /// others.
     lists: [List; 2],
 }
 
@@ -226,8 +228,9 @@ impl List {
         self.place(kind, subject, item);
     }
 
-    /// Adds a peer's arrival. After repeated drops it is merged with them, but the first drop of a
-    /// link and its return stay two items, which give the reason and the time away.
+    /// Adds an item for a peer that has connected. After repeated disconnects, it is merged with
+    /// them. A link's first disconnect and its reconnection stay two items, which give the reason
+    /// and the downtime.
     fn add_arrival(&mut self, kind: Kind, subject: Subject, item: Item) {
         let Some(position) = self.find(subject, item.last, &|_| true) else {
             return self.place(kind, subject, item);
@@ -275,8 +278,8 @@ impl List {
         }
     }
 
-    /// The position of the newest row of some kinds that has an item about a subject, unless that
-    /// is too old to be repeated.
+    /// Returns the position of the newest row whose kind `is_wanted` accepts and that has an item
+    /// about `subject`. Items that are too old to be merged with a repeat don't count.
     fn find(
         &self,
         subject: Subject,

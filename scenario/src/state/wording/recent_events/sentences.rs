@@ -199,7 +199,8 @@ fn sentence(
     })
 }
 
-/// Says who did what in a row that isn't about links. `lead` is the item that speaks for the row.
+/// Returns the part of a sentence that says who did what, for a row of the event list that isn't
+/// about links. `lead` is the item that represents the row.
 fn statement(
     context: WordingContext<'_>,
     row: &Row,

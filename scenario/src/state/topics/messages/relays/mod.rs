@@ -171,8 +171,8 @@ impl Relays {
         push_bounded(entries, Entry::Trace(Box::new(Trace::new(item, arrival))), RELAYS[list]);
     }
 
-    /// Removes a lost peer from the receivers of the chat messages that `author` has written since
-    /// it last heard from that peer.
+    /// Removes a lost peer from the receivers of the chat messages that the node `author` has
+    /// written since `heard_at`, when it last heard from that peer.
     fn take_back_rumors(&mut self, author: NodeId, peer: NodeId, heard_at: RunTime) {
         for entry in &mut self.lists[list_of(RelayKind::Message)] {
             if let Entry::Trace(trace) = entry

@@ -142,7 +142,7 @@ impl Trace {
     }
 
     /// Measures the propagation times from `at`, unless the item has already left its first node.
-    /// The events of several processes do not come in order.
+    /// That can be the case because events from several processes can arrive out of order.
     pub(super) fn restart_timing(&mut self, at: RunTime) {
         if self.arrivals.len() == 1 {
             self.at = at;
@@ -198,8 +198,8 @@ impl Trace {
         self.is_complete |= saturating_u32(self.arrivals.len()) >= running;
     }
 
-    /// Replaces the hop of an unreported sender, which was added with the time of the first
-    /// receiver.
+    /// Replaces the assumed hop of a node that forwarded the item before it reported having it.
+    /// That hop was added with the time of the node's first receiver.
     fn replace_assumed_hop(&mut self, hop: Hop) {
         let Some(assumed) = self.hops.iter_mut().find(|known| known.node == hop.node) else {
             return;
@@ -244,7 +244,7 @@ impl Trace {
         }
     }
 
-    /// Takes a peer off the receivers if the item is newer than `time`.
+    /// Removes a peer from the traced item's receivers if the item was first seen after `time`.
     pub(super) fn remove_receiver_after(&mut self, peer: NodeId, time: RunTime) {
         if self.at > time {
             self.sent_to.retain(|receiver| receiver.id != peer);

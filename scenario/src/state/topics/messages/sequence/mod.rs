@@ -263,8 +263,8 @@ impl SequenceFold {
         }
     }
 
-    /// Evicts the oldest row. Its values and faults are kept, and its messages are no longer
-    /// expected.
+    /// Evicts the oldest row of the sequence diagram. The protocol values and faults that it shows
+    /// are kept, and the arrival of its messages is no longer expected.
     fn forget_oldest(&mut self) {
         let Some(row) = self.rows.pop_front() else { return };
         self.bytes -= size(&row);

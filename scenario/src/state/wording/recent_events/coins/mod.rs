@@ -13,8 +13,8 @@ use crate::values::format::coins;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// Returns the events about a single node's lost rewards and income. The reorgs that they stand for
-/// are removed from `reports` and `reorgs`.
+/// Returns the events about a single node's income and lost mining rewards. The reorgs that these
+/// events cover are removed from `reports` and `reorgs`.
 pub(super) fn events(
     context: WordingContext<'_>,
     reports: &mut Vec<Report>,
@@ -104,8 +104,9 @@ impl LossSeries {
     }
 }
 
-/// Removes the journal's report of a reorg from `reports`. It is matched by depth and nearest time,
-/// because a journal has no more, and a watcher has moved the time to its own clock.
+/// Removes the journal's report of a reorg from `reports`. The report is matched by its depth and
+/// the nearest time, because a journal stores nothing else about a reorg, and a watcher has
+/// converted the time to its own clock.
 fn remove_report(context: WordingContext<'_>, reports: &mut Vec<Report>, reorg: &Reorg) {
     let time = context.fold.start() + reorg.at.0;
     let mut nearest = None;
