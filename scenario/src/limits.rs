@@ -74,8 +74,8 @@ pub const MAX_REWARD: u32 = 1_000_000;
 /// The most messages per second that a spamming adversary can send.
 pub const MAX_SPAM: u64 = 100_000;
 
-/// The default hash rate of a simulated miner, in tries per second. The proof of each block takes
-/// as many real hashes as all miners make in a block time.
+/// The default hash rate of a simulated miner, in tries per second. Each block's proof of work
+/// costs as many real hashes as all miners together try in one block time.
 pub const SIMULATED_TRIES: u64 = 50;
 
 /// The highest hash rate of one miner, in tries per second. More only costs CPU time.
@@ -126,7 +126,8 @@ pub const SETTLING_BLOCKS: u32 = 6;
 /// would be unreadable.
 pub const MAX_FAULTS: usize = 256;
 
-/// Shortest mean time between random faults of a preset. Below it, a network is never without one.
+/// The shortest mean time between a preset's random faults. With less, the network would never be
+/// free of faults.
 pub const MIN_FAULT_INTERVAL: Duration = Duration::from_millis(100);
 
 /// The shortest mean time that a node stays online under churn, since it takes that long to

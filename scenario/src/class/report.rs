@@ -41,8 +41,8 @@ impl ClassReport {
         }
     }
 
-    /// Adds an event of a member to the report. The dashboard's own node only supplies the height
-    /// against which the members' blocks are checked.
+    /// Adds a class member's event to the class report. The dashboard's own node only supplies the
+    /// height against which the members' blocks are checked.
     pub fn add(&self, line: &Record) {
         let Measures { checker, height: tip } = &mut *lock(&self.state);
         match line {

@@ -102,8 +102,8 @@ pub enum UserCommand {
     },
     /// Remove a watched node that doesn't run from the dashboard, until it starts again.
     Dismiss(u32),
-    /// Show the messages between a node and the peer with this id or address, in place of any
-    /// others. `None` stops showing messages, when the user has left that screen.
+    /// Show the messages between a node and the peer with this id or address, instead of those of
+    /// any other link. `None` stops showing messages, and is sent when the user leaves that view.
     Listen(Option<(u32, String)>),
     /// Go to the [slide](crate::state::model::Snapshot::slide) with this number, and pause there. A
     /// live run can only go to its next one. Asking for that again while it is on its way skips the
@@ -128,8 +128,8 @@ impl UserCommand {
     }
 }
 
-/// A command from the user, by the dashboard or RPC: a [`UserCommand`], or one of the commands that
-/// its closed enum lacks.
+/// A command that the user sends through the dashboard or RPC: a [`UserCommand`], or a command that
+/// this exhaustive enum has no variant for.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum RunCommand {

@@ -220,7 +220,8 @@ impl Marks {
         })
     }
 
-    /// Adds the marks for a run event. Faults, failures and notes each keep a mark of their own.
+    /// Adds the marks for a run event to the replay's timeline. The marks of faults, failures and
+    /// notes are never merged with others.
     fn add_run_event(&mut self, at: Duration, event: &RunEvent) {
         match event {
             RunEvent::Faults { faults } => self.add_faults(at, faults),

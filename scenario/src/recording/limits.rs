@@ -40,7 +40,8 @@ pub(super) const CHECKPOINT_BYTES: u64 = 8 << 20;
 pub(super) const CHECKPOINT_SHARE: u64 = 32;
 /// How many bytes of a recording are read at a time.
 pub const READ_BYTES: usize = 256 * 1_024;
-/// Minimum number of lines between two checkpoints. They are replayed in a few milliseconds.
+/// The minimum number of lines between two seek checkpoints of a recording. That many lines are
+/// replayed in a few milliseconds.
 pub const CHECKPOINT_LINES: u64 = 2_048;
 /// How many lines are replayed at a time during a seek, which takes about ten milliseconds.
 pub const SEEK_LINES: u64 = 4_096;

@@ -17,7 +17,7 @@ pub struct RunReport {
     /// The name of the preset.
     pub preset: String,
     pub title: String,
-    /// The random seed of the run, or `None` for a class.
+    /// The random seed of the run, or `None` for a classroom session.
     pub seed: Option<u64>,
     /// The settings that were overridden for this run, and so differ from the preset.
     pub set: Vec<String>,
@@ -222,7 +222,7 @@ pub struct PropagationTimes {
     pub all_us: Option<u64>,
     /// The longest time that any item took to reach 95 % of the running nodes, in microseconds.
     pub worst_us: Option<u64>,
-    /// The median number of hops to the most distant node.
+    /// The median number of hops that an item took to reach its most distant node.
     pub hops: Option<u8>,
 }
 
@@ -366,9 +366,9 @@ pub struct FaultPeriod {
 pub struct RankedMember {
     pub place: u32,
     pub name: String,
-    /// The number of blocks on the main chain that the member mined.
+    /// The number of blocks on the main chain that the class member mined.
     pub blocks: u64,
-    /// The member's share of the main-chain blocks that all members mined, from 0 to 1.
+    /// The class member's share of the main-chain blocks that all members mined, from 0 to 1.
     pub share: Option<f64>,
     /// The member's balance in coins, formatted like `12.50`.
     pub coins: String,

@@ -71,8 +71,8 @@ fn main_failure(sequence: &Sequence) -> Option<usize> {
         .or_else(|| rows.iter().position(|row| matches!(row.entry, SequenceEntry::Failure(_))))
 }
 
-/// Returns whether each of the rows at `positions` is in a part that is shown in full: the end, or
-/// the rows before a claim that is evidence.
+/// Returns whether each of the sequence diagram's rows at `positions` is in a part that is shown in
+/// full: the end of the diagram, or the rows leading up to a claim that is evidence of a violation.
 fn detailed_rows(sequence: &Sequence, positions: &[usize]) -> Vec<bool> {
     let mut is_detailed = vec![false; positions.len()];
     is_detailed[positions.len().saturating_sub(DETAILED_ROWS)..].fill(true);

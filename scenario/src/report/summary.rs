@@ -191,8 +191,9 @@ impl Report<'_> {
         }
     }
 
-    /// Returns a sentence on the median propagation times of `items`, if any was timed. Only the
-    /// items that reached all nodes were, so they are called typical only if that's most of them.
+    /// Returns a sentence on the median propagation times of `items`, or `None` if no item was
+    /// timed. Only items that reached all nodes are timed, so the sentence calls the times typical
+    /// only if most items did.
     fn spread(&self, noun: &str, items: &Propagation) -> Option<String> {
         let [half, _, all] = &items.times;
         let to_all = travel_time(all.median()?);

@@ -25,7 +25,7 @@ pub(super) struct Audience {
     last_progress: Instant,
     /// The entry that an undo would take back, as it was last published.
     next_undo: Option<EntryId>,
-    /// Whether sample payments are on, as it was last published.
+    /// Whether automatic payments are on, as last published to the listener.
     sends_payments: bool,
 }
 

@@ -114,8 +114,8 @@ impl<'a> Cluster<'a> {
         self.process_events();
     }
 
-    /// Tells the checker which nodes can reach each other, if they have formed new links. Returns
-    /// whether they have.
+    /// Tells the expectation checker which nodes can reach each other, if any new links have formed
+    /// since the last call. Returns whether any have.
     pub(super) fn regroup(&mut self, now: Duration) -> bool {
         let has_new_links = std::mem::take(&mut self.has_new_links);
         if has_new_links {

@@ -106,8 +106,8 @@ impl Conversations {
         self.chosen = Some((reader, Instant::now()));
     }
 
-    /// Publishes new messages on the links that the stage shows. It goes by the time of the run, so
-    /// that recordings of one seed are equal.
+    /// Publishes new messages on the links that the preset's stage shows. Polling follows the run's
+    /// time, so that recordings with the same seed are identical.
     pub(super) fn publish_on_stage(&mut self, cluster: &mut Cluster<'_>, audience: &Audience) {
         let now = cluster.now();
         for reader in &mut self.on_stage {

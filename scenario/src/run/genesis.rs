@@ -10,8 +10,8 @@ use rumormill_node::shared_sort::SharedSort;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-/// Returns the chain specification for a preset: the lab's, with the preset's block time and a
-/// funded account for each of the nodes `ids`.
+/// Returns the chain specification for a preset: `ChainSpec::lab`, with the preset's block time and
+/// a funded account for each of the nodes `ids`.
 pub fn genesis_spec(preset: &Preset, ids: &[NodeId]) -> ChainSpec {
     let chain = &preset.chain;
     let mut spec = ChainSpec::lab();

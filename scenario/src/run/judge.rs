@@ -22,8 +22,8 @@ pub(super) struct Judge {
     /// How long the run may go on past its planned end while it waits for its nodes to agree.
     grace: Duration,
     after_verdict: AfterVerdict,
-    /// Whether an error in a custom protocol ends the run. After one, the nodes only seem to run,
-    /// which is of use only on a dashboard that says why.
+    /// Whether an error in a custom protocol ends the run. After such an error, the nodes only
+    /// appear to be running, so continuing is useful only on a dashboard that explains why.
     ends_on_error: bool,
     grading: Grading,
     /// The height that nodes need for their agreement to count.

@@ -11,8 +11,8 @@ use std::time::Duration;
 pub trait RunListener: Send + Sync {
     /// Receives a run event, such as a fault or a scene, that happened at the time `_at`.
     fn control(&self, _at: Time, _control: RunEvent) {}
-    /// Receives a report that only the dashboard which sends the commands needs, such as the answer
-    /// to one.
+    /// Receives a report, such as the answer to a command, that is only of interest to the
+    /// dashboard that sends the commands.
     #[doc(hidden)]
     fn report(&self, _report: HostReport) {}
     /// Returns whether [`control`](Self::control) needs the state of the expectations several times

@@ -30,7 +30,8 @@ impl Pace {
         *self = Self { speed, is_paused, anchor: (now, elapsed), lag: Duration::ZERO };
     }
 
-    /// Continues from `elapsed` without making up for the real time until `now`.
+    /// Resumes pacing from the run time `elapsed` at the instant `now`, without trying to catch up
+    /// on the real time that passed before.
     pub(super) fn restart(&mut self, now: Instant, elapsed: Duration) {
         self.set(self.speed, self.is_paused, now, elapsed);
     }

@@ -131,8 +131,8 @@ fn side(with_via: &[Captured], node: u32, other: NodeId, before: Duration) -> Op
     })
 }
 
-/// Copies a few successive recent blocks of the main chain for the `tamper` panel, choosing the
-/// latest run in which the most have a payment.
+/// Copies a few consecutive recent blocks of the main chain for the `tamper` panel. It picks the
+/// range with the most blocks that contain a payment, and the latest such range in a tie.
 fn copy_blocks(backend: &dyn Backend, facts: &RunFacts) -> Option<Vec<CopiedBlock>> {
     let (node, height, tip) = facts.public_tip()?;
     let store = backend.stores().get(node as usize)?;

@@ -48,8 +48,8 @@ struct Slides {
 enum SlideRequest {
     #[default]
     None,
-    /// The user has asked for the next slide, so the run pauses there whether its entry says so or
-    /// not.
+    /// The user has asked for the next slide, so the run pauses there even if the slide's story
+    /// entry doesn't ask for a pause.
     Next,
     /// The user has asked for the next slide again while the run was on its way there, so it runs
     /// at full speed until then.
@@ -112,7 +112,7 @@ impl Presenter {
         self.set_pace(cluster, self.pace.speed, true);
     }
 
-    /// Lets time pass again, unless another scene of this moment pauses the run.
+    /// Resumes the run, unless another scene that is due at the same moment pauses it again.
     fn resume(&mut self, cluster: &mut Cluster<'_>) {
         if !self.release_scenes(cluster) {
             self.set_pace(cluster, self.pace.speed, false);

@@ -11,12 +11,12 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use tokio::runtime::Handle;
 use tokio::task::spawn_blocking;
 
-/// Mines a branch of empty blocks that replaces the last `depth` blocks of a node, and those that
-/// it adds meanwhile. Its peers follow, like any others. Returns once the node has stored the
-/// branch.
+/// Forces a reorg by mining a branch of empty blocks that replaces a node's last `depth` blocks,
+/// and any that the node adds meanwhile. The node's peers adopt the branch as they would any other.
+/// Returns once the node has stored the branch.
 ///
 /// # Errors
-/// Why that is not possible.
+/// The reason why the reorg failed.
 pub async fn reorg(client: &NodeClient, depth: u64) -> Result<String, String> {
     let fork =
         client.query(move |state| Fork::find(state.ledger(), depth)).await.map_err(stopped)??;

@@ -235,8 +235,8 @@ impl<'a> ScenarioRunner<'a> {
         self.present(stop);
     }
 
-    /// Lets time pass until the next stop, or for as long as the clock, the pace and one slice
-    /// allow.
+    /// Advances the run's time to the next tick or scheduled event, or as far as the clock, the
+    /// run's speed and one slice of real time allow.
     fn advance(&mut self) -> Progress {
         self.cluster.backend.serve_clients();
         if self.presenter.is_idle() {
@@ -356,8 +356,8 @@ impl<'a> ScenarioRunner<'a> {
         self.presenter.pause_at_goal(&self.cluster, now);
     }
 
-    /// Does the work at the end of each turn that can't wait for the next stop, which may never
-    /// come in a paused run: reports failures, crashes and progress.
+    /// Reports failures, crashes and progress at the end of each turn of the run loop. This can't
+    /// wait for the next tick or scheduled event, which may never come in a paused run.
     fn end_turn(&mut self) {
         if self.presenter.pauses_at_failures {
             self.presenter.show_failures(&self.cluster, &self.judge);
@@ -414,10 +414,10 @@ impl<'a> ScenarioRunner<'a> {
         self.cluster.faults.manual_faults()
     }
 
-    /// Returns everything that the user has changed and a preset can express, in order of time.
+    /// Returns all of the user's changes that a preset can express, in order of time.
     ///
-    /// A payment is there once, as the version that counts, unless it was cancelled. A fault of the
-    /// preset that the user has undone is there with the duration that it had.
+    /// A payment is listed once, in its final version, unless it was cancelled. If the user has
+    /// undone one of the preset's faults, it is listed with the duration that it actually had.
     pub fn manual_changes(&self) -> Vec<TimelineEntry> {
         user_changes::timeline(&self.cluster)
     }

@@ -120,7 +120,8 @@ impl Sampler {
         }
     }
 
-    /// Reads the resident memory of this process and of all that run nodes, if anybody needs it.
+    /// Reads the resident memory of this process and of the nodes' child processes, if a report or
+    /// an expectation needs it.
     pub(super) fn read_memory(&mut self, cluster: &mut Cluster<'_>) {
         let Some(last) = &mut self.memory_read else { return };
         *last = Instant::now();

@@ -98,7 +98,8 @@ impl NetworkSaver {
         Self { stored: earlier, store, has_failed: false }
     }
 
-    /// Stores the network if it has changed. After a failure, each call tries again.
+    /// Saves the cluster's nodes and links if they have changed. After a failure, each call tries
+    /// again.
     pub(super) fn update(&mut self, cluster: &Cluster<'_>, audience: &Audience) {
         let mut network = cluster.faults.network();
         for (index, node) in (0..).zip(&mut network.nodes) {

@@ -15,9 +15,9 @@ use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, mpsc};
 use std::time::Duration;
 
-/// A run that is ready to start. The [first page](crate#run-a-preset) has an example.
+/// A run that is ready to start. The [crate documentation](crate#run-a-preset) has an example.
 ///
-/// By default, it runs as fast as it can for the preset's duration, and nobody follows it.
+/// By default, it runs as fast as it can for the preset's duration, with no listener.
 #[must_use = "a scenario does nothing until it is run"]
 pub struct Scenario<'a> {
     pub(super) backend: BackendHandle<'a>,

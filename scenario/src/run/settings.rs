@@ -53,8 +53,8 @@ impl Default for RunSettings {
     }
 }
 
-/// The kinds of consumers that need the nodes' counters during a run. A simulation without any is
-/// faster. At the end the counters are always read.
+/// The kinds of consumers that need the nodes' counters during a run. A simulation is faster if it
+/// has none. The counters are always read at the end of the run.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Readers {
     /// Whether a dashboard, a recording, an RPC server or anything else reads all events of the

@@ -19,8 +19,8 @@ use std::time::Duration;
 /// The longest idle time before the user's first change that a saved preset keeps unchanged. A
 /// simulation then repeats from its seed.
 const MAX_IDLE: Duration = Duration::from_secs(60);
-/// The idle time before the user's first change that a saved preset keeps of a longer wait: enough
-/// for the nodes to connect and to mine their first blocks.
+/// The length to which a saved preset shortens a long idle time before the user's first change. It
+/// is enough for the nodes to connect and to mine their first blocks.
 const SHORTENED_IDLE: Duration = Duration::from_secs(10);
 /// Blocks that are requested within this time are saved as one entry.
 const SAME_REQUEST: Duration = Duration::from_secs(1);
@@ -251,10 +251,10 @@ pub(super) fn save(
     Ok(if omitted.is_empty() { message } else { format!("{message}; without {omitted}") })
 }
 
-/// Moves the user's changes earlier if nothing has happened for minutes before the first one.
-/// Returns by how much.
+/// Moves the user's changes to earlier times if the run was idle for more than a minute before the
+/// first one. Returns how far they were moved.
 ///
-/// They stay after all that the preset does by itself, because they may depend on it.
+/// The changes stay after everything that the preset does by itself, because they may depend on it.
 fn remove_idle_time(cluster: &Cluster<'_>, changes: &mut [TimelineEntry]) -> Duration {
     // For a fault of the preset that the user has undone, the change is its end.
     let is_undone = |entry: &TimelineEntry| cluster.faults.undone_faults().contains(entry);

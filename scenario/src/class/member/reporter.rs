@@ -41,7 +41,7 @@ pub enum Instruction {
 /// dashboard, and receives names and orders.
 pub struct Reporter {
     feed: Arc<dyn Feed>,
-    /// Whether this member carries out the dashboard's orders.
+    /// Whether this class member carries out the orders of the teacher's dashboard.
     follows: bool,
     /// The address of the dashboard that the user joined. With `None`, any peer that the user has
     /// configured can be the dashboard.

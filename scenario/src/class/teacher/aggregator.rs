@@ -50,8 +50,9 @@ impl fmt::Display for SourceName {
 }
 
 impl SourceName {
-    /// Returns the most nodes that this source may add to the dashboard. Without a limit, a member
-    /// that claims thousands would keep all later ones out.
+    /// Returns the most nodes that this source may add to the dashboard. Without a limit, a class
+    /// member that claims to have thousands of nodes would leave no room for members that join
+    /// later.
     fn max_nodes(&self) -> usize {
         match self {
             Self::Server(_) => NODES,
@@ -139,7 +140,7 @@ fn network_of(source: &SourceName, run: &RunInfo) -> Option<String> {
 /// The lines with which a subscription begins, after its header.
 #[derive(Default)]
 struct Backlog {
-    /// All records but the history, in order.
+    /// All records of the backlog except the node's history, in order.
     records: Vec<Record>,
     /// The nodes that have events, by their index at the source.
     nodes: BTreeSet<u32>,
@@ -149,7 +150,7 @@ struct Backlog {
     latest: Time,
 }
 
-/// All sources of a dashboard.
+/// The event sources (RPC servers and class members) whose nodes a dashboard shows.
 struct SourceTable {
     sources: SmallMap<SourceName, Source>,
     /// The number of nodes on the dashboard so far, which is the index of the next one.
@@ -201,7 +202,8 @@ impl Aggregator {
         (self.output)(Record::Control { at: (self.now)(), control });
     }
 
-    /// Adds a row to the dashboard for a source that has not answered yet.
+    /// Adds a row to the dashboard for an event source, such as an RPC server, that has not
+    /// answered yet.
     pub fn add(&self, source: &SourceName) {
         self.row(source, 0);
     }

@@ -107,7 +107,8 @@ impl Collector {
         }
     }
 
-    /// Handles the header of a peer's recording, with which it joins the class if there is room.
+    /// Handles the header line of a peer's event stream, which is the peer's request to join the
+    /// class. The peer has to wait if the class is full.
     fn on_header(&mut self, cx: &mut ProtocolContext<'_>, from: NodeId, line: &str) {
         let Some(connected) = self.connected.get_mut(&from) else { return };
         let Ok(run) = RunInfo::read(line.as_bytes()) else { return };

@@ -17,10 +17,11 @@ struct Member {
     /// The version of the roster at which this member got its current name.
     version: u64,
     is_connected: bool,
-    /// The member's position in the order of departures, if it has left. The dashboard's own node
-    /// never leaves.
+    /// The class member's position in the order in which members have left, if it has left. The
+    /// dashboard's own node never leaves.
     left: Option<u64>,
-    /// Whether the member carries out orders. Older versions do not.
+    /// Whether the class member carries out the teacher's orders. Older versions of the program do
+    /// not.
     follows: bool,
     orders: Orders,
 }
@@ -29,7 +30,7 @@ struct Member {
 struct Roster {
     members: SmallMap<NodeId, Member>,
     version: u64,
-    /// The number of times that a member has left so far.
+    /// The number of times that any member has left the class so far.
     left: u64,
 }
 
@@ -106,7 +107,7 @@ impl Members {
         lock(&self.0).members.contains_key(id)
     }
 
-    /// Records that a node has disconnected. Returns whether it was a member.
+    /// Records that a node has disconnected. Returns whether it was a member of the class.
     pub fn leave(&self, id: &NodeId) -> bool {
         let state = &mut *lock(&self.0);
         let Some(member) = state.members.get_mut(id) else { return false };

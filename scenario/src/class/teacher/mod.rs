@@ -128,8 +128,8 @@ impl Class {
         }
     }
 
-    /// Carries out a request about the whole run, such as a new topology. Returns `None` for a
-    /// request that the program around the class may be able to handle.
+    /// Carries out a request about the whole class, such as a new topology. Returns `None` for a
+    /// request that is left to the caller, which may be able to handle it.
     fn perform_on_run(&mut self, request: &RunRequest) -> Option<Answer> {
         match *request {
             RunRequest::Topology(topology) => {
@@ -201,10 +201,11 @@ impl Class {
         Some(result.map(Receipt::plain).map_err(Refusal::Impossible))
     }
 
-    /// Orders a member to ban the peer `id`, or all members if `node` is the dashboard's.
+    /// Orders the class member `node` to ban the peer `id`, or orders all members to do so if
+    /// `node` is the dashboard's own node.
     ///
-    /// Returns the answer for the teacher, or `None` if `node` is no member. The dashboard's own
-    /// node then still has to carry out the request, so that it bans the peer too.
+    /// Returns the answer for the teacher, or `None` if `node` isn't a member. In that case, the
+    /// dashboard's own node still has to carry out the request, so that it bans the peer too.
     fn ban(
         &mut self,
         node: u32,
@@ -445,7 +446,7 @@ impl Class {
         }
     }
 
-    /// Adds the bans that `member` has to apply to its orders.
+    /// Adds to `orders` the bans that the class member `member` has to apply.
     fn order_bans(&self, orders: &mut Orders, member: NodeId) {
         // If a peer is banned both by this member and by the whole class, the ban that ends later
         // counts, because it comes later in the list.

@@ -35,7 +35,8 @@ pub(crate) struct Series {
 }
 
 impl Series {
-    /// Returns the series without its first attempt, or `None` if that was the last.
+    /// Returns the series of double spends without its first attempt, or `None` if no other attempt
+    /// remains.
     fn rest(self) -> Option<Self> {
         let count = self.count.map(|count| count.saturating_sub(1));
         (count != Some(0)).then_some(Self { count, ..self })
@@ -177,8 +178,9 @@ impl DoubleSpender {
         }
     }
 
-    /// Signs the next payment of the node's account, for the attempt's amount. To the victim and
-    /// back to that account, it gives the two conflicting payments.
+    /// Signs the next payment from the node's account to `to`, for the attempt's amount. Calling
+    /// this once for the victim and once for the node's own account gives the double spend's two
+    /// conflicting payments.
     fn payment(&self, attempt: &DoubleSpend, to: AccountId) -> Transaction {
         let chain = self.node.ledger().spec().chain;
         let from = self.node.id().account();
@@ -186,7 +188,8 @@ impl DoubleSpender {
         Transfer { chain, from, to, amount: attempt.amount, fee: FEE, nonce }.sign(&self.keys)
     }
 
-    /// Signs the payment back to the node's own account, which the first secret block contains.
+    /// Signs the double spend's conflicting payment, which goes back to the node's own account and
+    /// into the first secret block.
     fn conflicting_payment(&self, attempt: &DoubleSpend) -> Transaction {
         self.payment(attempt, self.node.id().account())
     }
@@ -349,8 +352,8 @@ impl DoubleSpender {
         Some(())
     }
 
-    /// Ends the race if it is decided: publishes the secret branch if it has won, and gives up if
-    /// it is too far behind.
+    /// Ends the double-spend attempt if it is decided: publishes the secret branch if it has
+    /// overtaken the public one and the victim has delivered, or gives up if it is too far behind.
     fn decide(&mut self, now: Time, out: &mut Vec<Output>) {
         let Some(series) = self.series else { return };
         let Some(race) = &mut self.race else { return };

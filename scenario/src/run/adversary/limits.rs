@@ -85,6 +85,6 @@ pub(super) const MAX_HELD: usize = 10_000;
 /// tolerates, so that its reputation falls for a few seconds, and it is banned after about ten.
 pub(super) const REQUESTED_SPAM: u32 = 5_000;
 
-/// Hash rate for invalid blocks at the user's request, in percent of the network's. The user is
-/// waiting for the first one.
+/// The hash rate with which a node mines invalid blocks at the user's request, in percent of the
+/// network's. It is high because the user is waiting for the first block.
 pub(super) const REQUESTED_HASH_RATE_PERCENT: u64 = 300;

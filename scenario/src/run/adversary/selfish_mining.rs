@@ -170,7 +170,8 @@ impl SelfishMining {
         context.inputs.extend(self.held.drain(..).map(|held| held.input));
     }
 
-    /// Updates the selfish miner's view of the race after the wrapped node has changed its tip.
+    /// Updates the selfish miner's view of the secret and public branches after the wrapped node
+    /// has changed its tip.
     fn on_tip(&mut self, context: &mut BehaviorContext<'_>, id: BlockId, height: u64) {
         let is_secret =
             context.node.ledger().header(&id).is_some_and(|header| self.is_secret(context, header));

@@ -53,8 +53,8 @@ pub struct NodeStart {
     /// [`SocketBackend::set_realm`].
     #[serde(default)]
     pub realm: Option<String>,
-    /// Whether the node also accepts outside peers that have no realm. See
-    /// [`SocketBackend::open_realm`].
+    /// Whether the node also accepts outside peers that have no realm, the tag that keeps runs with
+    /// the same chain apart. See [`SocketBackend::open_realm`].
     #[serde(default)]
     pub is_realm_open: bool,
     /// The node's hashes per second, if they differ from the preset's. With 0, it doesn't mine.

@@ -11,7 +11,7 @@ use std::time::Duration;
 /// The longest that a double spender keeps its borrowed hash power, unless its chain is slow: see
 /// [`RACE_BLOCKS`].
 const RACE_TIME: Duration = Duration::from_secs(180);
-/// The least time that a double spend is given, in block times beyond the confirmations that the
+/// The minimum time limit of a double spend, in block times, on top of the confirmations that the
 /// victim waits for.
 const RACE_BLOCKS: u32 = 30;
 
@@ -86,8 +86,8 @@ impl FaultScheduler {
         Ok(receipt)
     }
 
-    /// Queues an order that makes a node misbehave or behave, as the entries in force require. The
-    /// node gives up any double spend.
+    /// Queues an order that makes a node misbehave or behave honestly, as the active faults
+    /// require. The node gives up any double spend.
     pub(super) fn update_conduct(&mut self, node: u32) {
         self.orders.push((node, NodeOrder::Conduct(self.in_force.misconduct(node))));
     }

@@ -126,8 +126,8 @@ impl FaultScheduler {
         !self.actions.is_empty() || !self.orders.is_empty() || !self.news.is_empty()
     }
 
-    /// Ends entries that have expired or whose awaited event has happened, and logs the faults
-    /// among them.
+    /// Ends the faults and changes that have expired or whose awaited event has happened, and logs
+    /// the end of each fault.
     pub(super) fn end_and_log(&mut self, at: Duration, ended: &[Entry]) {
         self.end_entries(at, ended);
         for entry in ended {
@@ -141,8 +141,8 @@ impl FaultScheduler {
         }
     }
 
-    /// Ends entries that have been removed from the list: records their end, reverts their effects,
-    /// updates the network and announces them.
+    /// Ends faults and changes that are no longer in force: records their end, reverts their
+    /// effects, updates the network and announces that they have ended.
     fn end_entries(&mut self, at: Duration, ended: &[Entry]) {
         for entry in ended {
             self.record_end(at, entry);
@@ -158,8 +158,8 @@ impl FaultScheduler {
         }
     }
 
-    /// Records the duration that a fault of the user's actually had, now that it has ended, for a
-    /// saved preset.
+    /// Records how long a fault that the user injected actually lasted, so that a saved preset has
+    /// that duration.
     pub(super) fn record_manual_duration(&mut self, at: Duration, entry: &Entry) {
         if let Some(index) = entry.manual_index {
             self.manual[index].fault.duration = Some(at.saturating_sub(entry.since));

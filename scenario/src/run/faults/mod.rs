@@ -254,8 +254,8 @@ impl FaultScheduler {
         self.update_payments(elapsed);
     }
 
-    /// Begins a fault of the user's that has been checked. The receipt names the limits at which
-    /// its values were capped.
+    /// Begins a fault that the user has requested and that has already been validated. The receipt
+    /// names the limits at which its values were capped.
     fn begin_manual(&mut self, at: Duration, fault: TimedFault) -> Receipt {
         let mut entry = TimelineEntry { at, fault };
         let limits = entry.fault.cap();
@@ -424,7 +424,7 @@ impl FaultScheduler {
     }
 
     /// Applies the immediate effect of a fault. Returns that effect if the fault is then complete,
-    /// or `None` if it has to stay in force.
+    /// or `None` if the fault has to stay in force.
     fn act_once(&mut self, entry: &TimelineEntry, is_users: bool) -> Option<CommandEffect> {
         match &entry.fault.kind {
             Fault::Restart(nodes) => {

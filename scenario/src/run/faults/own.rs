@@ -22,8 +22,9 @@ use std::time::Duration;
 
 /// The index that a single node has on its own dashboard.
 const NODE: u32 = 0;
-/// How long misbehavior outlasts the first ban, so that the other peers get to ban the node too. It
-/// has to end before that ban does, because each further one is much longer.
+/// How long a node keeps misbehaving after its first ban, so that its other peers get to ban it
+/// too. The misbehavior has to end before the first ban does, because each further ban is much
+/// longer.
 const AFTER_BAN: Duration = Duration::from_secs(3);
 
 /// The faults and changes of a single node. All times are those of the node's snapshots.

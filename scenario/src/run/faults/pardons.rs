@@ -12,8 +12,8 @@ use rumormill_node::proto::{BanReason, Event, NodeEvent};
 use rumormill_node::small_map::SmallMap;
 use std::time::Duration;
 
-/// How long after the end of a node's misbehavior new penalties are pardoned too. What it has sent
-/// may still be on a slow link.
+/// How long after a node stops misbehaving new penalties against it are still pardoned, because its
+/// messages may still be in transit on a slow link.
 const PARDON_WINDOW: Duration = Duration::from_secs(90);
 
 #[derive(Default)]
@@ -84,8 +84,9 @@ impl FaultScheduler {
         }
     }
 
-    /// Advances each pending pardon: orders it once the misbehavior has ended, and reconnects the
-    /// nodes once it is granted.
+    /// Advances each pending pardon of a misbehaving node: orders the peer that penalized the node
+    /// to pardon it once the misbehavior has ended, and reconnects the two once the pardon is
+    /// granted.
     pub(super) fn advance_pardons(&mut self, at: Duration) {
         self.pardons.window_ends.retain(|_, until| *until > at);
         self.pardons.pending.retain(|&(culprit, penalizer), state| {

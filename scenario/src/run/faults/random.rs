@@ -28,7 +28,7 @@ pub(super) struct Occurrence {
     fault: usize,
     /// The node whose session ends under churn, or `None` if the fault hits any of its nodes.
     node: Option<u32>,
-    /// The number of earlier occurrences in the same series.
+    /// The number of earlier occurrences in the same series of random faults.
     number: u64,
     /// A random number that selects which of the candidate nodes the fault hits.
     choice: u64,
@@ -149,9 +149,9 @@ impl RandomFaults {
             Fault::Partition { groups: groups.into_iter().map(Selection::of_nodes).collect() };
     }
 
-    /// Turns an occurrence into a concrete fault, by choosing its node among `count` nodes.
-    /// `can_hit` says whether a fault has an effect on a node; if it has none on any candidate,
-    /// this returns `None`.
+    /// Turns an occurrence of a random fault into a timeline entry, by choosing its node among
+    /// `count` nodes. `can_hit` says whether a fault has an effect on a node. Returns `None` if the
+    /// fault would affect none of the candidates.
     pub(super) fn entry(
         &self,
         occurrence: &Occurrence,

@@ -29,7 +29,7 @@ impl Flow {
         Self { actions: (Box::new(actions) as Box<dyn Iterator<Item = _>>).peekable(), next: None }
     }
 
-    /// Schedules the next action of the stream, its gap after the time `last`.
+    /// Schedules the stream's next action for the time `last` plus that action's delay.
     fn schedule(&mut self, last: Duration) {
         self.next = self.actions.peek().map(|(gap, _)| last.saturating_add(*gap));
     }
@@ -79,7 +79,7 @@ impl Traffic {
         [self.payments.next, self.messages.next].into_iter().flatten().min()
     }
 
-    /// Takes the next payment and the next message, as far as they are due.
+    /// Takes the next generated payment and the next generated message, each only if it is due.
     pub(super) fn take_due(&mut self, now: Duration) -> impl Iterator<Item = Action> {
         self.flows().into_iter().filter_map(move |flow| {
             let due = flow.next.filter(|due| *due <= now)?;

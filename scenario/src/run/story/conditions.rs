@@ -20,8 +20,8 @@ use std::collections::VecDeque;
 /// The most chain tips that are compared when looking for a fork. Each pair of them takes a walk
 /// back to their last common block.
 const COMPARED_TIPS: usize = 8;
-/// The most matching events that are queued for a story entry. That is more than happen between two
-/// checks, and more than the payments that wait for confirmations.
+/// The most matching events that are queued for a story entry. The limit exceeds both the number of
+/// events between two checks and the number of payments awaiting confirmations.
 const MAX_OCCURRENCES: usize = 4_096;
 
 /// A node's event that matches a story entry's trigger, with the values for the entry's note.
@@ -33,7 +33,8 @@ pub(super) struct Occurrence {
 /// What still has to happen before a queued event triggers its entry.
 #[derive(Clone, Copy)]
 enum Status {
-    /// Nothing. `depth` is that of a reorg, and 0 for any other event.
+    /// The event is complete, so there is nothing to wait for. `depth` is the depth of a reorg, and
+    /// 0 for any other event.
     Complete { depth: u64 },
     /// The payment in the block at `height` needs enough confirmations at its receiver.
     Confirming { id: TxId, receiver: u32, height: u64 },
@@ -108,8 +109,8 @@ pub(super) fn take_event(
     None
 }
 
-/// Returns the note's values for an event, unless it is a payment that doesn't have `at_least`
-/// confirmations yet.
+/// Returns the values that a queued event provides for a story's note, or `None` if the event is a
+/// payment that doesn't have `at_least` confirmations yet.
 fn completed(occurrence: &Occurrence, at_least: u64, run: RunView<'_>) -> Option<Values> {
     let Status::Confirming { receiver, height, .. } = occurrence.status else {
         return Some(occurrence.values.clone());
@@ -187,7 +188,8 @@ fn match_refusal(trigger: &Trigger, event: &NodeEvent, run: RunView<'_>) -> Opti
     Some(node_and_peer(event.node, run.facts.index(&body.peer)?, run))
 }
 
-/// Matches a penalty or a ban against one of the trigger's nodes.
+/// Returns the values for a story's note if the event is a penalty or a ban that an honest node has
+/// imposed on one of the trigger's nodes.
 fn match_sanction(trigger: &Trigger, event: &NodeEvent, run: RunView<'_>) -> Option<Values> {
     // Only what honest nodes think of a peer counts.
     let about = |peer: &NodeId| {
@@ -212,8 +214,8 @@ fn match_sanction(trigger: &Trigger, event: &NodeEvent, run: RunView<'_>) -> Opt
     }
 }
 
-/// Matches a payment from one of the trigger's payers to one of its nodes being confirmed or
-/// reversed.
+/// Returns an occurrence if the event confirms or reverses a payment from one of the trigger's
+/// payers to one of its nodes.
 fn match_payment(trigger: &Trigger, event: &NodeEvent, run: RunView<'_>) -> Option<Occurrence> {
     let receiver = event.node;
     let Event::Payment { id, transfer, status, is_received: true, .. } = &event.event else {
@@ -311,8 +313,9 @@ fn tips(trigger: &Trigger, run: RunView<'_>) -> impl Iterator<Item = (u32, u64, 
     run.facts.running_tips().filter(move |(node, ..)| includes(trigger, *node, run))
 }
 
-/// Returns whether a node that a trigger names, or that should run, is absent. The condition could
-/// otherwise hold without the node that it is written for.
+/// Returns whether one of a story trigger's nodes is absent, although it should be running or the
+/// trigger names it explicitly. Without this check, the trigger's condition could hold without the
+/// node that it was written for.
 fn lacks_node(trigger: &Trigger, run: RunView<'_>) -> bool {
     let names_nodes = trigger.nodes != Selection::All;
     run.facts
@@ -342,8 +345,8 @@ fn are_agreed(trigger: &Trigger, run: RunView<'_>) -> Option<bool> {
     )
 }
 
-/// Returns the highest of a trigger's nodes and its lead as values for a note, if it is far enough
-/// ahead of all nodes that the trigger doesn't apply to.
+/// Finds the trigger's node with the highest tip, and returns that node and its lead as values for
+/// a story's note, if it is far enough ahead of all nodes that the trigger doesn't apply to.
 fn lead(trigger: &Trigger, run: RunView<'_>) -> Option<Values> {
     let (node, height, ..) = tips(trigger, run).max_by_key(|(_, height, ..)| *height)?;
     let others = run.facts.running_tips().filter(|(other, ..)| !includes(trigger, *other, run));
@@ -357,8 +360,8 @@ fn lead(trigger: &Trigger, run: RunView<'_>) -> Option<Values> {
     Some(values.with(EventValue::Lead, blocks(lead)))
 }
 
-/// Returns the nodes of the first hole punch as values for a note, if there are `at_least` punched
-/// links.
+/// Returns the nodes of the run's first hole punch as values for a story's note, if hole punching
+/// has created `at_least` links.
 fn punched(at_least: u64, RunView { facts, names, .. }: RunView<'_>) -> Option<Values> {
     let traversal = facts.traversal.as_ref()?;
     if Scope::new(facts).whole(Measure::Punched)? < at_least {

@@ -18,7 +18,8 @@ pub(super) struct Entry {
     /// has occurred, after its last occurrence, and once it has expired.
     pub due: Option<Duration>,
     pub has_occurred: bool,
-    /// Whether the entry can no longer occur, because the one that it has to precede has occurred.
+    /// Whether the story entry can no longer occur, because an entry that it must precede has
+    /// already occurred.
     has_expired: bool,
     /// The events that have matched the entry's trigger and haven't been used yet, oldest first.
     occurrences: VecDeque<Occurrence>,

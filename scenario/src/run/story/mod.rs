@@ -46,8 +46,8 @@ pub(super) struct RunView<'a> {
 }
 
 impl RunView<'_> {
-    /// Returns the view with [the facts as the dashboard shows them](RunFacts::on_screen), on which
-    /// no story entry or claim may depend.
+    /// Returns this view of the run with [the facts as the dashboard shows
+    /// them](RunFacts::on_screen). No story entry or claim may depend on those facts.
     fn on_screen(self) -> Self {
         Self { facts: self.facts.on_screen(), ..self }
     }
@@ -69,9 +69,10 @@ pub(super) struct Cue {
 enum Role {
     /// A scene with a note that occurs once. The stage shows how many of them have been told.
     Step,
-    /// A scene that isn't counted as a step, because it has no note, or it repeats.
+    /// A scene that isn't counted as a step of the story, because it has no note or because it
+    /// repeats.
     Aside,
-    /// A scene that tells the audience that the run has left the script.
+    /// A scene that tells the audience that the run no longer follows the story's script.
     Departure,
 }
 
@@ -215,7 +216,7 @@ impl Story {
     }
 
     /// Returns the position and values of a `what_if` entry that takes over the story now, if any.
-    /// It comes before the note that it replaces.
+    /// Such an entry takes precedence over the note that it replaces.
     fn next_alternative(&mut self, run: RunView<'_>) -> Option<(usize, Values)> {
         let has_steps_left = self.has_steps_left();
         for (position, entry) in self.entries.iter_mut().enumerate() {
@@ -293,8 +294,8 @@ impl Story {
         self.queue.push_back(Queued { scene, role, mentions });
     }
 
-    /// Ends a story that still waits for a step, because the run has gone on beyond its duration,
-    /// by which the story of a stage should have ended.
+    /// Takes the story off its script if it is still waiting for a step when the run exceeds its
+    /// duration. A story that is shown on a stage should have ended by then.
     pub(super) fn on_overtime(&mut self, now: Duration) {
         if let Some((event, departure)) = self.overdue(now) {
             self.leave_script(departure, off_script::of_wait(event), None);

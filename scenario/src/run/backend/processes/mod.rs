@@ -75,8 +75,8 @@ pub(super) enum Request {
     Control(NodeAction),
     Captured(Query),
     Order(NodeOrder),
-    /// Asks the node to pay or publish. The answer repeats the number, so that a late one isn't
-    /// taken for that of the next command.
+    /// Asks the node to make a payment or publish a message. The response repeats `number`, so that
+    /// a late response isn't mistaken for that of the next command.
     Originate {
         number: u64,
         command: Command,

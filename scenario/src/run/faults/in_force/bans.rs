@@ -67,8 +67,8 @@ impl Entry {
         }
     }
 
-    /// Notes a reported ban of the entry's peer, and returns whether the entry still stands for the
-    /// node's ban.
+    /// Records that the node has reported a ban of this entry's peer. Returns whether the entry
+    /// still represents the node's current ban of that peer.
     fn note_reported_ban(&mut self, reason: BanReason, end: Duration) -> bool {
         let is_on_request = reason == BanReason::UserRequest;
         match self.until {

@@ -81,7 +81,7 @@ pub(super) enum Ending {
     Race {
         has_begun: bool,
     },
-    /// The awaited event has happened, so the next tick ends the entry.
+    /// The event that the fault or change was waiting for has happened, so the next tick ends it.
     Reached,
 }
 
@@ -98,8 +98,8 @@ pub(super) struct Entry {
     /// The fault's number, which is shown to the user and unique within a run, or `None` if the
     /// entry is a change.
     pub number: Option<u32>,
-    /// The entry's index among a cluster's manual faults; `None` unless it is one that a preset can
-    /// have.
+    /// The entry's index among a cluster's manual faults, or `None` unless it is a manual fault
+    /// that a preset can express.
     pub manual_index: Option<usize>,
     /// The fault as a line of TOML for a preset's timeline, or empty if a preset can't express it.
     pub preset: String,
@@ -173,8 +173,8 @@ pub(super) struct InForce {
 }
 
 impl InForce {
-    /// Adds an entry of the user's without a number or an end, and returns it so that the caller
-    /// can adjust it.
+    /// Adds an entry for a change made by the user, with no fault number and no end time. Returns
+    /// the entry so that the caller can adjust it.
     pub(super) fn add(&mut self, since: Duration, effect: Effect, text: String) -> &mut Entry {
         self.last_id += 1;
         self.entries.push_mut(Entry {

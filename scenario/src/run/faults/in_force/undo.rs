@@ -9,8 +9,9 @@ use crate::values::NameTable;
 use std::mem::discriminant;
 
 impl InForce {
-    /// Returns the entry that an undo would take back: the latest fault, or change of the user's. A
-    /// new node's throttled links are skipped, because they are undone together with the node.
+    /// Returns the entry that an undo would take back: the latest one that is either a fault or a
+    /// change made by the user. A new node's throttled links are skipped, because they are undone
+    /// together with the node.
     pub(in crate::run::faults) fn next_undo(&self) -> Option<&Entry> {
         self.iter()
             .rfind(|entry| (entry.is_users || entry.number.is_some()) && !entry.is_slow_start())
@@ -111,8 +112,8 @@ pub(in crate::run::faults) fn describe_undo(ended: &[Entry]) -> Receipt {
 }
 
 impl Entry {
-    /// Returns whether the entry throttles a new node's links until it has caught up. No other
-    /// fault of a preset's kind waits for anything besides its time.
+    /// Returns whether the entry throttles a new node's links until that node has caught up. Of the
+    /// kinds of fault that a preset can have, no other waits for an event in order to end.
     fn is_slow_start(&self) -> bool {
         self.fault().is_some() && self.ending != Ending::Nothing
     }
