@@ -134,9 +134,10 @@ pub const MIN_FAULT_INTERVAL: Duration = Duration::from_millis(100);
 /// connect.
 pub const MIN_SESSION: Duration = Duration::from_secs(1);
 
-/// The most nodes for which every pair has link conditions, with a link in the topology or without.
-/// Every fault changes each pair. In a larger network, links that nodes or the user add later start
-/// without conditions, and a fault applies only to those that exist when it begins.
+/// The largest network in which every pair of nodes has link conditions, whether or not the
+/// topology links the pair. Every fault changes each pair. In a larger network, links that nodes or
+/// the user add later start without conditions, and a fault applies only to the links that exist
+/// when it begins.
 pub const MAX_MESHED: u32 = 300;
 
 /// The longest line on the control channel to a child process, in bytes. A preset of [`MAX_NODES`]
@@ -147,8 +148,8 @@ pub const MAX_CHANNEL_LINE: usize = 16 << 20;
 /// size then takes at most 100 MB.
 pub const CAPTURED_NODES: u32 = 32;
 
-/// The most requests that can be queued for a child process before it counts as hanging. It lets
-/// all links of 200 nodes change a hundred times.
+/// The most requests that can be queued for a child process before it is considered hung. That is
+/// enough for all links of 200 nodes to change a hundred times.
 pub const CHILD_REQUESTS: usize = 20_000;
 
 /// How long a child process may take until its node listens. It may have to mine
@@ -197,7 +198,7 @@ pub(crate) const FINAL_HEIGHTS: usize = 100_000;
 pub(crate) const DETAILED_NODES: u32 = 64;
 
 /// How many values at the start of each list in `[draw]` are validated together with the rest of
-/// their preset. Each means reading the preset once more.
+/// their preset. Each such value costs another parse of the preset.
 pub(crate) const CHECKED_DRAWS: usize = 32;
 /// The most keys in a path of `[draw]`. The parser limits the depth of TOML, but not the dots in a
 /// quoted key, and the reader recurses for each.

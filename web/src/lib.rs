@@ -327,8 +327,8 @@ impl Playground {
         status::to_json(&self.snapshot, &self.app, run, matches!(self.source, Source::Member(_)))
     }
 
-    /// Pauses or continues a simulation or a replay. Unlike the key, it also works while a pop-up
-    /// is open.
+    /// Pauses or continues a simulation or a replay. Unlike the dashboard's pause key, this also
+    /// works while a pop-up is open.
     pub fn toggle_pause(&mut self) {
         self.execute(HostCommand::Playback(PlaybackRequest::TogglePause));
     }

@@ -20,14 +20,14 @@ pub const LEASE: Duration = Duration::from_secs(20);
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Orders {
-    /// The only members that the node may be linked with, each with its listening address if it has
-    /// one. With `None`, the node finds its peers itself.
+    /// The only class members that the node may be linked with, each with its listening address if
+    /// it has one. With `None`, the node finds its peers itself.
     pub neighbors: Option<BTreeMap<NodeId, Option<SocketAddr>>>,
     /// The link conditions, such as latency and loss, that the node applies to what it sends to
     /// each other member.
     pub links: BTreeMap<NodeId, LinkConditions>,
-    /// The members that the node must ban, each with the ban's length in seconds. The node
-    /// remembers a ban when it restarts, so the ban needs an end of its own.
+    /// The class members that the node must ban, each with the ban's length in seconds. A ban needs
+    /// its own expiry, because the node remembers it across restarts.
     pub banned: BTreeMap<NodeId, u64>,
     /// The serial number of each ordered ban, by banned member. It distinguishes a ban that was
     /// given again, with the same duration, from a mere repetition of the orders. Version 0.1.0

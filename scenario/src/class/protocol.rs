@@ -10,11 +10,11 @@ pub const REQUEST: &str = "request";
 /// The kind of message that carries a member's events: lines of a recording, separated by line
 /// feeds.
 pub const EVENTS: &str = "events";
-/// The kind of message with which a member announces that it carries out orders. Older versions do
-/// not send it.
+/// The kind of message with which a class member announces that it carries out the teacher's
+/// orders. Older versions do not send it.
 pub const FOLLOWS: &str = "follows";
-/// The kind of message with which a member announces that it shows the names of others but carries
-/// out no orders, like a web page, which has no other connections.
+/// The kind of message with which a class member announces that it shows the names of others but
+/// carries out no orders. A web page does that, because it has no other connections.
 pub const READS: &str = "reads";
 /// The kind of message that carries the names of members, as a JSON list of pairs of id and name.
 /// Names that were sent before remain valid.

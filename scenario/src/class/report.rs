@@ -13,8 +13,8 @@ use rumormill_node::proto::{Event, NodeEvent, Time};
 use rumormill_node::util::lock;
 use std::sync::Mutex;
 
-/// The most blocks that a member can plausibly be ahead of the dashboard, for example after a
-/// partition. Higher blocks are taken to be invented, and aren't counted.
+/// The most blocks by which a class member can plausibly be ahead of the dashboard's node, for
+/// example after a network partition. Higher blocks are assumed to be made up, and aren't counted.
 const MAX_BLOCKS_AHEAD: u64 = 1_000;
 
 struct Measures {

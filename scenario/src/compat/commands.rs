@@ -263,7 +263,8 @@ impl From<RunCommand> for HostCommand {
 }
 
 impl Host {
-    /// Returns whether the command can be expressed in the type that the host receives.
+    /// Returns whether this host can receive the command, which depends on the command type that it
+    /// accepts.
     pub fn takes(&self, command: &HostCommand) -> bool {
         match self.commands {
             CommandSet::All => true,

@@ -207,8 +207,9 @@ fn to_json(write: impl FnOnce(&mut Vec<u8>) -> io::Result<()>) -> Box<RawValue> 
         .unwrap_or_default()
 }
 
-/// Extracts the time of a line and the name of its event or control without parsing the rest.
-/// Returns `None` for lines of other writers, whose fields may have another order.
+/// Extracts the time of a recording's line and the name of its node event or run event, without
+/// parsing the rest. Returns `None` for lines that other programs have written with their fields in
+/// a different order.
 pub fn peek(line: &[u8]) -> Option<(Duration, &[u8])> {
     let (micros, rest) = split_number(line.strip_prefix(b"{\"t\":")?)?;
     let from_name = match rest.strip_prefix(b",\"c\":{\"control\":\"") {

@@ -159,7 +159,8 @@ impl Marks {
         self.list.into_iter().map(|mark| (mark.at, text(mark))).collect()
     }
 
-    /// Adds the mark that a line deserves, if any. `at` is the line's run time.
+    /// Adds a mark to the replay's timeline if this line of the recording is notable. `at` is the
+    /// line's run time.
     fn add_line(&mut self, at: Duration, line: &Record) {
         self.learn_names(line);
         match line {
@@ -250,7 +251,8 @@ impl Marks {
         }
     }
 
-    /// Adds a mark, or only counts it if a recent one has the same kind.
+    /// Adds a mark to the replay's timeline, or merges it into a recent mark of the same kind by
+    /// incrementing that mark's count.
     fn merge_or_push(&mut self, at: Duration, kind: Kind, text: String) {
         match self.similar(at, kind) {
             Some(mark) => mark.more += 1,

@@ -105,9 +105,9 @@ fn append(whole: &mut Record, piece: Option<Record>) -> bool {
     }
 }
 
-/// Returns a small line to play in place of the oversized line `number`: a warning, or an empty
-/// history, which a watcher waits for. Returns `None` if `beginning` isn't that of a line of a
-/// recording.
+/// Returns a small line to play in place of the oversized line `number`. The placeholder is a
+/// warning, or an empty history if the line held a history, because a watching dashboard waits for
+/// one. Returns `None` if `beginning` doesn't look like the start of a recording's line.
 pub(super) fn placeholder_line(beginning: &[u8], number: u64) -> Option<Vec<u8>> {
     const HISTORY: &[u8] = br#","history":"#;
 

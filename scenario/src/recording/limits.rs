@@ -35,8 +35,8 @@ pub(super) const TEXT_BYTES: usize = 16 << 10;
 /// The bytes of lines that all seek checkpoints together may hold copies of, however small the file
 /// is.
 pub(super) const CHECKPOINT_BYTES: u64 = 8 << 20;
-/// The divisor of a large file's size that gives the bytes of lines which all seek checkpoints
-/// together may hold copies of.
+/// Limits the line data that all seek checkpoints of a large recording may copy, in total, to the
+/// file's size divided by this number.
 pub(super) const CHECKPOINT_SHARE: u64 = 32;
 /// How many bytes of a recording are read at a time.
 pub const READ_BYTES: usize = 256 * 1_024;
@@ -53,5 +53,5 @@ pub const CHECKPOINTS: (usize, usize) = (4, 64);
 /// The most marks (notable moments to jump to) of a recording, which is as many as a wide screen
 /// can show.
 pub const MARKS: usize = 256;
-/// Marks of the same kind within this time are combined.
+/// The interval within which marks of the same kind on a replay's timeline are merged.
 pub const MARK_GAP: Duration = Duration::from_secs(1);

@@ -116,8 +116,8 @@ impl Recorder {
         }
     }
 
-    /// Blocks until half of the queue is free or `cancelled` is set. A run in virtual time calls it
-    /// to lose no events.
+    /// Blocks until half of the recorder's queue is free or `cancelled` is set. A run in virtual
+    /// time calls this so that no events are lost.
     pub fn wait_for_room(&self, cancelled: &AtomicBool) {
         self.queue.wait_for_room(2, cancelled);
     }

@@ -14,8 +14,8 @@ use rumormill_node::proto::{ConnectionId, Event};
 use std::collections::{BTreeMap, HashMap, VecDeque};
 use std::io::Write;
 
-/// The most arrivals of blocks, transactions and messages whose vector clocks are kept. Later
-/// arrivals of an older item start without the sender's clock.
+/// The most arrivals of blocks, transactions and messages whose vector clocks are kept. If a
+/// sender's clock for an item has been evicted, later arrivals of that item can't merge it in.
 const MAX_ITEM_CLOCKS: usize = 100_000;
 
 /// The regular expression with which ShiViz parses the log. It is the default of its page.

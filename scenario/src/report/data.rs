@@ -64,7 +64,7 @@ pub struct RunReport {
     pub tree: Option<Vec<TreeRow>>,
     /// The lines of a preset file that reproduces the run.
     pub preset_file: Option<Vec<String>>,
-    /// The members of a class, the best one first.
+    /// The members of a class in ranking order, from first place to last.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ranking: Option<Vec<RankedMember>>,
     /// The name of each node, in a class or if the preset names any.
@@ -277,8 +277,8 @@ pub struct FeeTimes {
     /// The highest fee of the range, in hundredths of a coin.
     pub max_fee: u64,
     pub confirmed: u64,
-    /// The number of payments that were still unconfirmed at the end. They count toward the median
-    /// with their wait until then.
+    /// The number of payments that were still unconfirmed at the end of the run. The median
+    /// includes them with the time that they had waited by then.
     pub waiting: u64,
     pub median_us: Option<u64>,
 }

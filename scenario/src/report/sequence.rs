@@ -36,10 +36,10 @@ pub struct DiagramRow {
 }
 
 /// Returns the rows of a sequence diagram up to the first failure of a protocol, or else up to the
-/// first failure, without repeated messages. It is empty without a failure.
+/// first failure of any kind, without repeated messages. The result is empty if nothing has failed.
 ///
-/// Of the earlier part of the run, it has the faults, and the conflicting claims with what has led
-/// to them.
+/// For the earlier part of the run, the rows show only the faults, and the conflicting claims with
+/// the events that led to them.
 pub(super) fn last_moments(sequence: &Sequence) -> Vec<DiagramRow> {
     let Some(last) = main_failure(sequence) else { return Vec::new() };
     let repeats = sequence.repeats();

@@ -75,8 +75,8 @@ impl Report<'_> {
         lines.join("\n")
     }
 
-    /// Returns the report with the facts as the dashboard has shown them, where an attacker counts
-    /// as one even if the preset doesn't list it.
+    /// Returns this report with the facts as the dashboard has shown them. In those, a node that
+    /// attacks counts as an adversary even if the preset doesn't list it as one.
     fn on_screen(&self) -> Self {
         Self { facts: self.facts.on_screen(), ..*self }
     }

@@ -23,7 +23,7 @@ pub(super) struct Audience {
     /// Collects the run's failures for its report, from the events that are published.
     pub failures: Failures,
     last_progress: Instant,
-    /// The entry that an undo would take back, as it was last published.
+    /// The fault or change that an undo would take back, as last published to the listener.
     next_undo: Option<EntryId>,
     /// Whether automatic payments are on, as last published to the listener.
     sends_payments: bool,

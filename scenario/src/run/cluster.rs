@@ -54,8 +54,8 @@ impl<'a> Cluster<'a> {
         }
     }
 
-    /// Has the nodes' threads merely count the most frequent events, unless somebody may read them.
-    /// Printed lines leave them out.
+    /// Makes the nodes' threads count the most frequent events instead of sending them, unless some
+    /// consumer may read them. Printed log lines omit those events, so they don't need them.
     pub(super) fn filter_unread_events(&mut self, readers: Readers, has_sinks: bool) {
         let reads_all = readers.observers || (has_sinks && !readers.lines);
         if !reads_all && let Some(tallies) = self.checker.tallies() {

@@ -253,8 +253,8 @@ impl ScenarioRunner<'_> {
         Ok(self.apply_change(receipt))
     }
 
-    /// Applies a change that has begun no fault, such as a new hash rate, and tells the story,
-    /// which wouldn't notice it otherwise.
+    /// Applies a change that isn't a fault, such as a new hash rate, and notifies the story, which
+    /// wouldn't notice it otherwise.
     fn apply_change(&mut self, receipt: Receipt) -> Receipt {
         let receipt = self.apply_command(receipt);
         self.cluster.story.on_command();

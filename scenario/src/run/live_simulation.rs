@@ -130,8 +130,8 @@ impl LiveSimulation {
         }
     }
 
-    /// Starts the first run of a lesson. The slide after its last one starts the second, and the
-    /// one after that is the answer.
+    /// Starts the first of a lesson's two runs. Advancing past that run's last slide starts the
+    /// second run, and advancing past the second run's last slide shows the answer.
     pub fn start_lesson(runs: LessonRuns, save: SaveRun) -> Self {
         Self {
             lesson: Some(Box::new(LessonProgress::new(runs.clone()))),

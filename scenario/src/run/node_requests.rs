@@ -20,7 +20,7 @@ const TEST_MESSAGE: usize = 1_024;
 #[doc(hidden)]
 #[expect(async_fn_in_trait, reason = "only the futures of some hosts have to be `Send`")]
 pub trait NodeAccess {
-    /// Whether the node can look up a host name. One that may be simulated can't.
+    /// Whether the node can resolve host names. This is false for a node that may be simulated.
     const RESOLVES_NAMES: bool;
 
     /// Sends the node a command. Returns the id of the payment or message that it has created, if

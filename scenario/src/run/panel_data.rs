@@ -104,8 +104,8 @@ fn first_punch(backend: &mut dyn Backend, facts: &RunFacts) -> Option<HolePunch>
     })
 }
 
-/// Returns when a node last dialed a peer in vain before the time `before`. It dials as soon as the
-/// peer asks whether it can be reached.
+/// Returns the time of a node's last failed dial to a peer before the time `before`. That is when
+/// the peer asked whether it is reachable, because the node dials as soon as it is asked.
 fn blocked_dial(with_peer: &[Captured], before: Duration) -> Option<Duration> {
     let answer = with_peer.iter().rfind(|it| {
         it.is_sent && matches!(it.message, Message::AddressChecked { reachable: false, .. })

@@ -241,8 +241,8 @@ impl Presenter {
         }
     }
 
-    /// Publishes the failures that are new. Unless they pause the run, call it only at fixed times,
-    /// so that recordings of a seed are equal.
+    /// Publishes any new failures. Unless failures pause the run, call this only at fixed run
+    /// times, so that recordings with the same seed are identical.
     pub(super) fn show_failures(&mut self, cluster: &Cluster<'_>, judge: &Judge) {
         let mut failures = judge.failures(cluster);
         failures.retain(|failure| self.audience.failures.is_new(failure));

@@ -69,8 +69,8 @@ struct Stop {
     is_tick: bool,
 }
 
-/// The result of advancing the run's time for one turn: the stop that was reached, if any, and how
-/// long to wait.
+/// The result of advancing the run's time for one turn: the tick or scheduled time that was
+/// reached, if any, and how long to wait.
 struct Progress {
     stop: Option<Stop>,
     /// The real time until the next turn.

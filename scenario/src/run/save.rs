@@ -29,8 +29,8 @@ const TIME_AFTER_LAST_FAULT: Duration = Duration::from_secs(30);
 /// Returns a preset with the manual faults added to its timeline, as TOML, and a remark for the
 /// user about the faults that it cannot contain.
 ///
-/// An entry with the time and the fault of one that the preset has already only changes how long
-/// that lasts.
+/// A manual entry with the same time and fault as one of the preset's entries isn't added. It only
+/// changes the duration of the preset's entry.
 pub fn preset_with_faults(preset: &Preset, manual: &[TimelineEntry]) -> (String, String) {
     let count = node_count(preset, manual);
     let mut edges = preset.edges();

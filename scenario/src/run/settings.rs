@@ -23,14 +23,14 @@ pub struct RunSettings {
     pub pauses: bool,
     /// Whether the run gets no verdict once the user has changed it on the dashboard.
     pub allows_play: bool,
-    /// Whether a story's scene can change the run's speed, as it should if nobody has asked for a
-    /// certain one.
+    /// Whether a story's scene can change the run's speed. Set this unless the user has asked for a
+    /// specific speed.
     pub story_sets_speed: bool,
     /// Whether a dashboard or an RPC server can ask for the messages on a link, so that the nodes
     /// must capture them.
     pub is_inspectable: bool,
-    /// Whether a report shows the peak memory. Otherwise it's measured only for an expectation,
-    /// because some systems start a process for it.
+    /// Whether a report shows the peak memory usage. If not, memory is measured only when an
+    /// expectation needs it, because on some systems each measurement starts a process.
     pub reports_memory: bool,
 }
 

@@ -16,8 +16,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::{Ipv4Addr, SocketAddr};
 use std::time::Duration;
 
-/// The longest idle time before the user's first change that a saved preset keeps unchanged. A
-/// simulation then repeats from its seed.
+/// The longest idle time before the user's first change that a saved preset doesn't shorten. With
+/// its times unchanged, a simulation repeats exactly from its seed.
 const MAX_IDLE: Duration = Duration::from_secs(60);
 /// The length to which a saved preset shortens a long idle time before the user's first change. It
 /// is enough for the nodes to connect and to mine their first blocks.
@@ -33,8 +33,8 @@ pub(super) struct UserChanges {
     pub omitted: BTreeSet<&'static str>,
     /// The first version of each waiting payment of a node, by node and nonce.
     waiting: BTreeMap<(u32, u64), Transfer>,
-    /// The first version and the one that counts of each payment that was bumped or cancelled, by
-    /// node and nonce.
+    /// The first and the current version of each payment that was bumped or cancelled, by node and
+    /// nonce.
     replaced: BTreeMap<(u32, u64), [Transfer; 2]>,
     /// The last time that the preset names for a fault, a scene or the start of its measurements.
     script_end: Duration,
@@ -64,8 +64,8 @@ impl UserChanges {
         self.entries.push(TimelineEntry { at, fault: TimedFault { kind, duration: None } });
     }
 
-    /// Adds a block to the last entry, if that is a recent request for the same node to mine.
-    /// Returns whether it was.
+    /// Adds one block to the last recorded change, if that change is a recent request for the same
+    /// node to mine. Returns whether the block was added.
     fn extend_mining(&mut self, miner: u32, now: Duration) -> bool {
         let Some(TimelineEntry { at, fault }) = self.entries.last_mut() else { return false };
         match &mut fault.kind {
@@ -81,8 +81,8 @@ impl UserChanges {
         }
     }
 
-    /// Follows the versions of the payments that users submit. `is_own` tells whether an account is
-    /// that of the event's node.
+    /// Tracks the versions of the payments that users submit, as they are bumped or cancelled.
+    /// `is_own` tells whether an account belongs to the event's node.
     pub(super) fn on_event(&mut self, event: &NodeEvent, is_own: impl FnOnce(AccountId) -> bool) {
         let Event::Payment { transfer, status, is_kept: true, .. } = event.event else { return };
         if !is_own(transfer.from) {

@@ -7,8 +7,8 @@ use rand::rngs::ChaCha8Rng;
 use rand::seq::IndexedRandom;
 use serde_json::{Value, json};
 
-/// The keys that get no random value, because they only make a run slower or would be rejected
-/// here.
+/// The preset keys that get no random value, because one would only make a test run slower or be
+/// rejected.
 const OMITTED: [&str; 4] = ["count", "blocks", "starts", "cut"];
 
 /// Returns a random subset of the keys of a table in the schema, with random values, as lines of

@@ -213,8 +213,8 @@ impl Run {
         );
     }
 
-    /// Feeds in two penalties for spam, with each of which `node` takes five points of reputation
-    /// from `peer`.
+    /// Feeds in two penalties for spam, each of which lowers `peer`'s reputation with `node` by
+    /// five points.
     pub fn penalize(&mut self, millis: u64, node: u32, peer: u32, connection: u64) {
         let connection = ConnectionId(connection);
         let reason = ReputationReason::Misbehavior(Misbehavior::Spam);

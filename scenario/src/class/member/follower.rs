@@ -13,7 +13,8 @@ pub struct Follower {
     /// ends.
     mining: Option<Mining>,
     current: Orders,
-    /// The id of the dashboard's node, while the member is ordered to take no blocks from it.
+    /// The id of the dashboard's node, while this class member is ordered to accept no blocks from
+    /// it.
     ignored: Option<NodeId>,
 }
 

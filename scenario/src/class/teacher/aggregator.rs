@@ -22,8 +22,8 @@ use std::time::Duration;
 /// How often the offset of a remote clock is measured afresh, because either clock can be changed.
 const CLOCK_INTERVAL: Duration = Duration::from_secs(10);
 
-/// The longest delay of events at which a server on this machine is taken to share its clock. A
-/// simulation doesn't share it.
+/// The longest event delay at which an RPC server on this machine is assumed to share the machine's
+/// clock. A server that runs a simulation has a clock of its own.
 const SAME_CLOCK: Duration = Duration::from_secs(3);
 
 /// The longest delay of events at which a single node on this machine is taken to share its clock.

@@ -30,7 +30,7 @@ pub struct Collector {
     connected: SmallMap<NodeId, ConnectedPeer>,
 }
 
-/// A connected peer that may be a member.
+/// A peer that is connected to the teacher's node, and may be a member of the class.
 #[derive(Default)]
 struct ConnectedPeer {
     is_member: bool,

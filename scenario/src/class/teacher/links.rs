@@ -11,10 +11,11 @@ use rumormill_node::util::FixedHasher;
 use std::collections::BTreeSet;
 use std::hash::{Hash, Hasher};
 
-/// The number of links of each member in a mesh topology. A smaller class is linked completely.
+/// The number of links of each class member in a mesh topology. In a smaller class, every member is
+/// linked to every other.
 const MESH_DEGREE: u32 = 32;
-/// The number of links that each member makes in a random topology. With three, all members are
-/// connected in practice.
+/// The number of links that each class member makes in a random topology. With three, the network
+/// is connected in practice.
 const RANDOM_LINKS: usize = 3;
 
 /// Returns the links of a topology as pairs of positions in `members`, or `None` if members find
@@ -56,7 +57,8 @@ fn random(members: &[NodeId]) -> Vec<(usize, usize)> {
     edges.into_iter().collect()
 }
 
-/// Returns the *relays*: the members that take blocks from the dashboard although it is a shortcut.
+/// Returns the *relays*: the class members that accept blocks from the dashboard's node. The others
+/// don't, because that node would be a shortcut around the topology.
 ///
 /// If the members fall into several linked groups, the first member of each is a relay, unless a
 /// fault separates its group from the largest one. A member forms a group of its own if its network

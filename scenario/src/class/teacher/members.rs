@@ -11,7 +11,7 @@ use std::sync::{Arc, Mutex};
 
 #[derive(Clone, Debug, Default)]
 struct Member {
-    /// The name that the member asked for, which may differ from the one that it got.
+    /// The name that the class member asked for, which may differ from the one that it got.
     requested: String,
     name: String,
     /// The version of the roster at which this member got its current name.
@@ -135,8 +135,8 @@ impl Members {
         lock(&self.0).members.get(id).map(|member| member.orders.clone()).unwrap_or_default()
     }
 
-    /// Replaces the orders of all members. A member that isn't in `orders` gets the default, which
-    /// imposes nothing.
+    /// Replaces the orders of all class members. A member that isn't in `orders` gets the default,
+    /// which imposes nothing.
     pub fn set_orders(&self, mut orders: BTreeMap<NodeId, Orders>) {
         for (id, member) in &mut lock(&self.0).members {
             member.orders = orders.remove(id).unwrap_or_default();

@@ -45,7 +45,7 @@ struct Ban {
     /// The serial number of the ban, which lets members tell a new ban from repeated orders. See
     /// [`Orders::ban_numbers`].
     number: u64,
-    /// The member that must apply the ban, or `None` for all of them.
+    /// The class member that must apply the ban, or `None` for all members.
     by: Option<NodeId>,
     peer: NodeId,
     duration: Duration,
@@ -353,8 +353,8 @@ impl Class {
         events
     }
 
-    /// Applies the scheduler's pending actions to the links and pauses from which the orders
-    /// follow. Adds an event for each pause that starts or ends.
+    /// Applies the fault scheduler's pending actions to the link conditions and pauses from which
+    /// the class members' orders are computed. Adds an event for each pause that starts or ends.
     fn apply_fault_actions(&mut self, events: &mut Vec<RunEvent>) {
         for action in std::mem::take(&mut self.faults.actions) {
             match action {
@@ -418,8 +418,8 @@ impl Class {
         orders
     }
 
-    /// Adds each follower's neighbors in the topology to its orders, unless members find their
-    /// peers themselves.
+    /// Adds the neighbors that the topology gives each of `followers` (the class members that carry
+    /// out orders) to its orders. Does nothing if members find their peers themselves.
     fn order_neighbors(
         &self,
         orders: &mut BTreeMap<NodeId, Orders>,

@@ -188,8 +188,8 @@ fn hide_tip(message: &mut Arc<Message>) {
     }
 }
 
-/// Returns whether a message tells its receiver of blocks or transactions. Handshakes and pongs
-/// don't, and keep connections open.
+/// Returns whether a message tells its receiver about blocks or transactions. Handshakes and pongs
+/// don't count, because they keep connections open.
 fn is_about_the_chain(message: &Message) -> bool {
     use Message::{Announce, Block, Headers, NewBlock, Transactions};
     matches!(

@@ -136,10 +136,11 @@ pub(super) struct DoubleSpender {
     keys: Arc<KeyPair>,
     /// The double-spend attempts in progress, or `None` while the node is honest.
     series: Option<Series>,
-    /// During a pause between two attempts, when the pause ends and the rest of the series.
+    /// The end of the pause between two double-spend attempts, and the attempts that remain, or
+    /// `None` if there is no such pause now.
     paused: Option<(Time, Series)>,
-    /// The race against the public chain, or `None` until the first secret block of an attempt is
-    /// found.
+    /// The state of the secret branch that competes with the public chain, or `None` until the
+    /// first secret block of a double-spend attempt is found.
     race: Option<Box<Race>>,
     /// The ids of secret blocks that have been published, whose mining the wrapped node would
     /// otherwise report a second time.

@@ -24,8 +24,8 @@ pub(super) const MAX_SLICE_TRIES: u64 = 4_096;
 /// enough to be noticed, and never overtakes the honest nodes.
 pub(super) const HASH_RATE_PERCENT: u64 = 25;
 
-/// Hash rate for the second block of an equivocation, in percent of the network's. It has to be
-/// found before others build on the first.
+/// The hash rate for the second block of an equivocation, in percent of the network's. The second
+/// block has to be found before other miners build on the first.
 pub(super) const SIBLING_PERCENT: u64 = 1_000;
 
 /// The most of its own blocks that an adversary keeps in order to serve them. Peers do not request

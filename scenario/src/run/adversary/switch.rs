@@ -40,8 +40,9 @@ pub(crate) fn wrapper(keys: KeyPair, seed: u64) -> BehaviorWrapper {
 /// Returns the wrapper for a single node that is honest until it gets an [`order`] to misbehave,
 /// and then keeps reconnecting until it is banned.
 ///
-/// A ban takes several visits. Unlike those in a cluster, its peers may never dial it, and after
-/// the usual back-off it would earn reputation with its blocks almost as fast as it loses it.
+/// It takes several connections to get banned. Unlike in a cluster, the node's peers may never dial
+/// it. If it waited for the usual back-off, its blocks would earn it reputation almost as fast as
+/// it loses it.
 pub(crate) fn persistent_wrapper(keys: KeyPair, seed: u64) -> BehaviorWrapper {
     switchable(keys, seed, Redial::AtOnce)
 }

@@ -22,7 +22,7 @@ pub struct SimulationBackend {
     simulation: Simulation,
     factory: NodeFactory,
     stores: Vec<SharedStore>,
-    /// The misbehavior that each node was last ordered to show, which it is ordered again when it
+    /// The misbehavior that each node was last ordered to show. The order is repeated when the node
     /// restarts.
     misconduct: SmallMap<u32, Option<Misconduct>>,
     start: Time,

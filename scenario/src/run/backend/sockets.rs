@@ -186,8 +186,8 @@ impl SocketBackend {
         Self { clients, ..backend }
     }
 
-    /// Creates nodes that run as processes of `program`, which is this one, and keep their data in
-    /// `directory`. None of them is running yet.
+    /// Creates a backend whose nodes run as child processes and keep their data in `directory`.
+    /// `program` is the path of this executable. None of the nodes is running yet.
     pub fn processes(preset: &Preset, program: PathBuf, directory: RunDirectory) -> Self {
         let start_ms = clock_time().as_millis();
         Self::new(preset, start_ms, None, processes::launcher(preset, start_ms, program, directory))
@@ -221,8 +221,8 @@ impl SocketBackend {
         self.realm = realm;
     }
 
-    /// Lets the cluster accept peers without a realm, unless they have one of the cluster's own
-    /// keys.
+    /// Lets the cluster accept peers that have no realm (the tag that keeps runs with the same
+    /// chain apart), unless they have one of the cluster's own keys.
     pub fn open_realm(&mut self) {
         self.is_realm_open = true;
     }

@@ -66,7 +66,7 @@ impl FaultScheduler {
         Ok(self.begin_manual(at, TimedFault { kind, duration }))
     }
 
-    /// Puts a lasting change of the user's in force, so that it can be undone.
+    /// Puts a lasting change that the user has made in force, so that it can be undone.
     pub(super) fn add_change(&mut self, at: Duration, effect: Effect, text: String) {
         let oldest = self.in_force.add_change(at, effect, text);
         self.make_permanent(oldest);

@@ -117,8 +117,9 @@ impl FaultScheduler {
         }
     }
 
-    /// Ends the entries whose awaited event has been observed, and advances the pardons. Returns
-    /// whether any actions, orders or announcements are queued for the caller.
+    /// Ends the faults and changes whose awaited event has been observed, and advances the pardons
+    /// of misbehaving nodes. Returns whether any actions, orders or announcements are queued for
+    /// the caller.
     pub(in crate::run) fn follow_up(&mut self, at: Duration) -> bool {
         let reached = self.in_force.remove(&mut |entry| entry.ending == Ending::Reached);
         self.end_and_log(at, &reached);

@@ -447,7 +447,7 @@ impl FaultScheduler {
         }
     }
 
-    /// Adds a fault of a preset's kind to the entries in force, and returns its receipt.
+    /// Puts a fault in force that is of a kind that presets can have, and returns its receipt.
     fn keep_in_force(
         &mut self,
         planned: &TimelineEntry,
@@ -488,8 +488,8 @@ impl FaultScheduler {
         entry
     }
 
-    /// Lets these nodes run from now on, whatever fault has kept them down. A fault that then keeps
-    /// no node down ends.
+    /// Lets these nodes run from now on, overriding any fault that has kept them down. A fault ends
+    /// once all of its nodes have been released in this way.
     fn release(&mut self, at: Duration, nodes: &Selection) {
         let count = self.count;
         self.should_run.extend(nodes.iter(count));

@@ -170,8 +170,8 @@ impl OwnFaults {
         matches!(event, Event::Banned { .. } | Event::Unbanned { .. } | Event::MiningChanged { .. })
     }
 
-    /// Forgets the changes that somebody else has overridden, as by RPC. Call it for each event
-    /// before the next command.
+    /// Forgets the user's changes that the event shows to have been overridden from elsewhere, such
+    /// as over RPC. Call this for each event before the next command.
     pub fn observe(&mut self, at: Duration, event: &Event) {
         self.in_force.observe_bans(at, NODE, event);
 
@@ -215,8 +215,8 @@ impl OwnFaults {
         }
     }
 
-    /// Queues the requests and announcements that revert entries which have been removed from the
-    /// list.
+    /// Queues the requests and announcements that revert faults and changes which are no longer in
+    /// force.
     fn end(&mut self, ended: &[Entry]) {
         for entry in ended {
             if let Effect::Ban { peer, .. } = &entry.effect {

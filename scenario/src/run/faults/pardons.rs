@@ -25,7 +25,8 @@ pub(super) struct Pardons {
     pending: SmallMap<(u32, u32), PardonState>,
 }
 
-/// The progress of one peer's pardon of a node that has misbehaved, whose id it holds.
+/// The progress of one peer's pardon of a misbehaving node. Until the pardon is granted, it holds
+/// that node's id.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum PardonState {
     Open(NodeId),

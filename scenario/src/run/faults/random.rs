@@ -61,8 +61,8 @@ impl RandomFaults {
         random
     }
 
-    /// Draws the occurrence with this `number` in a series, counting from the time `last`, and
-    /// schedules it unless the series has ended by then.
+    /// Draws occurrence `number` of a random fault, counting from the time `last`, and schedules it
+    /// unless the fault's series has ended by then.
     fn schedule(&mut self, last: Duration, fault: usize, node: Option<u32>, number: u64) {
         let RandomFault { rate, until, .. } = &self.faults[fault];
         let (FaultRate::Every { every: mean } | FaultRate::Session { session: mean }) = rate;
@@ -113,7 +113,8 @@ impl RandomFaults {
         Some(occurrence)
     }
 
-    /// Skips each occurrence that was due before `now`, and draws a new one counting from `now`.
+    /// Skips each occurrence of a random fault that was due before `now`, and draws a new one
+    /// counting from `now`.
     pub(super) fn skip_to(&mut self, now: Duration) {
         while self.next_due().is_some_and(|at| at < now)
             && let Some(Occurrence { fault, node, number, .. }) = self.next.pop_first()

@@ -38,7 +38,7 @@ impl Flow {
 pub(super) struct Traffic {
     payments: Flow,
     messages: Flow,
-    /// Whether automatic payments are on while no entry in force says otherwise.
+    /// Whether automatic payments are on, unless a change that is in force overrides this.
     pub pays_by_default: bool,
 }
 

@@ -30,7 +30,7 @@ pub(super) struct Occurrence {
     status: Status,
 }
 
-/// What still has to happen before a queued event triggers its entry.
+/// What still has to happen before a queued node event triggers its story entry.
 #[derive(Clone, Copy)]
 enum Status {
     /// The event is complete, so there is nothing to wait for. `depth` is the depth of a reorg, and
@@ -179,7 +179,8 @@ fn match_reorg(trigger: &Trigger, event: &NodeEvent, run: RunView<'_>) -> Option
     Some(Occurrence { values, status: Status::Complete { depth } })
 }
 
-/// Matches one of the trigger's nodes refusing a block that a peer has changed.
+/// Returns the values for a story's note if the event says that one of the trigger's nodes has
+/// rejected a block that a peer had altered.
 fn match_refusal(trigger: &Trigger, event: &NodeEvent, run: RunView<'_>) -> Option<Values> {
     let Event::BlockInvalid { changed: Some(body), .. } = &event.event else { return None };
     if !includes(trigger, event.node, run) {

@@ -104,7 +104,8 @@ impl Entry {
     }
 
     /// Returns the values for the note of a `what_if` entry, if it occurs now and its claims hold.
-    /// If they are false it goes on waiting, unless it waits for a time, which doesn't come again.
+    /// If a claim is false, the entry keeps waiting, unless its trigger is a fixed time, which
+    /// doesn't come again.
     pub(super) fn takes_over(&mut self, scope: &Scope<'_>, run: RunView<'_>) -> Option<Values> {
         let due = self.due;
         let values = self.occurs(run)?;

@@ -105,7 +105,7 @@ pub(super) struct Story {
     /// The storyline whose notes are being shown: the script, or a what-if alternative.
     storyline: Storyline,
     pub departure: Option<Departure>,
-    /// The time by which the story of a stage should have ended.
+    /// The run time by which the story should have ended, if it is shown on a stage.
     duration: Duration,
     observer: Observer,
     pub staging: Option<Staging>,

@@ -52,10 +52,11 @@ pub(super) enum Effect {
     },
     /// A switch of the automatic payments: on if true, off if false.
     Payments(bool),
-    /// A node that the user has added to a cluster, or the number of a single node's practice peer.
+    /// The index of a node that the user has added to a cluster, or the number of a practice peer
+    /// that the user has started for a single node.
     Added(u32),
-    /// A ban that the user has had a node set. The entry ends when the ban does, which is unknown
-    /// until the node has reported it.
+    /// A ban that a node has set at the user's request. The entry ends when the ban expires, but
+    /// that time is unknown until the node reports the ban.
     Ban {
         node: u32,
         peer: NodeId,
@@ -233,7 +234,7 @@ impl InForce {
         self.remove(&mut |entry| entry.id == oldest).pop()
     }
 
-    /// Returns the earliest run time at which an entry expires.
+    /// Returns the earliest run time at which an active fault or change expires.
     pub(super) fn next_expiry(&self) -> Option<Duration> {
         self.iter().filter_map(|entry| entry.until).min()
     }
