@@ -50,8 +50,8 @@ pub const MIN_BANDWIDTH: u64 = 125;
 /// Highest bandwidth of a link in bytes per second: 100 Gbit/s. Above it, limiting has no effect.
 pub const MAX_BANDWIDTH: u64 = 12_500_000_000;
 
-/// Highest limit of what a node sends, in bytes per second: any size that can be written. A limit
-/// may be above the speed of all links.
+/// The highest value for a node's upload limit, in bytes per second. It admits any size that can be
+/// written, because the limit may exceed the speed of all links.
 pub const MAX_SEND_BANDWIDTH: u64 = 9_000_000_000_000_000;
 
 /// Lowest limit of what a node sends, in bytes per second. Below it, messages are cut into very
@@ -114,8 +114,8 @@ pub const MAX_FEE: u64 = 10;
 /// s.
 pub const STOP: Duration = Duration::from_secs(5);
 
-/// How long tips may differ at the end of a run before that counts as a failure: the last block may
-/// still propagate, and of two blocks found at once the next one decides.
+/// How long tips may differ at the end of a run before that counts as a failure. The last block may
+/// still be propagating, and a tie between two blocks is only resolved by the next one.
 pub const AGREEMENT_GRACE: Duration = Duration::from_secs(20);
 
 /// How long tips may differ during a run, in block times, if that is longer than
@@ -170,11 +170,12 @@ pub const REORG_TIMEOUT: Duration = Duration::from_secs(30);
 pub const MAX_COINS: u64 = 1_000_000;
 
 /// The most confirmations that the victim of a double spend waits for, and the most blocks by which
-/// the attacker can fall behind. The race must end before its reorg is deeper than nodes accept.
+/// the attacker can fall behind. The attempt must end before the reorg that it needs is deeper than
+/// nodes accept.
 pub const MAX_RACE_BLOCKS: u32 = 50;
 
 /// The largest share of the hash power that a fault can give to a node, in parts per million. The
-/// others keep their speed, so all of it would take infinitely many hashes.
+/// other miners keep their hash rates, so a share of 100% would need an infinite rate.
 pub const MAX_HASH_POWER: u32 = 990_000;
 /// The most blocks that one request can mine. Many more would raise the difficulty for a long time.
 pub const MAX_MINED_BLOCKS: u32 = 100;
@@ -207,8 +208,8 @@ pub(crate) const MAX_DRAWN_PATH: usize = 250;
 /// The highest rate or burst of unrequested messages that can be set. A node can't handle that many
 /// in a second.
 pub(crate) const MAX_MESSAGE_LIMIT: u32 = 10_000_000;
-/// The default burst of the rate limit on unrequested messages, in seconds' worth of the rate:
-/// about what piles up on a link before it is given up as dead.
+/// The default burst size of the rate limit on unrequested messages, in seconds' worth of the rate.
+/// That is roughly what piles up on a stalled link before the link is considered dead.
 pub(crate) const BURST_SECONDS: u64 = 5;
 
 /// The longest that a node misbehaves at the user's request. Every node is honest again in the end,

@@ -63,9 +63,9 @@ pub struct Playground {
 
 #[wasm_bindgen]
 impl Playground {
-    /// Starts a simulation of a preset: its name, its text, and changes as `KEY=VALUE`, one a line.
-    /// `seed` is that of the preset if it is empty. `at` is a moment such as `1:10` or `70s`, at
-    /// which the run pauses.
+    /// Starts a simulation of the preset with this `name` and `text`. Each of `changes` overrides a
+    /// setting, as `KEY=VALUE`. An empty `seed` selects the preset's own seed. `at` is a moment
+    /// such as `1:10` or `70s`, at which the run pauses.
     ///
     /// # Errors
     /// Fails with a message that says what is wrong with the preset or the settings.

@@ -35,8 +35,8 @@ pub struct Orders {
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub ban_numbers: BTreeMap<NodeId, u64>,
     pub mining_paused: bool,
-    /// Whether the node takes blocks only from other members. Otherwise the dashboard's node would
-    /// be a shortcut between all of them.
+    /// Whether the node accepts blocks only from other class members. Otherwise the dashboard's
+    /// node would be a shortcut between all of them.
     pub ignores_dashboard: bool,
 }
 

@@ -26,8 +26,8 @@ pub const ORDERS: &str = "orders";
 pub const FULL: &str = "full";
 /// How often a class member sends its events, which is as often as a dashboard refreshes.
 pub const INTERVAL: Duration = Duration::from_millis(250);
-/// The most lines that a member queues for the dashboard, which take a few megabytes. Beyond that,
-/// it sends its current state instead.
+/// The most lines that a class member queues for the teacher's dashboard, which take a few
+/// megabytes. If the queue overflows, the member sends its current state instead.
 pub const WAITING: usize = 10_000;
 /// The most members that a class has at a time, counting the dashboard. A node with a new key is a
 /// new member. Faults consider each pair of members.

@@ -7,12 +7,12 @@ use rumormill_node::shared_sort::SharedSort;
 use rumormill_node::small_map::SmallMap;
 use std::cmp::Reverse;
 
-/// The most blocks that one update of the ranking counts, because the node waits meanwhile. The
-/// rest follow a second later.
+/// The most blocks that one update of the class ranking counts, because the node is blocked during
+/// the update. The rest are counted a second later.
 const BLOCKS_PER_UPDATE: usize = 20_000;
 
-/// Counts the blocks of each miner on the main chain of the dashboard's own node, which decides,
-/// not what the members report.
+/// Counts the blocks of each miner in a class. It uses the main chain of the dashboard's own node,
+/// and ignores what the members report.
 #[derive(Default)]
 pub(super) struct Ranking {
     /// The id and miner of each block counted so far, in order of height, without the genesis
@@ -43,8 +43,8 @@ impl Ranking {
         }
     }
 
-    /// Ranks the members by mined blocks and then by balance. `members` has the id and dashboard
-    /// index of each.
+    /// Ranks the class members by mined blocks and then by balance. `members` has the id and
+    /// dashboard index of each.
     pub(super) fn places(
         &mut self,
         state: &proto::State,

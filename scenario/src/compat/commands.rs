@@ -106,8 +106,8 @@ pub enum UserCommand {
     /// any other link. `None` stops showing messages, and is sent when the user leaves that view.
     Listen(Option<(u32, String)>),
     /// Go to the [slide](crate::state::model::Snapshot::slide) with this number, and pause there. A
-    /// live run can only go to its next one. Asking for that again while it is on its way skips the
-    /// wait.
+    /// live run can only go to its next slide. Repeating the command before the run gets there
+    /// skips the wait.
     Slide(u32),
 }
 

@@ -126,8 +126,8 @@ struct RawLine<E, C> {
     e: Option<E>,
     #[serde(default = "Option::default", skip_serializing_if = "Option::is_none")]
     c: Option<C>,
-    /// How many microseconds before the start of the recording the line's event happened, as is
-    /// possible for the state of a watched node.
+    /// How many microseconds before the start of the recording the line's event happened. Such
+    /// events describe the initial state of a node that was already running.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     before: Option<u64>,
 }

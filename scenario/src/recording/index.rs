@@ -130,7 +130,7 @@ struct Marks {
     /// Whether disconnects no longer get marks. When there are too many marks, those are dropped
     /// first.
     omits_disconnects: bool,
-    /// Marks of the same kind within this time are combined.
+    /// The interval within which marks of the same kind on the replay's timeline are merged.
     gap: Duration,
 }
 
@@ -271,7 +271,8 @@ impl Marks {
         }
     }
 
-    /// Returns the latest mark of the same kind, if it is recent enough to absorb one at `at`.
+    /// Returns the latest mark of this kind, if it is recent enough for a new mark at the time `at`
+    /// to be merged into it.
     fn similar(&mut self, at: Duration, kind: Kind) -> Option<&mut Mark> {
         let mut recent =
             self.list.iter_mut().rev().take_while(|mark| at.saturating_sub(mark.at) < self.gap);

@@ -82,8 +82,8 @@ impl List {
 
 /// Appends the items of `piece` to the list in `whole`, and returns whether they are valid.
 ///
-/// Every release lists each link once, in order, so anything else is rejected. Repeated items would
-/// compress to nothing.
+/// Every release of the recorder lists each link once, in order, so anything else is rejected.
+/// Otherwise a tiny compressed file of repeated items could expand to a huge list.
 fn append(whole: &mut Record, piece: Option<Record>) -> bool {
     let (Record::Control { control: whole, .. }, Some(Record::Control { control: piece, .. })) =
         (whole, piece)

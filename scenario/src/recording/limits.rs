@@ -23,17 +23,17 @@ pub(super) const WHOLE_LINE_BYTES: usize = 4 << 20;
 /// The longest header line of a recording, in bytes. Unlike other large lines, it can't be skipped.
 /// With the names, roles and places of 20,000 nodes, it takes about 2 MB.
 pub(super) const HEADER_BYTES: usize = 16 << 20;
-/// The most JSON values of a line that are parsed at once, each of which takes about 100 bytes
-/// meanwhile. The header of 20,000 nodes has up to 240,000.
+/// The most JSON values of a line that are parsed at once. Each takes about 100 bytes of memory
+/// during parsing. The header of a recording with 20,000 nodes has up to 240,000 values.
 pub(super) const LINE_VALUES: usize = 400_000;
 /// How many values a JSON list or object counts as toward a line's limit, because it reserves room
 /// for more.
 pub(super) const CONTAINER_VALUES: usize = 3;
-/// The most bytes of a string that the player keeps, which is more than a screen shows. It holds
-/// thousands of strings, such as log lines.
+/// The most bytes of a string that the player keeps, which is more than a screen shows. The player
+/// holds thousands of strings, such as log lines.
 pub(super) const TEXT_BYTES: usize = 16 << 10;
-/// The bytes of lines that all seek checkpoints together may hold copies of, however small the file
-/// is.
+/// The total bytes of line data that a recording's seek checkpoints may always copy, however small
+/// the file is.
 pub(super) const CHECKPOINT_BYTES: u64 = 8 << 20;
 /// Limits the line data that all seek checkpoints of a large recording may copy, in total, to the
 /// file's size divided by this number.
@@ -48,7 +48,7 @@ pub const SEEK_LINES: u64 = 4_096;
 /// The most node states in all seek checkpoints together: 64 checkpoints of 64 nodes, or fewer of
 /// larger networks.
 pub const CHECKPOINT_NODES: usize = 4_096;
-/// Minimum and maximum number of checkpoints.
+/// The minimum and maximum number of seek checkpoints in a replay.
 pub const CHECKPOINTS: (usize, usize) = (4, 64);
 /// The most marks (notable moments to jump to) of a recording, which is as many as a wide screen
 /// can show.

@@ -18,7 +18,8 @@ use std::io::Write;
 /// sender's clock for an item has been evicted, later arrivals of that item can't merge it in.
 const MAX_ITEM_CLOCKS: usize = 100_000;
 
-/// The regular expression with which ShiViz parses the log. It is the default of its page.
+/// The regular expression with which ShiViz parses the log. It is the default on the ShiViz web
+/// page.
 pub const EXPRESSION: &str = r"(?<event>.*)\n(?<host>\S*) (?<clock>{.*})";
 
 type Clock = BTreeMap<u32, u64>;

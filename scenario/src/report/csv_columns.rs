@@ -39,8 +39,8 @@ const RELEASED: &[&str] = &[
     "events_misbehaving protocol_messages protocol_bytes protocol_coverage protocol_duplicates",
 ];
 
-/// Sorts columns by the release that added them, with those of no release last. The columns of one
-/// release keep their order.
+/// Sorts CSV columns by the release that added them, with unreleased columns last. The columns of
+/// one release keep their order.
 pub fn sort_columns(columns: &mut [impl AsRef<str>]) {
     columns.shared_sort_by_key(|column| release_of(RELEASED, column.as_ref()));
 }

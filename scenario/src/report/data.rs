@@ -212,7 +212,8 @@ pub struct PropagationTimes {
     /// The number of items (blocks, transactions or messages) that reached 95 % of the running
     /// nodes.
     pub arrived: Option<u64>,
-    /// The number of items whose propagation was timed. Blocks that compete with another are not.
+    /// The number of items whose propagation was timed. Blocks that compete with another block
+    /// aren't timed.
     pub timed: Option<u64>,
     /// The median time for an item to reach 50 % of the running nodes, in microseconds.
     pub p50_us: Option<u64>,
@@ -370,6 +371,6 @@ pub struct RankedMember {
     pub blocks: u64,
     /// The class member's share of the main-chain blocks that all members mined, from 0 to 1.
     pub share: Option<f64>,
-    /// The member's balance in coins, formatted like `12.50`.
+    /// The class member's balance in coins, formatted like `12.50`.
     pub coins: String,
 }

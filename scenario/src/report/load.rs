@@ -40,8 +40,8 @@ pub fn load_limits(preset: &Preset, facts: &RunFacts) -> Vec<String> {
     limits
 }
 
-/// Returns a sentence on how many payments are not on the main chain, if those are more than just
-/// the latest ones and the blocks had room for them.
+/// Returns a sentence on how many payments are not on the main chain, if over a tenth of those that
+/// were due are missing although the blocks had room for them.
 fn delayed_transfers(preset: &Preset, facts: &RunFacts) -> Option<String> {
     let (submitted, mined) = facts.measured_transfers();
     let due = facts.due_transfers();

@@ -74,8 +74,8 @@ impl Audience {
         }
     }
 
-    /// Publishes whether sample payments are on, and what the next undo would take back, if either
-    /// has changed. The list of faults doesn't show these.
+    /// Publishes whether automatic payments are on, and what the next undo would take back, if
+    /// either has changed. The list of faults doesn't show these.
     pub(super) fn publish_changes(&mut self, cluster: &Cluster<'_>) {
         if !self.listener.follows_faults() {
             return;

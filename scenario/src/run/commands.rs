@@ -267,8 +267,9 @@ impl ScenarioRunner<'_> {
     }
 }
 
-/// Access to one node of a cluster, for carrying out requests. Its requested blocks and its mining
-/// go through the fault scheduler, so that a restart and a saved preset have them too.
+/// Access to one node of a cluster, for carrying out requests. Requests to mine blocks or to change
+/// mining go through the fault scheduler, so that they survive a restart and appear in a saved
+/// preset.
 struct ClusterNode<'a, 'b> {
     runner: &'a mut ScenarioRunner<'b>,
     node: u32,

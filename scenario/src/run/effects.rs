@@ -71,8 +71,8 @@ impl ScenarioRunner<'_> {
         }
     }
 
-    /// Has a node make a payment, and returns its id for tracking. As in a preset, a node that
-    /// can't pay only warns.
+    /// Has a node make a payment, and returns the payment's id for tracking. A node that can't pay
+    /// only logs a warning, as it does for a preset's payments.
     fn pay(&mut self, Payment { from, to, amount, fee, .. }: Payment) -> Option<Sent> {
         let to = self.cluster.backend.id(to)?.account();
         let id =

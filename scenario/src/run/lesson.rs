@@ -198,8 +198,8 @@ fn figure_of(name: &str) -> Option<(usize, StageFigure)> {
     Some((run, serde_json::from_value(figure.into()).ok()?))
 }
 
-/// Orders the figures for a lesson's comparison: those that the answer names for both runs, the
-/// others that it names, and then those of the last panels.
+/// Orders the figures for a lesson's comparison. First come those that the lesson's answer names
+/// for both runs, then the others that it names, and then those on the last panels.
 fn by_importance(named: &[(usize, StageFigure)], panels: &[StagePanel]) -> Vec<StageFigure> {
     let mut candidates = Vec::new();
     for &(run, figure) in named {

@@ -27,7 +27,8 @@ pub trait NodeAccess {
     /// the node reports one.
     async fn send(&mut self, command: Command) -> Result<Option<Hash256>, String>;
 
-    /// Has the node mine blocks at once. Returns what identifies the first of them.
+    /// Has the node mine `blocks` blocks immediately. Returns an identifier of the first block, by
+    /// which the dashboard can track it.
     async fn mine(&mut self, blocks: u32) -> Result<Option<Sent>, String>;
 
     /// Stops or resumes mining. Returns the new hashes per second, or `None` if there was nothing
@@ -80,7 +81,8 @@ impl<A: NodeAccess> NodeExecutor<'_, A> {
         }
     }
 
-    /// Executes a request for a host without a runtime, whose access answers at once.
+    /// Executes a request synchronously, for a host that has no async runtime. The node access must
+    /// answer without waiting.
     pub(super) fn execute_now(&mut self, request: &NodeRequest) -> Answer {
         let name = self.name;
         match pin!(self.execute(request)).poll(&mut Context::from_waker(Waker::noop())) {
@@ -115,7 +117,8 @@ pub(super) fn describe_switch(name: &str, is_on: bool) -> String {
     format!("{name} {} mining", if is_on { "starts" } else { "stops" })
 }
 
-/// The call of a [`NodeAccess`] that carries out a request.
+/// The [`NodeAccess`] method, with its arguments, that has to be called to carry out a user's
+/// request.
 pub(crate) enum Step {
     Send(Box<Translation>),
     Mine(u32),

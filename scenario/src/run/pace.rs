@@ -15,8 +15,8 @@ pub(super) struct Pace {
     /// A moment of real time and the run time that it corresponds to, from which later targets are
     /// computed.
     anchor: (Instant, Duration),
-    /// By how much real time the run was behind when that was last measured. Always zero at full
-    /// speed.
+    /// How far the run lagged behind its target at the last measurement, in real time. Always zero
+    /// at full speed.
     pub(super) lag: Duration,
 }
 

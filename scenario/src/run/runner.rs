@@ -37,7 +37,8 @@ const IDLE_WAIT: Duration = Duration::from_millis(50);
 /// Interval between steps of a simulation that runs at a given speed: shorter than a frame of the
 /// dashboard.
 const PACE_INTERVAL: Duration = Duration::from_millis(5);
-/// The interval between a run's ticks, at which it samples, judges and presents, in run time.
+/// The interval, in run time, between the ticks at which a run takes measurements, checks its
+/// expectations and updates what it shows.
 const TICK: Duration = Duration::from_millis(250);
 
 /// A callback that saves the user's changes as a preset, and returns a message for the user.
@@ -59,8 +60,8 @@ pub struct ScenarioRunner<'a> {
     network_saver: Option<NetworkSaver>,
 }
 
-/// A point in run time that the nodes have reached, at which the runner applies faults, samples,
-/// judges and presents.
+/// A point in run time that the nodes have reached, at which the runner applies faults, takes
+/// measurements, checks the expectations and updates what it shows.
 #[derive(Clone, Copy)]
 struct Stop {
     now: Duration,

@@ -22,8 +22,8 @@ const FINAL_READING_TIMEOUT: Duration = Duration::from_secs(1);
 /// The least number of points in the charts of a long run, and also the most log lines with one
 /// node's statistics.
 const CHART_POINTS: u32 = 200;
-/// The most lines with statistics in the log of a simulation, unless it has more nodes. More would
-/// bury all other lines.
+/// The most lines with statistics in the log of a simulation, unless the simulation has more nodes
+/// than this. More would bury all other lines.
 const STATISTICS_LINES: u32 = 2_000;
 
 pub(super) struct Sampler {

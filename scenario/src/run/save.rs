@@ -17,7 +17,8 @@ const MAX_SAVED_PRESETS: u32 = 100;
 /// extension on any file system.
 pub(super) const MAX_NAME: usize = 64;
 
-/// The refusal to save under a chosen name, for a program whose save callback takes none.
+/// The error message for saving a preset under a chosen name when the program's save callback
+/// doesn't accept a name.
 pub(super) const NO_NAMES: &str = "this run chooses the name itself: save it without one";
 
 const TITLE_END: &str = ", with manual faults";

@@ -58,7 +58,7 @@ impl SavedNetwork {
             .collect()
     }
 
-    /// Returns whether a run of this preset can have saved this network.
+    /// Returns whether this saved network could have come from a run of `preset`.
     pub fn fits(&self, preset: &Preset) -> bool {
         let count = u32::try_from(self.nodes.len()).unwrap_or(u32::MAX);
         let mut links = self.added_links.iter().chain(&self.removed_links);

@@ -5,13 +5,13 @@ use std::ops::{ControlFlow, Range};
 /// Shrinks a failing test case. Returns the smallest failing case that it finds, and whether that
 /// is minimal: none of the cases that are one step smaller fails.
 ///
-/// `smaller` lists those cases, the largest steps first. Each must be smaller by some measure, so
-/// that the search ends.
+/// `smaller` lists the cases that are one step smaller, the largest steps first. Each must be
+/// smaller by some measure, so that the search ends.
 ///
 /// Removing anything changes all later random decisions, so a failure may need another seed to
-/// occur again. `failing` tries a case with seeds that are these distances from its own, and
-/// returns the one that fails, or breaks to end the search. The ranges in `seeds` are used one
-/// after the other, each only when those before it lead no further.
+/// occur again. `failing` is given a case and a range of offsets to add to the case's seed. It
+/// returns the variant that fails, if any, or breaks to end the search. The ranges in `seeds` are
+/// tried in order, each only when the earlier ones find no smaller failing case.
 pub fn shrink<T>(
     mut smallest: T,
     seeds: &[Range<u64>],

@@ -22,7 +22,7 @@ const MAX_IDLE: Duration = Duration::from_secs(60);
 /// The length to which a saved preset shortens a long idle time before the user's first change. It
 /// is enough for the nodes to connect and to mine their first blocks.
 const SHORTENED_IDLE: Duration = Duration::from_secs(10);
-/// Blocks that are requested within this time are saved as one entry.
+/// The interval within which requests for a node to mine a block are saved as one timeline entry.
 const SAME_REQUEST: Duration = Duration::from_secs(1);
 
 pub(super) struct UserChanges {

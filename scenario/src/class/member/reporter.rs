@@ -95,7 +95,7 @@ impl Subscription {
 #[derive(Debug)]
 pub struct Missed;
 
-/// Returns the next line of a recording, if there is one.
+/// A function that returns the next line of a recording, if there is one.
 pub type NextLine = Box<dyn FnMut() -> Result<Option<Arc<RawValue>>, Missed> + Send>;
 
 /// A source of a node's events, as the lines of a recording, for sending to a class's dashboard.
@@ -119,7 +119,8 @@ impl Reporter {
         Self { feed, follows: true, joined, asking, dashboard: None, names, orders: None, instruct }
     }
 
-    /// Makes the member ignore orders, so that it only sends events and receives names.
+    /// Makes the class member ignore the teacher's orders, so that it only sends events and
+    /// receives names.
     #[must_use]
     pub fn without_orders(self) -> Self {
         Self { follows: false, ..self }

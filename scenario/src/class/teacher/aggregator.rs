@@ -137,7 +137,8 @@ fn network_of(source: &SourceName, run: &RunInfo) -> Option<String> {
     }
 }
 
-/// The lines with which a subscription begins, after its header.
+/// The lines that a source sends right after the header when the dashboard subscribes: its current
+/// state and any history.
 #[derive(Default)]
 struct Backlog {
     /// All records of the backlog except the node's history, in order.

@@ -90,7 +90,8 @@ pub(super) fn relays(
     relays
 }
 
-/// Returns the connected components of the members, each under its lowest member.
+/// Returns the connected components of the class members' links, each keyed by its lowest member
+/// index.
 fn linked_groups(
     members: &BTreeSet<u32>,
     links: &BTreeSet<(u32, u32)>,

@@ -14,7 +14,7 @@ struct Member {
     /// The name that the class member asked for, which may differ from the one that it got.
     requested: String,
     name: String,
-    /// The version of the roster at which this member got its current name.
+    /// The version of the class roster at which this member got its current name.
     version: u64,
     is_connected: bool,
     /// The class member's position in the order in which members have left, if it has left. The
@@ -170,7 +170,7 @@ impl Roster {
         numbered.find(|name| self.is_free(id, name)).unwrap_or_default()
     }
 
-    /// Returns whether no member other than `id` has this name, ignoring case.
+    /// Returns whether no class member other than `id` has this name, ignoring case.
     fn is_free(&self, id: NodeId, name: &str) -> bool {
         let mut others = self.members.iter().filter(|(other, _)| **other != id);
         others.all(|(_, other)| other.name.to_lowercase() != name.to_lowercase())

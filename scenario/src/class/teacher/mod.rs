@@ -60,7 +60,7 @@ pub struct Class {
     faults: FaultScheduler,
     /// The link conditions that the active faults impose, by sending and receiving node.
     links: BTreeMap<(u32, u32), LinkConditions>,
-    /// The members that a fault keeps from mining.
+    /// The class members whose mining is paused by a fault.
     paused: BTreeSet<u32>,
     /// The bans that the teacher has ordered, sorted by when they end.
     bans: Vec<Ban>,
@@ -240,8 +240,9 @@ impl Class {
         Some(Ok(format!("{member} bans {peer} for {}", format_duration(duration))))
     }
 
-    /// Ends the ban of the peer `id` that was ordered for a member, or for all members if `node` is
-    /// the dashboard's. Returns the answer for the teacher, or `None` if `node` is no member.
+    /// Ends the ban of the peer `id` that was ordered for the class member `node`, or for all
+    /// members if `node` is the dashboard's own node. Returns the answer for the teacher, or `None`
+    /// if `node` isn't a member.
     fn unban(
         &mut self,
         node: u32,
@@ -267,8 +268,8 @@ impl Class {
         })
     }
 
-    /// Removes the ordered ban of `peer` by one member, or with `None` by all. Returns whether
-    /// there was one.
+    /// Removes the ban of `peer` that the class member `by` was ordered to apply, or the class-wide
+    /// ban if `by` is `None`. Returns whether there was such a ban.
     fn remove_ban(&mut self, by: Option<NodeId>, peer: NodeId) -> bool {
         let before = self.bans.len();
         self.bans.retain(|ban| ban.by != by || ban.peer != peer);

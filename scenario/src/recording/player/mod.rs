@@ -325,8 +325,8 @@ impl Player {
         self.playhead.run_state.base.slide
     }
 
-    /// Goes to a slide. The next slide is reached by playing; any other, or the next one if it is
-    /// asked for again, by seeking.
+    /// Goes to a slide. The player plays on to reach the next slide. It seeks to reach any other
+    /// slide, or the next one if that is requested a second time.
     fn go_to_slide(&mut self, slide: u32) -> Result<(), RecordingError> {
         // After the last slide, the recording just plays on.
         let is_ahead = slide > self.slide();

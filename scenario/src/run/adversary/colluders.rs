@@ -181,7 +181,8 @@ impl Eclipse {
     }
 }
 
-/// Takes the height out of a pong, which would give away that there are newer blocks.
+/// Removes the tip's height from a pong, because the height would reveal that there are newer
+/// blocks.
 fn hide_tip(message: &mut Arc<Message>) {
     if let Message::TipPong { nonce, .. } = **message {
         *message = Arc::new(Message::Pong { nonce, time: 0 });

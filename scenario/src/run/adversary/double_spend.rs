@@ -58,11 +58,12 @@ struct Race {
     payment: TxId,
     /// The height of the public block that contains the payment to the victim, once there is one.
     confirmed: Option<u64>,
-    /// When the victim hands over the goods, once it has its confirmations.
+    /// When the double spend's victim hands over the goods, or `None` until the payment has enough
+    /// confirmations.
     delivery: Option<Time>,
     is_delivered: bool,
-    /// The [`Event::TipChanged`] for the tip of the wrapped node. Observers get those of the secret
-    /// branch instead, until the attacker gives up.
+    /// The [`Event::TipChanged`] for the wrapped node's public tip. Until the attacker gives up,
+    /// observers get the tip events of the secret branch instead.
     public_tip: Event,
 }
 
@@ -306,8 +307,8 @@ impl DoubleSpender {
         true
     }
 
-    /// Starts the race and pays the victim, if `block` extends the public chain and contains the
-    /// conflicting payment. Returns `None` otherwise.
+    /// Starts the double spend's secret branch with `block` and pays the victim, if `block` extends
+    /// the public chain and contains the conflicting payment. Returns `None` otherwise.
     fn begin_race(
         &mut self,
         now: Time,

@@ -15,8 +15,8 @@ use rumormill_node::proto::{
 use rumormill_node::wire::{GoodbyeReason, Message};
 use std::sync::Arc;
 
-/// The payload of an order that sets how a node misbehaves from now on, or with `None` makes it
-/// honest. Either way, it gives up any double spend.
+/// The payload of an order that sets how a node misbehaves from now on, or makes it honest if
+/// `None`. Either way, the node gives up any double spend.
 struct Conduct(Option<Misconduct>);
 
 /// Returns the order that makes a node with the [`wrapper`] misbehave in this way, or with `None`

@@ -156,9 +156,10 @@ pub trait Backend {
     fn elapsed(&self) -> Duration;
 
     /// Simulates up to `until`. Calls `_proceed` every few milliseconds, while other threads
-    /// continue, and stops if it returns false. True once everything up to `until` has happened.
+    /// continue, and stops if it returns false. Returns true once everything up to `until` has
+    /// happened.
     ///
-    /// On sockets, time passes by itself: this only compares clocks.
+    /// On sockets, time passes by itself, so this only checks whether `until` has been reached.
     fn run_until(&mut self, until: Duration, _proceed: &mut dyn FnMut() -> bool) -> bool {
         self.elapsed() >= until
     }

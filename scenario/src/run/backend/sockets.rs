@@ -49,12 +49,12 @@ pub struct NodeStart {
     pub links: BTreeMap<u32, LinkConditions>,
     pub disk_full: bool,
     pub capture: Option<Scope>,
-    /// The realm that keeps the node apart from other runs with the same chain. See
-    /// [`SocketBackend::set_realm`].
+    /// The node's realm: a network name that keeps it apart from other runs with the same chain.
+    /// See [`SocketBackend::set_realm`].
     #[serde(default)]
     pub realm: Option<String>,
-    /// Whether the node also accepts outside peers that have no realm, the tag that keeps runs with
-    /// the same chain apart. See [`SocketBackend::open_realm`].
+    /// Whether the node also accepts outside peers that have no realm, the network name that keeps
+    /// runs with the same chain apart. See [`SocketBackend::open_realm`].
     #[serde(default)]
     pub is_realm_open: bool,
     /// The node's hashes per second, if they differ from the preset's. With 0, it doesn't mine.
@@ -221,8 +221,8 @@ impl SocketBackend {
         self.realm = realm;
     }
 
-    /// Lets the cluster accept peers that have no realm (the tag that keeps runs with the same
-    /// chain apart), unless they have one of the cluster's own keys.
+    /// Lets the cluster accept peers that have no realm (the network name that keeps runs with the
+    /// same chain apart), unless they have one of the cluster's own keys.
     pub fn open_realm(&mut self) {
         self.is_realm_open = true;
     }

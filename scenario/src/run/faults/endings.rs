@@ -167,7 +167,8 @@ impl FaultScheduler {
         }
     }
 
-    /// Reverts the part of an ended entry's effect that updating the network doesn't.
+    /// Reverts those effects of an ended fault or change that updating the network doesn't already
+    /// revert.
     fn revert_effect(&mut self, at: Duration, entry: &Entry) {
         match entry.effect {
             // Nodes that joined for a limited time leave.

@@ -74,7 +74,7 @@ impl Miners {
         self.applied.get(&node).copied().unwrap_or(self.planned_rate(node))
     }
 
-    /// Returns the hash rate that a node should have with the entries in force.
+    /// Returns the hash rate that a node should have under the faults and changes in force.
     pub(super) fn rate(&self, node: u32, in_force: &InForce) -> u64 {
         self.derive(node, in_force, Loans::Counted).rate()
     }

@@ -39,8 +39,8 @@ impl Pardons {
         self.window_ends.insert(node, at + PARDON_WINDOW);
     }
 
-    /// Marks the pardons that `node` was ordered to grant, but hasn't, to be ordered again, because
-    /// it has gone down.
+    /// Reopens the pardons that `node` was ordered to grant but hadn't granted when it went down,
+    /// so that they are ordered again.
     pub(super) fn reopen(&mut self, node: u32) {
         for (&(_, penalizer), state) in self.pending.iter_mut() {
             if penalizer == node
@@ -53,8 +53,9 @@ impl Pardons {
 }
 
 impl FaultScheduler {
-    /// Opens a pardon when a peer penalizes a node for ordered misbehavior, and notes when one is
-    /// granted. `index` finds a node of the run by its id.
+    /// Starts tracking a pardon when a peer penalizes a node for misbehavior that the node was
+    /// ordered to show, and records when a pardon is granted. `index` finds a node of the run by
+    /// its id.
     pub(super) fn observe_penalties(
         &mut self,
         event: &NodeEvent,

@@ -123,8 +123,8 @@ impl RandomFaults {
         }
     }
 
-    /// Draws the groups of a random partition among `count` nodes, which depend on the time. Other
-    /// faults stay as they are.
+    /// Draws the groups if `entry` is a random network partition among `count` nodes. The result
+    /// depends on the entry's time. Other faults stay as they are.
     pub(super) fn draw_groups(&self, entry: &mut TimelineEntry, count: u32) {
         let Fault::RandomPartition { groups } = entry.fault.kind else { return };
         let seed =

@@ -38,7 +38,8 @@ enum Status {
     Complete { depth: u64 },
     /// The payment in the block at `height` needs enough confirmations at its receiver.
     Confirming { id: TxId, receiver: u32, height: u64 },
-    /// The node has left a branch of `depth` blocks, and its new branch must prove to be shorter.
+    /// The node has left a branch of `depth` blocks in a reorg. The trigger fires only if the
+    /// node's new branch turns out to be shorter.
     Switching { node: u32, fork_height: u64, depth: u64 },
 }
 
@@ -126,8 +127,9 @@ fn completed(occurrence: &Occurrence, at_least: u64, run: RunView<'_>) -> Option
     Some(occurrence.values.clone().with(EventValue::Confirmations, confirmations))
 }
 
-/// Returns the note's values for a reorg if its node is now on a branch that is shorter than the
-/// one it left. At the reorg itself, it may have had only the start of a longer one.
+/// Returns the values for a story's note if a reorg has left its node on a shorter branch than
+/// before. This is checked later than the reorg itself, when the node may have had only the start
+/// of a longer branch.
 fn outweighed(occurrence: &Occurrence, at_least: u64, run: RunView<'_>) -> Option<Values> {
     let Status::Switching { node, fork_height, depth } = occurrence.status else { return None };
     let (_, height, tip, _) = run.facts.running_tips().find(|(own, ..)| *own == node)?;
@@ -141,7 +143,8 @@ fn outweighed(occurrence: &Occurrence, at_least: u64, run: RunView<'_>) -> Optio
     Some(occurrence.values.clone().with_branches(new_length, depth))
 }
 
-/// Returns the occurrence for a node's event, or `None` if the trigger doesn't wait for it.
+/// Converts a node's event to an occurrence of a story's trigger, or returns `None` if the trigger
+/// doesn't wait for that event.
 fn occurrence_of(trigger: &Trigger, event: &NodeEvent, run: RunView<'_>) -> Option<Occurrence> {
     match trigger.when {
         When::Reorg | When::Outweighed => match_reorg(trigger, event, run),
@@ -155,7 +158,8 @@ fn occurrence_of(trigger: &Trigger, event: &NodeEvent, run: RunView<'_>) -> Opti
     }
 }
 
-/// Matches a reorg of one of the trigger's nodes.
+/// Returns an occurrence of a story's trigger if the event is a matching reorg on one of the
+/// trigger's nodes.
 fn match_reorg(trigger: &Trigger, event: &NodeEvent, run: RunView<'_>) -> Option<Occurrence> {
     let node = event.node;
     let Event::Reorg { depth, fork_height, new_tip, .. } = event.event else { return None };
@@ -244,7 +248,8 @@ fn match_payment(trigger: &Trigger, event: &NodeEvent, run: RunView<'_>) -> Opti
     }
 }
 
-/// Matches one of the trigger's nodes paying its victim in a double spend, or giving up.
+/// Returns the values for a story's note if the event is the stage of a double spend that the
+/// trigger waits for: one of its nodes has paid the victim, or has given up.
 fn match_double_spend(trigger: &Trigger, event: &NodeEvent, run: RunView<'_>) -> Option<Values> {
     let Event::DoubleSpend { stage, victim, amount, secret, public, .. } = &event.event else {
         return None;

@@ -14,8 +14,8 @@ pub(super) struct Entry {
     pub storyline: Storyline,
     /// The storyline that this entry is an alternative to, if it has `what_if`.
     pub replaces: Option<Storyline>,
-    /// The run time from which the entry can occur. It is `None` until the entry that it follows
-    /// has occurred, after its last occurrence, and once it has expired.
+    /// The run time from which the story entry can occur. It is `None` in three cases: the entry
+    /// that must precede it hasn't occurred yet, it has had its last occurrence, or it has expired.
     pub due: Option<Duration>,
     pub has_occurred: bool,
     /// Whether the story entry can no longer occur, because an entry that it must precede has

@@ -67,7 +67,8 @@ pub(super) struct Cue {
 /// How a scene counts toward the progress of its story.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Role {
-    /// A scene with a note that occurs once. The stage shows how many of them have been told.
+    /// A scene that has a note and occurs only once. The stage shows how many such steps of the
+    /// story have been told.
     Step,
     /// A scene that isn't counted as a step of the story, because it has no note or because it
     /// repeats.
@@ -94,7 +95,7 @@ struct Queued {
 pub(super) struct Story {
     /// The scenes at fixed times that are still to come.
     timed: VecDeque<Moment>,
-    /// The entries that wait for something to happen.
+    /// The story entries that wait for a trigger, as opposed to a fixed time.
     entries: Vec<Entry>,
     headline: Option<String>,
     /// The headline as it was last published, with its values filled in.
@@ -255,7 +256,8 @@ impl Story {
         Cue { fault, role: Role::of(&scene, repeat), scene, values, storyline, is_first }
     }
 
-    /// Checks the claims of an entry, and queues its scene with the values of this moment.
+    /// Checks the claims that a story entry makes about the run, and queues the entry's scene with
+    /// the current values filled in.
     pub(super) fn play(
         &mut self,
         Cue { mut scene, values, role, storyline, is_first, .. }: Cue,
@@ -302,8 +304,8 @@ impl Story {
         }
     }
 
-    /// Returns why the story of a run that ends now hasn't followed its script, if it hasn't. A run
-    /// that is cut short needn't reach all steps.
+    /// Returns why the story has left its script, if it has, for a run that ends now. Steps that
+    /// weren't reached don't count if the run is cut short.
     pub(super) fn final_departure(&self, now: Duration) -> Option<Departure> {
         if self.departure.is_some() || now < self.duration {
             return self.departure.clone();
@@ -311,8 +313,8 @@ impl Story {
         self.overdue(now).map(|(_, departure)| departure)
     }
 
-    /// Returns the event that the story of a stage still waits for, if any, with the departure from
-    /// the script that this amounts to.
+    /// Returns the event that the story is still waiting for, if it is shown on a stage, together
+    /// with the departure from the script that results from giving up on that event.
     fn overdue(&self, now: Duration) -> Option<(When, Departure)> {
         if self.staging.is_none() || !self.has_steps_left() {
             return None;
@@ -337,8 +339,8 @@ impl Story {
         Some((when, Departure { at: now, reason, note: scene.note.clone() }))
     }
 
-    /// Returns the entry that holds a step up: the earliest that hasn't occurred, among the step
-    /// and those that it comes after.
+    /// Returns the story entry that is blocking `step`: the earliest one that hasn't occurred,
+    /// among `step` and the entries that must precede it.
     fn blocking_entry<'a>(&'a self, step: &'a Entry) -> &'a Entry {
         let waits = std::iter::successors(Some(step), |later| {
             self.entries

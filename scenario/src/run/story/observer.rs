@@ -38,7 +38,8 @@ impl Observer {
         }
     }
 
-    /// Leaves a period in which the run slept out of the next byte rate.
+    /// Excludes a period in which the machine slept or the process was frozen from the next
+    /// calculation of the byte rate.
     pub(super) fn on_absence(&mut self, length: Duration) {
         let (read_at, _) = &mut self.last_reading;
         *read_at = read_at.saturating_add(length);

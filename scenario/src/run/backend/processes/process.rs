@@ -151,8 +151,8 @@ impl Process {
         lock(&self.shared.exit_reason).take()
     }
 
-    /// Queues a request for the child process. If that has read nothing for so long that the queue
-    /// is full, it is killed.
+    /// Queues a request for the child process. Kills the process if it has read nothing for so long
+    /// that the queue is full.
     fn send(&self, request: &Request) {
         let Ok(line) = to_line(request) else { return };
         if let Err(TrySendError::Full(_)) = self.requests.try_send(line) {

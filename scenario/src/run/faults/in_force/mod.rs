@@ -150,7 +150,8 @@ impl Entry {
         }
     }
 
-    /// Returns the answer to the command that has begun the entry: `fault #2: kill n3 for 30s`.
+    /// Returns the answer to the command that created this fault or change:
+    /// `fault #2: kill n3 for 30s`.
     pub(super) fn receipt(&self) -> Receipt {
         let Some(fault) = self.number else { return Receipt::plain(&self.text) };
 

@@ -50,8 +50,9 @@ impl InForce {
         Ok(self.remove(&mut |entry| entry.id == id))
     }
 
-    /// Checks that the entry which the dashboard has offered to undo can still be undone. The user
-    /// gets that entry or none, whatever has begun or ended since.
+    /// Checks that the fault or change which the dashboard has offered to undo can still be undone.
+    /// An undo takes back exactly that entry or nothing, even if others have begun or ended since
+    /// the offer.
     fn check_offer(&self, offered: EntryId) -> Result<EntryId, Refusal> {
         let mut entries = self.iter().skip_while(|entry| entry.id != offered);
         let entry = entries
