@@ -11,8 +11,8 @@ use std::fmt::Write;
 /// The prefix of the names of all environment variables that configure a node.
 pub(super) const PREFIX: &str = "RUMORMILL_";
 
-/// The arguments for the keys that presets have too. [`Layers`](super::layers::Layers) takes their
-/// values from the matches.
+/// The command-line arguments for the settings that a node shares with presets.
+/// [`Layers`](super::layers::Layers) reads their values from clap's `ArgMatches`.
 #[derive(Debug)]
 pub(super) struct SharedArguments;
 

@@ -192,8 +192,8 @@ impl Layers {
         }
     }
 
-    /// Fails if any errors were recorded. The message lists those in the file in its order, and
-    /// then the others.
+    /// Fails if any errors were recorded. The message lists the errors in the configuration file
+    /// first, in order of position, and then the others.
     pub(super) fn check(mut self) -> Result<Self, CliError> {
         if self.errors.is_empty() && self.file_errors.is_empty() {
             return Ok(self);
@@ -239,7 +239,8 @@ impl Layers {
         }
     }
 
-    /// Reads `RUMORMILL_PORT` and the like. Returns the file that `RUMORMILL_CONFIG` names.
+    /// Reads the settings from environment variables such as `RUMORMILL_PORT`. Returns the path in
+    /// `RUMORMILL_CONFIG`, if that is set.
     fn read_variables(
         &mut self,
         variables: impl Iterator<Item = (OsString, OsString)>,
@@ -313,8 +314,9 @@ impl Layers {
         Ok(())
     }
 
-    /// Keeps the node in `data_dir` after the file there has been read, since that file belongs to
-    /// the data next to it. `port` is the node's port from before the file was read.
+    /// Pins the node's data directory to `data_dir` after the `node.toml` in it has been read,
+    /// since that file belongs to the data next to it. `port` is the node's port from before the
+    /// file was read.
     fn keep_data_dir(&mut self, data_dir: &Path, port: u16) {
         match self.entry("data_dir") {
             Some(Setting { value, source: Source::File, .. }) => {

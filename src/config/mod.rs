@@ -80,7 +80,8 @@ pub(crate) struct Configuration {
     tuning: Tuning,
     /// The default data directory of a node on this port, if the platform has one.
     default_data_dir: Option<PathBuf>,
-    /// Whether a port or a peer follows `--rpc`, and so was probably meant for the server.
+    /// Whether a port or a peer follows `--rpc` on the command line, and so was probably meant as
+    /// the RPC server's address.
     has_value_after_rpc: bool,
 }
 

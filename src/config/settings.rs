@@ -464,8 +464,8 @@ impl Settings {
 pub(crate) struct Conflict {
     pub key: &'static str,
     pub with: &'static str,
-    /// Whether the conflict only leaves the first key without effect. That is allowed if the second
-    /// key comes from a source with higher precedence.
+    /// Whether the conflict merely leaves `key` without effect. That is allowed if the key in
+    /// `with` comes from a source with higher precedence.
     pub is_only_unused: bool,
     pub reason: &'static str,
     pub fix: &'static str,

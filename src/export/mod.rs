@@ -82,8 +82,8 @@ struct NodeFile {
     port: u16,
     listen: &'static str,
     peers: Vec<String>,
-    /// Whether the node dials only the given peers. Saved addresses may belong to other nodes after
-    /// a restart.
+    /// Whether the node dials only the given peers, since the addresses that it has saved may
+    /// belong to other nodes after a restart.
     fixed_peers: bool,
     data_dir: &'static str,
     rpc_port: u16,

@@ -89,8 +89,8 @@ fn omitted_conditions(preset: &Preset, is_network: bool) -> Vec<&'static str> {
     parts.into_iter().filter(|(has_part, _)| *has_part).map(|(_, name)| name).collect()
 }
 
-/// Returns the preset's chain keys that an export keeps. An exported node's chain has fixed rules,
-/// so those are the keys whose values happen to match.
+/// Returns the keys of a preset's chain settings that an export preserves. An exported node's chain
+/// has fixed rules, so these are the keys whose values happen to match those rules.
 fn kept_of_chain(preset: &Preset) -> Vec<&'static str> {
     let spec = chain_of(preset).spec();
     let mut kept = Vec::new();

@@ -47,7 +47,8 @@ pub(crate) struct Description {
     /// write them.
     #[serde(default)]
     pub command: Option<PresetArguments>,
-    /// Whether the file was last written by 0.1.3, which runs every cluster without a realm.
+    /// Whether the file was last written by version 0.1.3. That version runs every cluster without
+    /// a realm, the tag that keeps it apart from copies of its directory.
     #[serde(skip)]
     pub(super) predates_realms: bool,
 }
@@ -98,8 +99,9 @@ impl Description {
         (self.origin.as_ref() != Some(&own)).then(|| own.as_str().to_owned())
     }
 
-    /// Returns whether outside nodes may join the cluster without presenting its realm. A directory
-    /// from 0.1.3 may well be the original, whose guests don't support realms.
+    /// Returns whether outside nodes may join the cluster without presenting its realm, the tag
+    /// that keeps it apart from copies of its directory. A directory from version 0.1.3 may well be
+    /// the original, and the nodes that join it don't support realms.
     pub(crate) fn is_realm_open(&self) -> bool {
         self.origin.is_none()
     }

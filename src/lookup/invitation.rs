@@ -15,8 +15,8 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 /// The name of the file that tells other nodes how to join a running cluster. Earlier releases look
-/// for this name. The file of a [`Description`](super::Description) has it too, with different
-/// content.
+/// for this name. The file of a [`Description`](super::Description) has the same name, but
+/// different content.
 const INVITATION_FILE: &str = "cluster.json";
 
 #[derive(Clone, Serialize, Deserialize)]
@@ -36,7 +36,7 @@ pub(crate) struct InvitationFile {
     /// The fingerprint of the cluster's data directory. Earlier releases don't write it.
     #[serde(default)]
     fingerprint: Option<Fingerprint>,
-    /// The realm that keeps this cluster apart from its copies. See
+    /// The cluster's realm: the tag that keeps it apart from copies of its directory. See
     /// [`Description::realm`](super::Description::realm).
     #[serde(default)]
     pub(super) realm: Option<String>,
@@ -67,7 +67,8 @@ impl InvitationFile {
         }
     }
 
-    /// Adds the port of a node, and writes the file if that port is new.
+    /// Adds the port of one of the cluster's nodes, and rewrites the invitation file in
+    /// `run_directory` if that port is new.
     pub(crate) fn add_port(&mut self, port: u16, run_directory: &Path) -> io::Result<()> {
         if self.ports.is_empty() {
             self.port = port;
@@ -122,8 +123,8 @@ impl InvitationFile {
         invitations
     }
 
-    /// Reads the invitations in the run directories that `is_wanted` accepts, skipping those left
-    /// behind by killed clusters.
+    /// Reads the files that say how to join each running cluster, from the run directories that
+    /// `is_wanted` accepts. Skips those left behind by killed clusters.
     fn running(is_wanted: &dyn Fn(&Path) -> bool) -> Vec<Self> {
         let temporary = std::env::temp_dir();
         let directories = RunDirectory::in_use(&temporary).filter(|directory| is_wanted(directory));

@@ -15,8 +15,9 @@ pub(crate) struct JoinPoint {
     /// The realm in which the cluster runs: the tag that keeps it apart from copies of its
     /// directory.
     pub realm: Option<String>,
-    /// The realm that belongs to the cluster's directory. It differs from `realm` only while 0.1.3
-    /// runs the cluster, so it still identifies this copy after an upgrade.
+    /// The realm of the cluster's directory: the tag that keeps it apart from its copies. It
+    /// differs from `realm` only while version 0.1.3 runs the cluster, so it still identifies this
+    /// copy after an upgrade.
     pub directory_realm: Option<String>,
     pub is_realm_open: bool,
     /// The loopback port of one of the cluster's nodes.
@@ -97,8 +98,8 @@ fn in_directory(path: &Path) -> Result<JoinPoint, CliError> {
     })
 }
 
-/// Returns the invitation of the directory's cluster, if it is running. Fails if `port` belongs to
-/// another cluster, whose nodes would reject this one.
+/// Returns the details for joining the cluster in `directory`, if it is running. Fails if `port`
+/// belongs to another cluster, whose nodes would reject this node.
 fn running_at(directory: &Path, port: u16) -> Result<Option<InvitationFile>, CliError> {
     let clusters = find(&Query::ClusterPort(port)).invitations();
     if let Some(own) = clusters.iter().find(|cluster| cluster.may_be_in(directory)) {

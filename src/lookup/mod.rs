@@ -61,9 +61,10 @@ pub(crate) struct Local {
     pub server: Option<AddressFile>,
     /// Whether the RPC server is on the user's list of running servers.
     pub is_listed: bool,
-    /// The roster entry, which only a single node has.
+    /// The entry in the list of the user's single nodes. A cluster has none.
     pub entry: Option<roster::Entry>,
-    /// The invitation of a cluster on sockets. Only queries for such clusters fill it in.
+    /// The file that tells other nodes how to join a running cluster on sockets. Only queries for
+    /// such clusters fill it in.
     pub invitation: Option<InvitationFile>,
 }
 
@@ -89,8 +90,8 @@ pub(crate) fn find(query: &Query) -> Found {
     })
 }
 
-/// Returns the matching nodes and clusters from the list of running servers and from the roster. A
-/// data directory that is on both counts as one node.
+/// Returns the matching nodes and clusters from two lists: that of running servers, and the roster
+/// of the user's single nodes. A data directory that is on both counts as one node.
 fn known(query: &Query) -> Vec<Local> {
     let mut all = Vec::new();
     for server in AddressFile::listed() {
@@ -117,8 +118,8 @@ fn known(query: &Query) -> Vec<Local> {
     all
 }
 
-/// Returns the nodes at a URL. The files have only one address for each node, while a URL can name
-/// this machine in other ways.
+/// Returns the nodes at a URL. Only one address is recorded for each node, so a URL that names this
+/// machine in another way is matched by its port.
 fn at_url(url: query::Address) -> Vec<Local> {
     let exact = known(&Query::Address(url));
     if !exact.is_empty() {
@@ -162,9 +163,9 @@ fn resolve(path: &Path) -> PathBuf {
     real.unwrap_or_else(|| path.to_owned())
 }
 
-/// Describes the node or cluster in a data directory. The server's address is read from the
-/// directory itself: it may be another user's, and the lists know only its path, which may have
-/// been reused.
+/// Describes the node or cluster in a data directory. The RPC server's address is read from the
+/// directory itself, because that may be another user's, and because the lists of servers and nodes
+/// know only its path, which may have been reused.
 fn in_directory(path: &Path) -> Local {
     let listed = known(&Query::Any).into_iter().find(|local| local.is_in(path));
     Local {
@@ -274,7 +275,7 @@ impl Found {
         self.0.into_iter().filter_map(|local| local.invitation).collect()
     }
 
-    /// Returns the first match that is on the roster of single nodes.
+    /// Returns the first match that is on the roster, the list of the user's single nodes.
     pub(crate) fn on_roster(self) -> Option<Local> {
         self.0.into_iter().find(|local| local.entry.is_some())
     }

@@ -65,8 +65,8 @@ pub(super) fn check_guess(address: &str, port: u16) -> Result<(), ConnectError> 
     }
 }
 
-/// Returns whether the server that greeted with `directories` wrote `file`, or `None` if the
-/// greeting can't tell.
+/// Returns whether a server wrote the address file `file`, judging by the fingerprints of the
+/// `directories` in its handshake. Returns `None` if they don't settle that.
 fn by_greeting(file: &AddressFile, directories: Option<&[Fingerprint]>) -> Option<bool> {
     if directories?.contains(file.fingerprint.as_ref()?) {
         return Some(true);

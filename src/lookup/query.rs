@@ -17,13 +17,14 @@ pub(crate) enum Query<'a> {
     Any,
     /// The node or cluster with this address, which is that of a single node or of an RPC server.
     Address(Address<'a>),
-    /// The name or the id of a single node, or else a directory without an address file.
+    /// The single node with this name or id, or else a directory of this name that has no address
+    /// file.
     Name(&'a str),
     Directory(&'a Path),
     /// The nodes and clusters that still run, although their data directory at this path has been
     /// deleted.
     DeletedFrom(&'a Path),
-    /// The cluster on sockets that this process runs.
+    /// The cluster on sockets that is run by the process with this id.
     ClusterProcess(u32),
     /// The running clusters on sockets in which a node has listened on this port.
     ClusterPort(u16),

@@ -20,12 +20,13 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 use std::{fs, io};
 
-/// How long a node stays on the roster after it has ended.
+/// How long a node stays on the list of the user's nodes after it has ended.
 const KEPT: Duration = Duration::from_secs(24 * 3_600);
-/// Largest entry that is read, in bytes.
+/// The size limit, in bytes, for reading the file of one entry in the list of the user's nodes.
 const MAX_FILE: u64 = 64 * 1_024;
 
-/// A roster entry: one of the user's nodes, as it was when it last started.
+/// An entry in the roster, which lists the user's nodes that have a data directory. It describes a
+/// node as it was when it last started.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Entry {
     pub name: Option<String>,
@@ -38,7 +39,7 @@ pub(crate) struct Entry {
     pub network: Option<String>,
 }
 
-/// A node on the user's roster whose process has ended.
+/// One of the user's single nodes whose process has ended.
 pub(crate) struct Stopped {
     pub entry: Entry,
     /// The incidents in the node's journal, oldest first.
@@ -50,8 +51,8 @@ pub(crate) struct Stopped {
 }
 
 impl Entry {
-    /// Adds this node to the roster in place of any that had its port or its directory, and removes
-    /// expired entries.
+    /// Adds this node to the list of the user's nodes, replacing any that had its port or its
+    /// directory, and removes expired entries.
     pub(crate) fn add(&self, now: Time) -> io::Result<()> {
         let folder = roster_folder()?;
         create_private(&folder)?;
@@ -66,7 +67,7 @@ impl Entry {
         replace_file(&folder.join(self.file_name()), &serde_json::to_vec(self)?)
     }
 
-    /// Removes this node from the roster until it starts again. Its data stays.
+    /// Removes this node from the list of the user's nodes until it starts again. Its data stays.
     pub(crate) fn remove(&self) -> io::Result<()> {
         match fs::remove_file(roster_folder()?.join(self.file_name())) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
@@ -107,7 +108,7 @@ impl Entry {
         }
     }
 
-    /// Reads the node's journal. While its process exists, the last incident is `Silent`.
+    /// Reads the node's journal. If the node's process still exists, the last incident is `Silent`.
     pub(crate) fn journal(&self) -> Vec<Incident> {
         journal::inspect(&self.directory)
     }
@@ -126,7 +127,7 @@ impl Stopped {
     }
 }
 
-/// Returns all readable roster entries, sorted by address.
+/// Returns all readable entries in the list of the user's nodes, sorted by address.
 pub(super) fn entries() -> Vec<Entry> {
     let files = roster_folder().and_then(fs::read_dir).into_iter().flatten().flatten();
     let mut entries: Vec<Entry> = files.filter_map(|file| read(&file.path())).collect();

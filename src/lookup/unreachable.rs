@@ -19,8 +19,8 @@ const FROZEN: Duration = Duration::from_secs(2);
 pub(crate) struct Unreachable {
     /// The display name of the node or cluster, such as `carol (8082)`.
     pub name: String,
-    /// Why it can't be reached, and what helps if anything does. The text continues a sentence that
-    /// begins with the name.
+    /// Why the node or cluster can't be reached, and what to do about it, if anything. The text
+    /// continues a sentence that begins with its name.
     pub reason: String,
 }
 

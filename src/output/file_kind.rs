@@ -170,8 +170,8 @@ pub(crate) fn explain(path: &Path, wanted: ExpectedFile) -> Option<String> {
     is_missing.then(|| format!("there is no such file. {}", wanted.remedy("PRESET")))
 }
 
-/// Says that `path` is the kind of file `found`, what to do with that, and how to get the wanted
-/// one.
+/// Builds the message for a file of the wrong kind. It says that `path` is a `found` file, how to
+/// open such a file, and how to get the `wanted` kind.
 fn wrong_kind(path: &Path, found: FileKind, wanted: ExpectedFile) -> String {
     let preset = if found == FileKind::Preset {
         shell::quote(&path.to_string_lossy()).to_string()

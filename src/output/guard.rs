@@ -30,8 +30,8 @@ pub(crate) struct Files<'a> {
 struct Output<'a> {
     option: &'static str,
     path: &'a Path,
-    /// Whether the output overwrites an existing file. Otherwise its writer appends to one, or
-    /// refuses it.
+    /// Whether the output overwrites an existing file. If not, its writer either appends to that
+    /// file or refuses to write.
     replaces: bool,
 }
 
@@ -49,13 +49,14 @@ impl<'a> Files<'a> {
             .reads(preset.topology.file().map(|file| file.path()))
     }
 
-    /// Adds an output that overwrites an existing file.
+    /// Registers an output file that replaces any existing file at its path.
     pub(crate) fn replaces(mut self, option: &'static str, path: Option<&'a Path>) -> Self {
         self.outputs.extend(path.map(|path| Output { option, path, replaces: true }));
         self
     }
 
-    /// Adds an output whose writer appends to an existing file, or refuses it.
+    /// Registers an output file that is never overwritten: its writer either appends to an existing
+    /// file or refuses it.
     pub(crate) fn writes(mut self, option: &'static str, path: Option<&'a Path>) -> Self {
         self.outputs.extend(path.map(|path| Output { option, path, replaces: false }));
         self

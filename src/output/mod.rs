@@ -66,7 +66,8 @@ pub(crate) fn write_stdout(text: &str) {
     write_unchanged(&escape_unprintable(text));
 }
 
-/// Writes the content of a file to standard output. It is unchanged unless a terminal shows it.
+/// Writes the content of a file to standard output. The text is sanitized for a terminal, and
+/// otherwise written unchanged.
 pub(crate) fn write_document(text: &str) {
     if io::stdout().is_terminal() { write_stdout(text) } else { write_unchanged(text) }
 }
@@ -75,12 +76,12 @@ fn write_unchanged(text: &str) {
     check_stdout(to_stdout(text.as_bytes(), Backpressure::Wait));
 }
 
-/// Whether standard output was a terminal when the program started. Systems differ in what they say
-/// about a closed one.
+/// Whether standard output was a terminal when the program started. It is saved because operating
+/// systems differ in what they report for a terminal that has been closed.
 static HAD_TERMINAL: LazyLock<bool> = LazyLock::new(|| io::stdout().is_terminal());
 
-/// Records whether standard output is a terminal. Call it at startup, while the window is still
-/// open.
+/// Records whether standard output is a terminal. Call it at startup, before the terminal can have
+/// been closed.
 pub(crate) fn note_terminal() {
     LazyLock::force(&HAD_TERMINAL);
 }

@@ -10,7 +10,8 @@ use std::time::{Duration, Instant};
 /// The width of the progress bar, in columns.
 const BAR: usize = 20;
 
-/// Replaces the last line on a terminal. An empty text removes it, before others are printed.
+/// Replaces the progress line on standard error, if that is a terminal. Pass an empty text to clear
+/// the line before printing anything else.
 pub(crate) fn replace_line(text: &str) {
     if stderr().is_terminal() {
         to_stderr(&format!("\r{text}\x1b[K"));

@@ -52,8 +52,9 @@ impl ReportArguments {
         self.junit.is_some()
     }
 
-    /// Checks before the run that the files can be written beside the `others` of the command, and
-    /// warns if the report will not have the format that its name suggests.
+    /// Checks before the run that the report files can be written without clashing with `others`,
+    /// the command's other files. Also warns if the report won't have the format that its name
+    /// suggests.
     pub(crate) fn check<'a>(&'a self, others: Files<'a>) -> Result<(), CliError> {
         let own =
             [("--report", &self.report), ("--junit", &self.junit), (ARRIVALS, &self.arrivals)];
@@ -135,7 +136,7 @@ impl ReportArguments {
         written.map_err(|error| write_error(ARRIVALS, path, &error))
     }
 
-    /// Writes the report of one run, or of a class.
+    /// Writes the report of one run, or of a classroom session.
     pub(crate) fn write_run(&self, run: &FullReport) -> Result<(), CliError> {
         self.write_report(std::slice::from_ref(run), || to_json(run))
     }
@@ -238,8 +239,8 @@ pub(crate) fn print_for_people(summary: &str, recording: Option<&Path>) {
     write_stdout(&format!("\n{}\n", with_recording(summary, recording)));
 }
 
-/// Prints a summary after a log that was shown without being asked for. It goes to standard error
-/// unless standard output is a terminal, because scripts may be parsing that.
+/// Prints a summary after a log that the user didn't ask for. Unless standard output is a terminal,
+/// the summary goes to standard error, because a script may be parsing the log.
 pub(crate) fn print_after_log(summary: &str, recording: Option<&Path>) {
     if io::stdout().is_terminal() {
         print_for_people(summary, recording);

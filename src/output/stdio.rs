@@ -25,8 +25,8 @@ static DROPPED_LINES: AtomicU64 = AtomicU64::new(0);
 pub(crate) enum Backpressure {
     /// Wait for the reader, so that a simulation or a replay slows down.
     Wait,
-    /// Don't wait, because nodes on sockets can't slow down. Their lines are dropped while
-    /// [`is_stdout_congested`].
+    /// Don't wait for the reader, because nodes on sockets can't slow down. Their lines are dropped
+    /// while [`is_stdout_congested`] returns true.
     Drop,
 }
 
@@ -102,8 +102,8 @@ pub(crate) fn count_dropped_lines(lines: u64) {
     DROPPED_LINES.fetch_add(lines, Ordering::Relaxed);
 }
 
-/// Warns of how many lines the reader of standard output didn't get, if any. Call it after the last
-/// line.
+/// Prints a warning with the number of lines that the reader of standard output missed, if there
+/// are any. Call it after the last line.
 pub(crate) fn warn_of_dropped_lines() {
     let abandoned = STDOUT.as_ref().and_then(Stream::abandoned_lines).unwrap_or(0);
     let dropped = DROPPED_LINES.load(Ordering::Relaxed) + abandoned;

@@ -18,7 +18,8 @@ use std::time::{Duration, Instant};
 
 /// The total time for which one stream can delay the end of the program.
 const GRACE_PERIOD: Duration = Duration::from_secs(1);
-/// How often a wait checks whether the grace period has begun.
+/// How often a thread that waits for an output stream checks whether the grace period before the
+/// program's exit has begun.
 const POLL: Duration = Duration::from_millis(50);
 /// The maximum number of bytes in one write. A pipe on Linux takes this many atomically, so an
 /// abandoned reader isn't left with half a line.

@@ -11,7 +11,8 @@ use std::thread::{self, JoinHandle};
 
 pub(super) struct Input {
     writer: PipeWriter,
-    /// This process's own reading end of the pipe, or `None` once the program has answered.
+    /// This process's copy of the reading end of the protocol program's input pipe, or `None` once
+    /// the program has answered.
     reader: Option<PipeReader>,
     /// The thread that writes the first line to the program.
     first_line: Option<JoinHandle<()>>,
@@ -40,7 +41,7 @@ impl Input {
         Ok(())
     }
 
-    /// Notes that the program has answered the first line.
+    /// Records that the protocol program has answered its first input line.
     pub(super) fn note_answer(&mut self) {
         self.reader = None;
         if let Some(thread) = self.first_line.take() {
@@ -49,8 +50,8 @@ impl Input {
         }
     }
 
-    /// Closes the input of a program that has ended. Returns whether it has left some of its first
-    /// line unread.
+    /// Closes the standard input of a protocol program that has ended. Returns whether the program
+    /// left some of its first input line unread.
     pub(super) fn close_unread(self) -> bool {
         drop(self.writer);
         self.reader.is_some_and(|mut reader| reader.read_exact(&mut [0]).is_ok())

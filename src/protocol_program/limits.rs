@@ -13,7 +13,8 @@ pub(crate) const FIRST_ANSWER_TIMEOUT: Duration = Duration::from_secs(10);
 /// The time that a program gets to exit after its input has closed.
 pub(crate) const EXIT_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// How much later than its program a node may notice a signal that both have received.
+/// How much later than its protocol program a node may notice a signal that was sent to both
+/// processes.
 pub(crate) const SIGNAL_GRACE: Duration = Duration::from_secs(1);
 
 /// The most actions that a program may print for one event.

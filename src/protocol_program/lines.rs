@@ -177,8 +177,8 @@ pub(super) enum Action {
     Done {},
 }
 
-/// Parses a line of a program into an action, and its `data` or `value` as raw JSON. As a field of
-/// the enum, serde would convert the numbers in it.
+/// Parses a line of a protocol program's output into an action, and its `data` or `value` as raw
+/// JSON. That stays outside the enum, because serde would otherwise convert the numbers in it.
 pub(super) fn read_action(line: &[u8]) -> serde_json::Result<(Action, &RawValue)> {
     let mut fields: BTreeMap<String, &RawValue> = serde_json::from_slice(line)?;
     let data = fields.iter_mut().find(|(name, _)| matches!(name.as_str(), "data" | "value"));

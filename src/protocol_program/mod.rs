@@ -187,13 +187,14 @@ impl Protocols {
         self.programs.first().map(|program| program.name)
     }
 
-    /// Returns a copy for one of several runs, with its own record of being killed, so that the
-    /// other runs go on if its program is.
+    /// Returns a copy of the protocols for one of several runs. The copy records separately whether
+    /// its program was killed, so that the other runs can go on.
     pub(crate) fn for_one_of_many(&self) -> Self {
         Self { kill_message: Arc::default(), ..self.clone() }
     }
 
-    /// Returns the message that says how a program was killed from outside, if one was.
+    /// Returns the message that says how a protocol program was killed by an outside signal, if one
+    /// was.
     pub(crate) fn kill(&self) -> Option<&String> {
         self.kill_message.get()
     }

@@ -25,7 +25,7 @@ pub(super) struct SharedProgram {
 #[derive(Clone)]
 pub(super) struct Cluster {
     pub seed: u64,
-    /// The names of the cluster's nodes, in the order of its members' ids.
+    /// The names of the cluster's nodes, in the same order as their ids.
     pub names: Vec<String>,
 }
 

@@ -15,7 +15,8 @@ struct WarningLog {
 }
 
 impl Warnings {
-    /// Adds a warning and returns it, unless there was one with this cause.
+    /// Adds a warning and returns its text. Returns `None` if one with this `cause` was already
+    /// added, or if the limit on warnings is reached.
     pub(super) fn add(&self, cause: &str, text: impl FnOnce() -> String) -> Option<String> {
         let WarningLog { causes, texts } = &mut *lock(&self.0);
         if causes.len() >= MAX_WARNINGS || causes.iter().any(|known| known == cause) {

@@ -16,8 +16,8 @@ const LISTED: usize = 8;
 #[derive(Clone, Debug)]
 pub(crate) enum Receiver {
     Account(TypedId),
-    /// The account of the node or of one of its peers, by its name on the dashboard. Any peer can
-    /// claim any name.
+    /// The account of the connected node or one of its peers, given by that node's name on the
+    /// dashboard. Names aren't verified: any peer can claim any name.
     Name(String),
 }
 

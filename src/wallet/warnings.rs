@@ -41,7 +41,8 @@ pub(crate) async fn warn_of_fee(
     Ok(warn(fee_warning(amount, fee, fees), "The fee goes to the miner, and not to the receiver"))
 }
 
-/// Prints the warning with its advice, if there is one. Returns whether there is.
+/// Prints `warning` followed by `advice`, unless it is `None`. Returns whether a warning was
+/// printed.
 fn warn(warning: Option<String>, advice: &str) -> bool {
     let Some(warning) = warning else { return false };
     write_stderr(format_args!("warning: {warning}. {advice}"));

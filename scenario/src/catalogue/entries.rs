@@ -159,8 +159,8 @@ macro_rules! entries {
             AdversaryPower: Share { label: "share of the hash power" } =
                 |run| run.facts.network.adversary_power();
 
-            /// The adversaries' share of the main chain. An audience sees it rise when they publish
-            /// a branch.
+            /// The share of the main chain that adversaries mined. It rises when they publish a
+            /// secret branch.
             AdversaryShare: Share { label: "share of the main chain" } =
                 |run| run.facts.adversary_share_of(run.facts.chains.main());
 

@@ -11,11 +11,12 @@ pub struct Departure {
     pub(crate) at: Duration,
     /// Why the run left the script, such as `it needs "down = 2", but down is 0 nodes`.
     pub(crate) reason: String,
-    /// The note that wasn't shown as a result, as it is written in the preset.
+    /// The note that wasn't shown because the run left its script, as it is written in the preset.
     pub(crate) note: Option<String>,
 }
 
-/// Describes the departure for the preset's author, who has to find the timeline entry.
+/// Describes when and why a run left its story's script, so that the preset's author can find the
+/// timeline entry.
 impl fmt::Display for Departure {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         const QUOTED_WORDS: usize = 6;

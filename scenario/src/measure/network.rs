@@ -15,7 +15,7 @@ use std::time::Duration;
 #[derive(Clone, Default)]
 pub(crate) struct Network {
     pub(super) nodes: Vec<NodeFacts>,
-    /// The partition that each node is in. Nodes of different groups cannot reach each other.
+    /// The partition that each node is in. Nodes in different partitions cannot reach each other.
     pub(super) groups: Vec<u32>,
     /// For each node, whether the preset lists it as an adversary.
     adversaries: Vec<bool>,
@@ -136,14 +136,15 @@ impl Network {
         self.is_honest(node) && !self.starved.contains(&node)
     }
 
-    /// Returns a node's tip if it counts toward the main chain: the node must be running, honest
-    /// and not starved by the preset.
+    /// Returns a node's tip if it counts toward the main chain: the node must be running and
+    /// honest, and not cut off from the chain by the preset on purpose.
     pub(super) fn followed_tip(&self, index: u32) -> Option<BlockKey> {
         let node = self.running_node(index)?;
         self.is_follower(index).then_some((node.height, node.tip))
     }
 
-    /// Returns the tips of the honest nodes, except those that the preset starves.
+    /// Returns the tips of the honest nodes, except those that the preset cuts off from the chain
+    /// on purpose.
     pub(super) fn tips(&self) -> TipStatus {
         let active = (0..).zip(&self.nodes).filter(|(index, node)| {
             (node.is_running || node.is_expected) && self.is_follower(*index)

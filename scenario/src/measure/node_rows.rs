@@ -35,8 +35,8 @@ struct Reputations {
 }
 
 impl Reputations {
-    /// Returns the node's mean reputation in points. A node that everybody has dropped gets the
-    /// reputation that led to that.
+    /// Returns the node's mean reputation with its peers, in points. If all peers have dropped it,
+    /// this is the mean of its reputations after their last penalties.
     fn reputation(&self) -> Option<f64> {
         let values = if self.current.is_empty() { &self.after_penalties } else { &self.current };
         if values.is_empty() {

@@ -17,7 +17,7 @@ pub struct DoubleSpends {
     /// or given up.
     pub attempts: u64,
     /// The number of double-spend attempts whose victim saw the payment confirmed, and then lost
-    /// it. A published branch can still lose its race.
+    /// it. Publishing the secret branch isn't enough, since the honest chain can still overtake it.
     pub successes: u64,
     /// The payments that a published double-spend branch targets, and that haven't been reversed
     /// yet.

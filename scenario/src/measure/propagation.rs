@@ -35,7 +35,8 @@ struct Trace {
     created: Time,
     /// Whether the item's propagation times count toward the statistics.
     is_timed: bool,
-    /// The number of hops in which the item reached each node. Empty once all nodes have it.
+    /// The number of hops that the block or transaction took to reach each node. Empty once all
+    /// nodes have it.
     hops: Vec<u8>,
     reached: u32,
     /// For each node, whether it was running when a message was published, and still lacks it. Only
@@ -50,7 +51,8 @@ struct Trace {
 }
 
 impl Trace {
-    /// Records that a node has the published message. Returns whether that adds to its coverage.
+    /// Records that a node has received a published message. Returns whether it was among the nodes
+    /// that were still waiting for it.
     fn cover(&mut self, node: u32) -> bool {
         self.awaited.get_mut(node as usize).is_some_and(std::mem::take)
     }
@@ -126,9 +128,10 @@ impl Propagation {
 
     /// Starts tracing a block that a node has mined.
     ///
-    /// Blocks that compete at one height are not timed, unless the first one has reached almost all
-    /// nodes before: a node fetches the body of a second block only when its branch wins. Nor are
-    /// those of adversaries, which may publish them late.
+    /// Blocks that compete at one height are not timed, because a node fetches the body of a second
+    /// block only when its branch wins. The exception is a first block that had already reached
+    /// almost all nodes. The blocks of adversaries are not timed either, since they may be
+    /// published late.
     pub(super) fn on_mined(
         &mut self,
         id: &[u8; 32],

@@ -16,21 +16,23 @@ use std::collections::{HashMap, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
-/// The number of characters of a value that a violation shows, which fit into a mark of the
-/// diagram.
+/// When two nodes disagree on a value, the number of its characters that the failure shows. This
+/// many fit into an annotation of the sequence diagram.
 const SHOWN: usize = 48;
-/// The number of characters that a violation shows before the first one in which two values differ.
+/// When two nodes disagree on a value, the number of characters that the failure shows before the
+/// first difference.
 const BEFORE_DIFFERENCE: usize = 16;
 
 /// The value that a node has declared for a key on which all nodes must agree.
 #[derive(Clone)]
 struct Claim {
-    /// The declared value, or only its start if there was no room for all of it.
+    /// The value that the node declared, or only its start if the memory limit didn't allow for all
+    /// of it.
     value: String,
     hash: [u8; 32],
     node: u32,
     at: Duration,
-    /// Whether another node has claimed the key too.
+    /// Whether another node has also declared a value for this key, so that the two were compared.
     is_compared: bool,
 }
 
@@ -192,8 +194,8 @@ impl ProtocolVerdicts {
         self.error.as_ref().map(|(_, failure)| failure)
     }
 
-    /// Returns the first violated agreement, the first conflict of final blocks, and the first
-    /// error of a protocol, as far as they have occurred.
+    /// Iterates over the failures so far: the first disagreement about a custom protocol's key, the
+    /// first conflict between final blocks, and the first error of a protocol.
     pub fn failures(&self) -> impl Iterator<Item = &RunFailure> {
         self.violation.iter().chain(&self.conflict).chain(self.error())
     }

@@ -159,7 +159,8 @@ impl RunFacts {
         chain.share(&|node| !self.network.is_honest(node))
     }
 
-    /// The tips of the honest nodes, except those that the preset starves.
+    /// Returns the tips of the honest nodes, except those that the preset cuts off from the chain
+    /// on purpose.
     pub fn tips(&self) -> TipStatus {
         self.network.tips()
     }
@@ -220,7 +221,7 @@ impl RunFacts {
     }
 }
 
-/// Collecting the facts.
+/// The methods that collect the facts of a run from its events.
 impl RunFacts {
     pub(super) fn new(plan: &Plan, start: Time) -> Self {
         let regions = || {

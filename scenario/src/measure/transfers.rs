@@ -81,8 +81,8 @@ impl Transfers {
         self.count.apply(&event.event, node);
     }
 
-    /// Records a block that extends the longest mined chain, and keeps as few milestones as cover
-    /// both [`LAST_BLOCKS`] and [`LAST_TIME`].
+    /// Records a block that extends the longest mined chain. Earlier ones are dropped once they
+    /// aren't needed to cover both [`LAST_BLOCKS`] and [`LAST_TIME`].
     fn on_mined(&mut self, height: u64, at: Time) {
         if self.milestones.back().is_some_and(|last| height <= last.height) {
             return;

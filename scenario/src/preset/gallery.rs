@@ -33,8 +33,8 @@ pub struct Group {
     pub choices: Vec<Choice>,
 }
 
-/// Returns the groups in which presets and lessons are offered. Each of those is in exactly one
-/// group.
+/// Returns the groups in which presets and lessons are offered. Each preset or lesson is in exactly
+/// one group.
 pub fn groups() -> Vec<Group> {
     let demos = DEMOS.iter().map(|(name, _)| Choice::Preset(name));
     let lessons = lessons::numbered().map(|(number, _)| Choice::Lesson(number));

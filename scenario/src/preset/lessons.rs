@@ -247,7 +247,8 @@ impl Lesson {
         self.arguments(self.run_commands().next_back())
     }
 
-    /// Turns a command that measures several seeds into one that shows the first of them.
+    /// Builds the arguments that show one of the lesson's commands on the dashboard. Of a command
+    /// that measures several seeds, only the first seed runs.
     fn arguments(&self, command: Option<&'static str>) -> Vec<String> {
         let mut words = command.into_iter().flat_map(words);
         let mut arguments: Vec<_> = words.by_ref().take(2).collect();

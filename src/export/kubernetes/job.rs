@@ -7,14 +7,14 @@ use rumormill_scenario::{NetworkFile, Preset};
 use serde_json::{Value, json};
 use std::path::Path;
 
-/// A container image with a shell, for reading the results of a study.
+/// A container image with a shell, for reading the results of a sweep.
 const SHELL_IMAGE: &str = "busybox:1.37";
 
 /// The file mode of a protocol program's files. They are executable, because a command can name a
 /// script without its interpreter.
 const EXECUTABLE: u32 = 0o755;
 
-/// The most bytes that a study's preset and its other files may have, since a `ConfigMap` can hold
+/// The most bytes that a sweep's preset and its other files may have, since a `ConfigMap` can hold
 /// 1 MiB.
 pub(super) const MAX_PRESET: usize = 1_000_000;
 

@@ -179,8 +179,8 @@ impl Check {
         }
     }
 
-    /// Returns the undecided status for an unmet expectation if the length of the run may be to
-    /// blame, or `None` if it is really missed.
+    /// Returns the status that leaves an unmet expectation undecided, if the length of the run may
+    /// be to blame. Returns `None` if the expectation is really missed.
     fn undecided_status(
         &self,
         now: Duration,

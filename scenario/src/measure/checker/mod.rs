@@ -24,7 +24,7 @@ pub struct ExpectationChecker {
     duration: Option<Duration>,
     /// When the warm-up ends, or `None` once it has ended.
     measure_from: Option<Duration>,
-    /// Everything before this time has been evaluated.
+    /// The time of the run up to which the expectations have been evaluated.
     now: Duration,
     finished: bool,
 }
@@ -107,7 +107,7 @@ impl ExpectationChecker {
         self.facts.departure = departure;
     }
 
-    /// Records why the run has failed, and what its protocols did last, when it has ended.
+    /// Records, at the end of a run, why it failed and the last steps of its custom protocols.
     pub(crate) fn set_failures(&mut self, failures: Vec<RunFailure>, sequence: Option<Sequence>) {
         (self.facts.failures, self.facts.sequence) = (failures, sequence);
     }

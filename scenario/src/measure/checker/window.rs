@@ -22,8 +22,8 @@ impl Window {
         }
     }
 
-    /// Returns whether a run that ends at `now` has reached the deadline or the start of the
-    /// window.
+    /// Returns whether a run that ends at `now` has reached the expectation's deadline, or the time
+    /// from which it must hold.
     pub(super) fn is_reached(self, now: Duration) -> bool {
         match self {
             Self::AtEnd => true,
@@ -56,8 +56,8 @@ impl Streak {
         }
     }
 
-    /// Returns when the grace period after an ended streak runs out, or `None` if no streak has
-    /// ended.
+    /// Returns when the grace period runs out, `tolerance` after the condition stopped holding.
+    /// Returns `None` if it still holds, or never has.
     pub(super) const fn expiry(self, tolerance: Duration) -> Option<Duration> {
         match self {
             Self::Until(end) => Some(end.saturating_add(tolerance)),

@@ -24,8 +24,8 @@ impl RequiredTransfers {
         }
     }
 
-    /// Advances from `now` to `then` without events, and fixes the required number of transfers if
-    /// the cutoff time passes.
+    /// Advances from `now` to `then`, a period without events. If the cutoff time falls within it,
+    /// the transfers submitted so far become the required number.
     pub(super) fn advance(&mut self, now: Duration, then: Duration, facts: &RunFacts) {
         if let Self::SubmittedBefore(at) = *self
             && now <= at

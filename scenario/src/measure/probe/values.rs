@@ -13,9 +13,9 @@ enum Requirement {
 pub(in crate::measure) struct NamedValue {
     pub(super) name: String,
     requirement: Requirement,
-    /// Whether nodes without the value are ignored. A node that has just started has no value yet,
-    /// which is no violation when every moment counts. [`Self::is_lacking`] finds a node that never
-    /// gets it.
+    /// Whether nodes that lack the protocol's value are ignored. A node that has just started has
+    /// no value yet, which shouldn't fail an expectation that is checked continuously.
+    /// [`Self::is_lacking`] finds a node that never gets it.
     allows_unset: bool,
 }
 

@@ -40,7 +40,8 @@ use std::time::Duration;
 use toml::de::DeTable;
 
 /// Checks a TOML document and converts it to a preset without a name, adding mistakes to `report`.
-/// Returns `None` if they leave too little of it. A network file is found relative to `file_name`.
+/// Returns `None` if the mistakes prevent building a preset. A network file is found relative to
+/// `file_name`.
 pub(super) fn check(document: &DeTable<'_>, file_name: &str, report: &Report) -> Option<Preset> {
     let mut reader = Reader::new(report, document);
     let preset = reader.read_preset(file_name)?;

@@ -109,7 +109,8 @@ impl NodeNames {
     }
 
     /// Resolves `name`, one of the comma-separated names in `text`, to its nodes. `clamped` caches
-    /// the text without the nodes that don't exist, for all its names.
+    /// `text` with the nonexistent nodes removed, so that this is computed only once for all its
+    /// names.
     fn resolve_name(
         &self,
         report: &Report,
@@ -172,8 +173,8 @@ impl NodeNames {
     }
 }
 
-/// Rewrites a selection of nodes by their numbers so that it covers only the first `count` nodes.
-/// Returns `None` if it has other names.
+/// Rewrites a selection of numbered nodes, such as `n0..n9`, so that it covers only the first
+/// `count` nodes. Returns `None` if it uses any other names.
 fn clamp(text: &SpannedValue<'_>, count: u32) -> Option<String> {
     let selection: Selection = text.get_ref().as_str()?.parse().ok()?;
     Some(Selection::union(&[&selection], count).to_string())

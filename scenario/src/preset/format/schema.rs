@@ -35,7 +35,8 @@ pub fn schema() -> &'static Value {
 /// The schema keyword that describes a default in words, for a default that isn't a plain value.
 pub(crate) const DEFAULT_IN_WORDS: &str = "x-default";
 
-/// Moves the defaults in words to the end of the descriptions, because editors show only those.
+/// Appends each default that is given in words (`x-default`) to the description of its key, because
+/// editors show only the description.
 fn mention_defaults(schema: &mut Value) {
     let Some(object) = schema.as_object_mut() else { return };
     if let Some(Value::String(default)) = object.shift_remove(DEFAULT_IN_WORDS)
@@ -280,7 +281,8 @@ pub(crate) mod tests {
         found
     }
 
-    /// Compiles each pattern once, which takes longer than everything else here.
+    /// Returns whether `text` matches the regular expression `pattern`. Compiled patterns are
+    /// cached, because compiling takes longer than the rest of the validation.
     fn matches(pattern: &str, text: &str) -> bool {
         static COMPILED: Mutex<BTreeMap<String, Regex>> = Mutex::new(BTreeMap::new());
         let mut compiled = COMPILED.lock().unwrap();

@@ -19,7 +19,8 @@ pub struct HolePunch {
     pub requested: Duration,
     /// When the initiator sent its handshake over the new connection, and when it got the answer.
     pub handshake: [Duration; 2],
-    /// When `via` tried to dial the first node, if it has reported that it didn't get through.
+    /// When the introducing node `via` tried to dial the initiator of the hole punch, if it has
+    /// reported that it didn't get through.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub blocked_dial: Option<Duration>,
 }
@@ -31,9 +32,9 @@ pub struct PunchSide {
     pub node: u32,
     /// When the introduction arrived at this side of the hole punch.
     pub introduced: Duration,
-    /// The address that the introduction told this node to dial.
+    /// The address that this node was told to dial for the hole punch.
     pub target: SocketAddr,
-    /// When the introduction told this node to dial.
+    /// The time at which this node was told to dial its peer for the hole punch.
     pub dialed: Duration,
 }
 

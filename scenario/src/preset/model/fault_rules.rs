@@ -26,7 +26,7 @@ pub(crate) enum FaultProblem<'f> {
         from: &'f Selection,
         to: &'f Selection,
     },
-    /// Nodes would connect around the partition.
+    /// The fault is a partition that nodes would bypass by making new connections.
     CanBeBypassed,
     /// A node is in two groups of a partition. `group` is the position of the later one.
     InTwoGroups {

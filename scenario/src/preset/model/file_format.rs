@@ -128,8 +128,8 @@ pub struct Preset {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 3))]
     pub stage: Vec<super::StagePanel>,
-    /// The expectations of a built-in preset that its changes have left without any nodes or time
-    /// to check.
+    /// The expectations of a built-in preset that were skipped, because the `--set` changes left
+    /// them no nodes or no time to check.
     #[serde(skip)]
     pub skipped_expectations: Vec<String>,
     /// The custom protocol that the preset is written for. The preset then won't run without one.

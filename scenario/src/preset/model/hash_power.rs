@@ -31,7 +31,7 @@ impl Preset {
     }
 }
 
-/// The totals from which the rate of each miner follows.
+/// The hash power totals of a preset, from which each miner's hash rate is computed.
 struct HashPower<'p> {
     file: Option<&'p NetworkFile>,
     /// The combined hash rate of all miners, in hashes per second.

@@ -32,7 +32,8 @@ pub struct Stage {
     /// The current values of the single-number figures in all scenes, as far as they are measured.
     /// Later scenes are included, because a curve begins before its scene does.
     pub numbers: BTreeMap<StageFigure, u64>,
-    /// The current values of the figures that have several bars, each value with its label.
+    /// The current values of the stage figures that are drawn as several bars, each value with its
+    /// label.
     pub bars: BTreeMap<StageFigure, Vec<(String, u64)>>,
     /// The number of payments that fit into a block of the first stream.
     pub block_capacity: u64,
@@ -95,8 +96,9 @@ impl Stage {
         })
     }
 
-    /// Returns the part of the run's description `about` that is shown until the first note. The
-    /// lines that a run adds to it, such as its drawn settings, aren't for an audience.
+    /// Returns the part of the run's description `about` that the stage shows until the story's
+    /// first note. It leaves out the lines that a run appends, such as its randomly drawn settings,
+    /// which aren't meant for an audience.
     pub fn first_words<'a>(&self, about: &'a str) -> &'a str {
         if self.has_introduction {
             return "";
@@ -334,8 +336,8 @@ impl StagePanel {
 /// The kind of value that a stage figure shows: a single measure, or several values.
 enum Content {
     Number(Measure),
-    /// Several values, or a text. The catalogue has only single numbers, so this has the label and
-    /// the unit.
+    /// A figure with several values or a text. The catalogue of measures covers only single
+    /// numbers, so this variant holds the figure's label and unit.
     Several(&'static str, Unit),
 }
 

@@ -8,8 +8,8 @@ use rumormill_node::small_map::SmallMap;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Storyline {
     Script,
-    /// The alternative that begins with the `what_if` entry at this position among the triggers,
-    /// and includes all that come `after` it.
+    /// An alternative storyline. It begins with the `what_if` entry at this position among the
+    /// triggers, and includes all entries that follow that one through `after`.
     Alternative(usize),
 }
 

@@ -6,32 +6,35 @@ use std::ops::Range;
 /// A move of a selfish mining pool in its race against the public chain.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Action {
-    /// The pool abandons its private branch and continues on the public one.
+    /// The selfish mining pool abandons its private branch and continues on the public one.
     Adopt,
-    /// The pool publishes one block more than the public branch has.
+    /// The selfish mining pool publishes one block more than the public branch has.
     Override,
-    /// The pool publishes as many blocks as the public branch has. This is possible only in
-    /// [`Fork::Relevant`]; otherwise the pool waits.
+    /// The selfish mining pool publishes as many blocks as the public branch has. This is possible
+    /// only in [`Fork::Relevant`]; otherwise the pool waits.
     Match,
     Wait,
 }
 
-/// Whether honest miners may continue on the pool's branch when it is as long as the public one.
+/// Whether honest miners may continue on a selfish mining pool's branch when it is as long as the
+/// public one.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Fork {
-    /// The pool found the last block, so honest miners have had the public branch for too long to
-    /// switch to a matching one.
+    /// The selfish mining pool found the last block. Honest miners have had the public branch for
+    /// too long to switch to one of the same length.
     #[default]
     Irrelevant,
-    /// Honest miners found the last block, and the pool can still match it.
+    /// Honest miners found the last block, and the selfish mining pool can still tie with it by
+    /// publishing a branch of the same length.
     Relevant,
-    /// The pool has matched, and honest miners work on both branches.
+    /// The selfish mining pool has published a branch as long as the public one, and honest miners
+    /// work on both.
     Active,
 }
 
-/// Returns the selfish pool's action for a state of the race. `table` has a row for each length of
-/// the private branch, with a cell for each length of the public one. What it does not list follows
-/// Eyal and Sirer, "Majority is not Enough" (2014).
+/// Returns a selfish mining pool's action, given the lengths of its `private` branch and the
+/// `public` one. `table` has a row for each private length, with a cell for each public length.
+/// States that it doesn't list follow Eyal and Sirer, "Majority is not Enough" (2014).
 ///
 /// States and actions are those of Sapirshtein, Sompolinsky and Zohar, "Optimal Selfish Mining
 /// Strategies in Bitcoin" (2016).
@@ -49,8 +52,8 @@ pub(crate) fn action(table: &[String], private: u64, public: u64, fork: Fork) ->
     }
 }
 
-/// Looks up the letter for a state of the race. A cell has either one letter, or one for each
-/// [`Fork`].
+/// Looks up the letter of a selfish mining pool's action in its strategy table, by the lengths of
+/// the `private` and the `public` branch. A cell has either one letter, or one for each [`Fork`].
 fn letter(table: &[String], private: u64, public: u64, fork: Fork) -> Option<u8> {
     let row = table.get(usize::try_from(private).ok()?)?;
     let cell = row.split_whitespace().nth(usize::try_from(public).ok()?)?;

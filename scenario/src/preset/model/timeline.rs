@@ -148,8 +148,9 @@ fn is_enabled_by_default() -> bool {
     true
 }
 
-/// Reverses the variants in the schema of a timeline entry, so that an entry without any time is
-/// taken for one that lacks `at`. Serde tries the variants in order, and needs the declared one.
+/// Reverses the order of the variants in the schema of a timeline entry, so that an entry without
+/// any time is reported as lacking `at`. The enum itself can't be reordered, because serde tries
+/// its variants as they are declared.
 fn once_first(schema: &mut Schema) {
     if let Some(variants) = schema.get_mut("anyOf").and_then(|variants| variants.as_array_mut()) {
         variants.reverse();

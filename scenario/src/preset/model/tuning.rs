@@ -87,8 +87,8 @@ impl Relay {
     /// the numbers that a file may have.
     pub const AUTOMATIC_FAN_OUT: u32 = u32::MAX;
 
-    /// Drops a fan-out of 3, which versions before 0.1.7 left out of stored presets because it was
-    /// their default.
+    /// Replaces a fan-out of 3 with the automatic one. Versions before 0.1.7 left 3 out of stored
+    /// presets, because it was their default.
     #[doc(hidden)]
     pub fn as_stored_before_0_1_7(self) -> Self {
         if self.fan_out == 3 { Self { fan_out: Self::AUTOMATIC_FAN_OUT, ..self } } else { self }

@@ -43,10 +43,11 @@ pub(super) fn draw(draft: &mut Draft<'_>, mode: DrawMode) -> Draws {
     record(&picks, draft.sources)
 }
 
-/// Returns the positions in the `[draw]` lists with which the preset is read to find mistakes.
+/// Returns the positions in the `[draw]` lists that are tried when a preset is checked for
+/// mistakes.
 ///
-/// Reading it with every position would take quadratic time. So these are the first ones, and later
-/// ones whose value doesn't suit its key.
+/// Reading the preset with every position would take quadratic time. So only the first few are
+/// tried, along with later ones whose value doesn't suit its key.
 pub(super) fn positions_to_check(mut draft: Draft<'_>) -> Vec<usize> {
     let lists = take_lists(&mut draft);
     let longest = lists.iter().map(|list| list.values().len()).max().unwrap_or_default();

@@ -47,7 +47,7 @@ const ADJUSTABLE_ARRAYS: [AdjustableArray; 5] = [
 const OPTIONAL_KEYS: [&str; 3] = ["select", "before", "starve"];
 
 /// Checks the document, and adjusts a built-in preset's entries to the user's changes. Returns the
-/// preset, or `None` if mistakes leave too little of it.
+/// preset, or `None` if mistakes prevent building one.
 pub(super) fn fit(draft: &mut Draft<'_>) -> Option<Preset> {
     let sources = draft.sources;
     if sources.changes.is_empty() || !sources.is_built_in() {
@@ -122,11 +122,11 @@ fn replaced_setting(
     }
 }
 
-/// Keeps the claims of a built-in preset in step with its notes. `original` is the document before
-/// the changes.
+/// Updates the claims in a built-in preset's timeline, the `if` conditions of its notes, after
+/// `--set` changes. `original` is the document before the changes.
 ///
-/// A note of the user's needs none of them. A built-in note reports the event that its entry waits
-/// for, so if a change has replaced that event, the note gets a claim that never holds.
+/// A note that the user has replaced loses its claims. A built-in note reports the event that its
+/// entry waits for, so if a change has replaced that event, the note gets a claim that never holds.
 fn update_claims(original: &DeTable<'_>, changed: &mut DeTable<'_>) {
     let Some(before) = original.get("timeline").and_then(|list| list.get_ref().as_array()) else {
         return;
@@ -214,12 +214,13 @@ struct AdjustableArray {
     clampable_keys: &'static [&'static str],
 }
 
-/// A way to resolve a conflict between a built-in preset and `--set`, from the mildest to the
-/// harshest.
+/// A way to resolve a conflict between a built-in preset and `--set`. The variants are ordered from
+/// the mildest to the harshest.
 enum Remedy {
     /// Remove one of the [`OPTIONAL_KEYS`].
     DropKey(&'static str),
-    /// Give a time or a range of nodes the value that its check suggests.
+    /// Replace an out-of-range time or range of nodes with this value, which the preset's
+    /// validation suggests.
     Clamp(String),
     /// Remove the whole entry. Holds the noun for it, for the warning.
     Skip(&'static str),
@@ -322,8 +323,8 @@ struct Adjustment {
 }
 
 impl Adjustments {
-    /// Resolves conflicts in the first of the [`ADJUSTABLE_ARRAYS`] that has any with a remedy.
-    /// Returns false if none has.
+    /// Applies one round of fixes to the first of the [`ADJUSTABLE_ARRAYS`] that has conflicts
+    /// which can be resolved. Returns false if no array has any.
     fn resolve_round(&mut self, draft: &mut Draft<'_>, mistakes: &[Diagnostic]) -> bool {
         let sources = draft.sources;
         let conflicts: Vec<_> = mistakes
@@ -398,8 +399,8 @@ impl Adjustments {
         warning
     }
 
-    /// Describes the skipped expectations as the unchanged preset has them, since they make no
-    /// sense in the changed one.
+    /// Describes the expectations that were skipped to fit `--set`, or returns `None` if there are
+    /// none. It uses the unchanged preset, since they make no sense in the changed one.
     fn skipped_expectations(&self, draft: &Draft<'_>) -> Option<Vec<String>> {
         let tables = draft.original.get("expect")?.get_ref().as_array()?;
         let is_skipped = |table: &SpannedValue<'_>| self.skipped.contains(&table.span());

@@ -113,8 +113,8 @@ fn respelled(path: &[&str]) -> Option<String> {
     Some(parts.join("."))
 }
 
-/// Returns the best full keys in any table whose last part is like that of `path`. Several can be
-/// equally good.
+/// Searches all tables for keys whose name resembles the last part of `path`, and returns the
+/// dotted paths of the best matches. Several can be equally good.
 fn in_other_tables(path: &[&str]) -> Vec<String> {
     static ALL: LazyLock<Vec<FullKey>> =
         LazyLock::new(|| FullKey::all_in(&SchemaCursor::root(), &[], 0));

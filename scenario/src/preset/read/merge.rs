@@ -66,8 +66,8 @@ pub(super) fn merge_table<'t>(
     }
 }
 
-/// If the changes make a table another variant, such as another kind of topology, removes the keys
-/// that don't belong to that one.
+/// If the changes switch a table to another variant, such as another kind of topology, removes the
+/// keys that don't belong to the new variant.
 fn switch_variant(table: &mut DeTable<'_>, changes: &DeTable<'_>, variants: &[Variant<'_>]) {
     // In a timeline, a fixed time replaces the event that an entry waits for.
     let replaces_event = changes.contains_key("at") && table.contains_key("when");

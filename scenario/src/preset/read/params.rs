@@ -32,8 +32,8 @@ struct Converter<'a> {
 }
 
 impl Converter<'_> {
-    /// Converts the parameters of one table to their original types. A parameter's type comes from
-    /// the first of the `originals` that has it.
+    /// Converts the protocol parameters in one table back to the types that they had before
+    /// `--set`. A parameter's type comes from the first of the `originals` that has it.
     fn table(
         &self,
         params: &mut Map<String, Value>,

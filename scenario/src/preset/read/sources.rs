@@ -111,8 +111,8 @@ fn parse(text: &str) -> (DeTable<'_>, Vec<toml::de::Error>) {
     (table, errors)
 }
 
-/// Converts the spans in a table from positions in its own text, which begins at `start`, to the
-/// shared ones.
+/// Shifts the spans in a table, whose text begins at `start`, into the range of positions that the
+/// preset's file and the `--set` arguments share.
 fn shift_table(table: DeTable<'_>, start: usize) -> DeTable<'_> {
     let mut shifted = DeTable::new();
     for (key, value) in table {

@@ -226,7 +226,8 @@ impl Report {
         Self(RefCell::new(self.0.get_mut().extract_if(.., |mistake| mistake.is_warning).collect()))
     }
 
-    /// Removes the mistakes from position `at` on, and returns them with positions relative to it.
+    /// Removes the mistakes that start at or after the byte offset `at`, and returns them with
+    /// spans relative to that offset.
     pub fn split_off(&mut self, at: usize) -> Self {
         let removed = self.0.get_mut().extract_if(.., |mistake| mistake.span.start >= at);
         let relative = |mistake: Diagnostic| Diagnostic {
