@@ -49,7 +49,8 @@ pub enum AttackKind {
         followers: Option<u32>,
         /// Who runs the nodes. Different operators don't collude.
         operator: Option<String>,
-        /// The action for each state. Default: Eyal and Sirer's strategy.
+        /// The pool's action for each pair of private and public branch lengths. Default: Eyal and
+        /// Sirer's strategy.
         #[serde(default, skip_serializing_if = "Vec::is_empty")]
         strategy: Vec<String>,
     },
@@ -60,7 +61,7 @@ pub enum AttackKind {
         /// The number of attempts, one after the other. Default: no limit.
         #[schemars(range(min = 1))]
         attempts: Option<u32>,
-        /// How long the node behaves between attempts.
+        /// How long the attacker behaves honestly between attempts.
         #[serde(default)]
         #[schemars(schema_with = "duration", extend("default" = "0s"))]
         pause: Duration,
@@ -78,11 +79,11 @@ pub enum AttackKind {
     Eclipse {
         /// Who runs the nodes. Different operators don't collude.
         operator: Option<String>,
-        /// A node that gets neither blocks nor transactions from them.
+        /// A node that gets neither blocks nor transactions from the attackers.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         #[schemars(schema_with = "node")]
         starve: Option<u32>,
-        /// How long they serve that node well at first.
+        /// How long the attackers serve the `starve` node well at first.
         #[serde(default)]
         #[schemars(schema_with = "duration", extend("default" = "0s"))]
         starve_after: Duration,

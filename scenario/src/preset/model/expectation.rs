@@ -26,11 +26,11 @@ pub enum What {
     Connected,
     /// Each running node's outbound connections to honest peers.
     HonestOutbound,
-    /// Bans by these nodes.
+    /// Bans that the selected nodes have imposed.
     Bans,
-    /// Bans of these nodes by others.
+    /// Bans of the selected nodes by others.
     BansOf,
-    /// Reputation of these nodes with their peers.
+    /// Reputation of the selected nodes with their peers.
     Reputation,
     /// Time for a block to reach 50% of the running nodes.
     #[serde(rename = "block-propagation-p50")]
@@ -46,7 +46,7 @@ pub enum What {
     TransactionPropagationP95,
     /// Depth of the deepest reorg on any of the nodes.
     ReorgDepth,
-    /// Share of the main chain's blocks that these nodes mined.
+    /// Share of the main chain's blocks that the selected nodes mined.
     MainChainShare,
     /// Share of all mined blocks that are not on the main chain.
     StaleRate,

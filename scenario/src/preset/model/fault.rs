@@ -35,7 +35,7 @@ pub enum Fault {
         #[serde(rename = "add")]
         #[schemars(schema_with = "node")]
         node: u32,
-        /// The nodes that it is linked to.
+        /// The nodes that the new node is linked to.
         to: Selection,
     },
     /// Two nodes get a link. Cannot be undone.
@@ -45,7 +45,7 @@ pub enum Fault {
         #[serde(rename = "link")]
         #[schemars(schema_with = "node")]
         from: u32,
-        /// The other node.
+        /// The node at the other end of the link.
         #[schemars(schema_with = "node")]
         to: u32,
     },
@@ -56,7 +56,7 @@ pub enum Fault {
         #[serde(rename = "unlink")]
         #[schemars(schema_with = "node")]
         from: u32,
-        /// The other node.
+        /// The node at the other end of the link.
         #[schemars(schema_with = "node")]
         to: u32,
     },
@@ -68,7 +68,7 @@ pub enum Fault {
         #[serde(rename = "hash_power")]
         #[schemars(schema_with = "share", extend("maximum" = f64::from(MAX_HASH_POWER) / 1e6))]
         share: u32,
-        /// The miner.
+        /// The miner whose hash power changes.
         #[schemars(schema_with = "node")]
         node: u32,
     },
@@ -85,7 +85,7 @@ pub enum Fault {
         /// The node that is paid.
         #[schemars(schema_with = "node")]
         to: u32,
-        /// What the miner gets.
+        /// The payment's fee, which the miner gets.
         #[serde(default = "default_fee")]
         #[schemars(schema_with = "coins")]
         fee: u64,
@@ -131,7 +131,7 @@ pub enum Fault {
         #[serde(rename = "mine")]
         #[schemars(range(min = 1, max = MAX_MINED_BLOCKS))]
         blocks: u32,
-        /// The miner.
+        /// The node that mines the blocks.
         #[schemars(schema_with = "node")]
         node: u32,
     },
@@ -145,7 +145,7 @@ pub enum Fault {
         /// Nodes on one side of the links.
         #[serde(default)]
         from: Selection,
-        /// Nodes on the other side.
+        /// Nodes on the other side of the links.
         #[serde(default)]
         to: Selection,
         /// Changes only what `from` sends to `to`.

@@ -69,7 +69,7 @@ pub struct Preset {
     #[serde(default)]
     #[schemars(schema_with = "duration")]
     pub measure_from: Option<Duration>,
-    /// The nodes.
+    /// The nodes of the cluster.
     pub nodes: Nodes,
     /// The chain that the nodes start with.
     #[serde(default)]
@@ -115,7 +115,7 @@ pub struct Preset {
     /// The timeline entries that wait for an event with `when`.
     #[serde(skip)]
     pub triggers: Vec<Trigger>,
-    /// Adversaries.
+    /// The nodes that misbehave, and how.
     #[serde(default, rename = "adversary")]
     pub adversaries: Vec<Adversaries>,
     /// What is expected of the run.
@@ -142,7 +142,7 @@ pub struct Preset {
     pub main_panel: Option<super::PanelKind>,
 }
 
-/// The nodes `n0` and following. Those of groups come last.
+/// The nodes of the cluster, numbered from `n0`. The nodes of groups come last.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct Nodes {
     /// The number of nodes, not counting groups.
@@ -319,25 +319,25 @@ pub struct Group {
     /// Number of nodes.
     #[schemars(range(min = 1, max = MAX_SIMULATED_NODES))]
     pub count: u32,
-    /// What the dashboard calls these nodes.
+    /// What the dashboard calls the group's nodes.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub names: Vec<String>,
     /// The index of the group's first node.
     #[serde(skip)]
     pub first: u32,
-    /// Whether these nodes mine. Default: as `nodes.mining` says.
+    /// Whether the group's nodes mine. Default: as `nodes.mining` says.
     pub mining: Option<bool>,
     /// The group's share of all hash power. By default, miners are equally strong.
     #[serde(default)]
     #[schemars(schema_with = "share")]
     pub hash_power: Option<u32>,
-    /// When they join. Default: at the start.
+    /// When the group's nodes join. Default: at the start.
     #[serde(default)]
     #[schemars(schema_with = "duration")]
     pub joins: Option<Duration>,
     #[serde(flatten)]
     pub settings: Settings,
-    /// Overrides `[params]` on these nodes.
+    /// Overrides `[params]` on the group's nodes.
     #[serde(default, skip_serializing_if = "Map::is_empty")]
     pub params: Map<String, Value>,
 }
@@ -394,7 +394,7 @@ pub struct Chain {
     /// How many blocks exist before the run starts.
     #[schemars(range(max = MAX_PRELOADED_BLOCKS))]
     pub blocks: u32,
-    /// The nodes that start with these blocks.
+    /// The nodes that start with the preloaded blocks.
     pub nodes: Selection,
     /// Keeps the difficulty at its initial value.
     pub constant_difficulty: bool,
@@ -431,13 +431,13 @@ impl Default for Chain {
     }
 }
 
-/// A further stream of a chain.
+/// A further stream of a chain: another kind of block, with its own difficulty.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Stream {
-    /// The proof that its blocks need.
+    /// The proof that the stream's blocks need.
     #[serde(default)]
     pub seal: Seal,
-    /// The target time between its blocks.
+    /// The target time between the stream's blocks.
     #[schemars(
         schema_with = "duration",
         extend("minimum" = MIN_BLOCK_TIME.as_secs_f64(), "maximum" = MAX_BLOCK_TIME.as_secs())
@@ -456,7 +456,7 @@ pub struct Stream {
 pub struct Links {
     /// A set of conditions to start from. Default: no delay and no limits.
     pub profile: Option<Profile>,
-    /// Changes to the profile.
+    /// Changes to the link conditions of the profile.
     #[serde(flatten)]
     pub change: LinkChange,
     /// How much latency varies from link to link: the standard deviation ("normal"), largest
@@ -530,14 +530,14 @@ impl Links {
 pub struct LinkRule {
     /// Nodes on one side of the links.
     pub from: Selection,
-    /// Nodes on the other side.
+    /// Nodes on the other side of the links.
     pub to: Selection,
     /// Changes only what `from` sends to `to`.
     #[serde(default)]
     pub one_way: bool,
     /// Replaces the profile in `[links]`.
     pub profile: Option<Profile>,
-    /// Changes to the profile.
+    /// Changes to the link conditions of the profile.
     #[serde(flatten)]
     pub change: LinkChange,
 }

@@ -146,7 +146,7 @@ pub enum StagePanel {
     Network,
     /// The latest blocks as cards, with a row for each branch.
     Chain,
-    /// Large numbers and bars.
+    /// Figures of the run, shown as large numbers and bars.
     Figures {
         /// The title of the panel.
         #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -171,22 +171,22 @@ pub enum StagePanel {
     Download,
     /// The header of the last block, with its hash and its target.
     Block {
-        /// The field to highlight.
+        /// The field of the block header to highlight.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         mark: Option<BlockPart>,
     },
     /// The messages between two nodes, with the latest one explained. Recordings include them.
     Conversation {
-        /// The node on the left, whose view it is.
+        /// The node on the left side of the conversation, from whose view it is shown.
         #[schemars(schema_with = "node")]
         node: u32,
-        /// The node on the right.
+        /// The node on the right side of the conversation.
         #[schemars(schema_with = "node")]
         peer: u32,
     },
     /// The first hole punch of the run, message by message.
     Punch {
-        /// The last part to show. Default: all of them.
+        /// The last part of the hole punch to show. Default: all parts.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         until: Option<PunchPhase>,
     },
@@ -196,7 +196,8 @@ pub enum StagePanel {
     Tamper,
     /// A text that you can type, and its hash.
     Hash {
-        /// Appends a space and a nonce, and counts up until the hash starts with this many zeros.
+        /// Appends a space and a nonce to the text, and increments the nonce until the hash starts
+        /// with this many zeros.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         #[schemars(range(min = 1, max = 5))]
         zeros: Option<u8>,
@@ -247,7 +248,7 @@ pub enum BlockPart {
     Target,
 }
 
-/// What a stage can show of its run. `docs/reference/stage.md` describes them.
+/// A figure of the run that a stage can show. `docs/reference/stage.md` describes each one.
 #[derive(
     Clone,
     Copy,

@@ -40,7 +40,7 @@ pub struct RandomFault {
     pub at: Duration,
     #[serde(flatten)]
     pub rate: FaultRate,
-    /// When they stop. Default: at the end of the run.
+    /// When the faults stop. Default: at the end of the run.
     #[serde(default)]
     #[schemars(schema_with = "duration", extend("minimum" = 0.001))]
     pub until: Option<Duration>,
@@ -106,7 +106,7 @@ impl TimelineEntry {
     }
 }
 
-/// What the dashboard does at a moment.
+/// A scene of a story: what the dashboard shows or does at one moment.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct Scene {
@@ -184,7 +184,7 @@ pub(crate) enum TimelineItem {
         #[serde(flatten)]
         scene: Scene,
     },
-    /// A fault, a scene, or both.
+    /// A fault, a scene, or both, at a fixed time.
     Once {
         /// Time since the start of the run.
         #[schemars(schema_with = "duration")]

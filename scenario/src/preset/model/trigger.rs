@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use std::time::Duration;
 use strum::IntoStaticStr;
 
-/// A fault, a scene, or both, when something has happened.
+/// A fault, a scene, or both, triggered by an event of the run.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Trigger {
     /// What the entry waits for.
@@ -20,7 +20,7 @@ pub struct Trigger {
     /// Counts only payments from these nodes.
     #[serde(default)]
     pub payers: Selection,
-    /// The event's threshold.
+    /// The threshold of the event in `when`, such as a height or a number of blocks.
     #[serde(default = "one")]
     pub at_least: u64,
     /// Waits for the entry with this name first.
@@ -31,15 +31,15 @@ pub struct Trigger {
     #[serde(default)]
     #[schemars(schema_with = "duration", extend("default" = "0s"))]
     pub delay: Duration,
-    /// Occurs every time the event happens.
+    /// Makes the entry occur every time its event happens.
     #[serde(default)]
     pub repeat: bool,
-    /// Makes the entry an alternative, which takes over if these claims hold.
+    /// Makes the entry begin an alternative storyline, which takes over if these claims hold.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub what_if: Vec<String>,
     /// A name for `after` and `before` to refer to.
     pub name: Option<String>,
-    /// The fault.
+    /// The fault to inject when the entry occurs.
     pub fault: Option<TimedFault>,
     #[serde(flatten)]
     pub scene: Scene,
@@ -75,37 +75,37 @@ pub enum When {
     /// The `delay` has passed.
     #[default]
     Time,
-    /// Each of the nodes has this height.
+    /// Each of the nodes has reached the height `at_least`.
     Height,
     /// The nodes run, and have caught up with the others.
     Synced,
-    /// The nodes are on different branches, and two of these have this many blocks.
+    /// The nodes are on different branches, and two of those branches have `at_least` blocks each.
     Fork,
-    /// One of the nodes is this many blocks ahead of all other nodes.
+    /// One of the nodes is `at_least` blocks ahead of all other nodes.
     Lead,
-    /// One of the nodes drops this many blocks.
+    /// One of the nodes drops `at_least` blocks in a reorg.
     Reorg,
     /// The nodes have the same tip, and can reach each other.
     Agreement,
     /// None of the preset's faults is active.
     Healed,
-    /// One of the nodes loses reputation, and is then this many points below zero.
+    /// One of the nodes loses reputation, and is then `at_least` points below zero.
     Penalty,
     /// One of the nodes is banned.
     Ban,
-    /// A payment to one of the nodes has this many confirmations there.
+    /// A payment to one of the nodes has `at_least` confirmations on that node.
     Confirmed,
-    /// A reorg takes a confirmed payment to one of the nodes back.
+    /// A reorg reverses a confirmed payment to one of the nodes.
     Reversed,
     /// One of the nodes begins a double spend: it has a secret block, and pays its victim.
     DoubleSpend,
-    /// One of the nodes gives a double spend up.
+    /// One of the nodes gives up on a double spend.
     GaveUp,
-    /// Hole punching has made this many links that are still open.
+    /// Hole punching has made `at_least` links that are still open.
     Punched,
-    /// This many payments wait for a block.
+    /// `at_least` payments wait for a block.
     Waiting,
-    /// One of the nodes drops its branch for one that is this many blocks shorter, and has more
+    /// One of the nodes drops its branch for one that is `at_least` blocks shorter, but has more
     /// work.
     Outweighed,
     /// One of the nodes refuses a block whose transactions a peer has changed.

@@ -14,7 +14,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
-/// All of these tables.
+/// The tuning tables that presets and `node.toml` share, such as `[relay]`.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct Tuning {
@@ -144,7 +144,7 @@ pub struct Sync {
     #[schemars(extend("x-default" = "full"))]
     pub mode: Option<SyncMode>,
     /// The most blocks to request from one peer at a time. The node adapts their number to the
-    /// line, and never exceeds the default.
+    /// connection, and never exceeds the default.
     #[schemars(extend("x-default" = "800"))]
     #[schemars(range(min = 1, max = 1_000))]
     pub parallel_downloads: Option<u32>,
@@ -216,7 +216,7 @@ pub struct Discovery {
     #[schemars(extend("x-default" = "200ms, or 1s with the public profile"))]
     #[schemars(schema_with = "duration", extend("minimum" = 0.01))]
     pub first_retry: Option<Duration>,
-    /// The longest pause that this doubling reaches.
+    /// Longest pause before redialing an address.
     #[schemars(extend("x-default" = "5s, or 5m with the public profile"))]
     #[schemars(schema_with = "duration", extend("minimum" = 0.01))]
     pub longest_retry: Option<Duration>,
