@@ -30,8 +30,8 @@ const SUBSCRIBER_EVENTS: usize = 8_192;
 /// The size below which a change of the system clock is ignored. Time services make such
 /// corrections in small steps.
 const SMALL_CORRECTION: Duration = Duration::from_secs(1);
-/// Capacity of the queue of a run in virtual time: several times the events of one slice at full
-/// speed.
+/// The capacity of the event queue of a run in virtual time: several times the events that a
+/// simulation at full speed produces in one time slice.
 const VIRTUAL_CAPACITY: usize = 1 << 18;
 
 /// The clock of a run: either the system clock, or a virtual time that a runner or a replay sets.
@@ -130,8 +130,8 @@ pub struct LiveRun {
     /// The slot in which snapshots are published for another program to draw, set by
     /// [`LiveRun::draw`].
     drawn_elsewhere: OnceLock<SnapshotSlot>,
-    /// The nodes that a cluster doesn't start with. Events can't tell them from those that it is
-    /// about to start.
+    /// The indices of the nodes that join a cluster later in the run. Events alone can't tell them
+    /// from the nodes that are about to start.
     late_nodes: OnceLock<BTreeSet<u32>>,
     /// The data directory of the node or the cluster, if it has one.
     directory: OnceLock<PathBuf>,
@@ -139,7 +139,8 @@ pub struct LiveRun {
 }
 
 impl LiveRun {
-    /// Starts the thread that follows the run until [`LiveRun::close`].
+    /// Creates the live state of a run, and starts the thread that keeps it up to date until
+    /// [`LiveRun::close`].
     pub fn start(
         run: RunInfo,
         clock: RunClock,
@@ -235,8 +236,8 @@ impl LiveRun {
         self.control(self.clock.now(), RunEvent::Log { level, node: None, target, text });
     }
 
-    /// Blocks while more than a quarter of the queue is filled, so that virtual time does not get
-    /// ahead.
+    /// Blocks while the event queue is more than a quarter full, so that virtual time doesn't run
+    /// ahead of event processing.
     pub fn wait_for_room(&self, cancelled: &AtomicBool) {
         self.queue.wait_for_room(4, cancelled);
     }

@@ -9,7 +9,8 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 use tokio::sync::watch;
 
-/// Why a run ends. The first reason counts, except that any other one calls off a switch.
+/// Why a run ends. The first reason counts, except that a pending switch of presets is cancelled by
+/// any later reason other than `TimeUp`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Reason {
     /// Ctrl-C, another signal, or `rumormill stop`.
@@ -91,8 +92,8 @@ impl Shutdown {
         next
     }
 
-    /// Returns the number of switches so far, by which a thread that outlasts the shutdown can tell
-    /// that its run is gone.
+    /// Returns how many times the user has switched presets so far. A thread that outlives a
+    /// shutdown uses this to notice that its own run is gone.
     pub(crate) fn earlier_runs(&self) -> u64 {
         self.earlier_runs.load(Ordering::Relaxed)
     }

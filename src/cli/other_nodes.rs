@@ -12,7 +12,7 @@ use rumormill_scenario::values::shell;
 #[derive(Default)]
 pub(super) struct OtherNodes {
     pub crashed: Vec<Stopped>,
-    /// The running nodes and clusters that the report leaves out, each with the reason.
+    /// The running nodes and clusters that the status report leaves out, each with the reason.
     pub running: Vec<Unreachable>,
 }
 
@@ -25,8 +25,9 @@ impl OtherNodes {
         Self { crashed: found.crashed(system_time()), running: frozen.collect() }
     }
 
-    /// Finds the other nodes and clusters to mention when the user has named none, so that all
-    /// servers have been tried. `reported` names those that the report already covers.
+    /// Finds the other nodes and clusters that a status report should mention when the user hasn't
+    /// named a node, in which case all RPC servers have been tried. `reported` names those that the
+    /// report already covers.
     pub(super) fn beside_all(reported: &[String]) -> Self {
         let found = lookup::find(&Query::Any);
 

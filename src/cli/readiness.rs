@@ -109,7 +109,8 @@ impl Wait {
         reasons
     }
 
-    /// Returns whether a running node is usable. The first call for a node also fixes its goal.
+    /// Returns whether a running node is usable. The first call for a node also records the height
+    /// that it has to reach.
     fn is_usable(&mut self, node: &Readiness) -> bool {
         if node.failure.is_some() {
             return false;

@@ -188,8 +188,8 @@ pub(super) fn run(
     })
 }
 
-/// Prints the remarks on each of a study's networks, the further warnings of its settings, and the
-/// expectations that it skips.
+/// Prints the remarks on each of a study's network files, any other warnings about its settings,
+/// and the expectations that some settings skip.
 fn print_warnings(study: &Study) {
     let presets = study.presets_by_network();
     for preset in &presets {
@@ -209,7 +209,7 @@ fn print_warnings(study: &Study) {
     }
 }
 
-/// Checks the sweep's output files against the files that it reads.
+/// Checks that the sweep's output files wouldn't overwrite any of its input files.
 fn check_files(arguments: &SweepArguments, study: &Study) -> Result<(), CliError> {
     let presets = study.presets_by_network();
     let mut files = Files::default().reads(arguments.programs.files());

@@ -52,7 +52,8 @@ const HEADER_TIMEOUT: Duration = Duration::from_secs(10);
 pub(crate) struct Site {
     directory: Arc<Path>,
     compressed: Arc<files::GzipCache>,
-    /// The port of the node that the page may connect to.
+    /// The port of the only node that the browser page may connect to, if the page is served for a
+    /// class.
     node: Option<u16>,
     /// Origins under which a proxy may serve the page of a class, such as
     /// `https://class.example.org`.
@@ -109,9 +110,9 @@ impl Site {
         )))
     }
 
-    /// Returns the content security policy for a request to this host. The page of a class may
-    /// connect only to its node, at the same host. Nodes accept only pages from IP addresses and
-    /// from trusted origins.
+    /// Returns the content security policy for a request to `host`. A page that is served for a
+    /// class may connect only to the teacher's node, on the same host. Nodes accept connections
+    /// only from pages that were loaded from an IP address or a trusted origin.
     fn policy(&self, host: Option<&str>) -> HeaderValue {
         let Some(port) = self.node else { return HeaderValue::from_static(POLICY) };
         let host = without_port(host.unwrap_or_default());
@@ -136,8 +137,8 @@ fn without_port(address: &str) -> &str {
         .map_or(address, |(host, _)| host)
 }
 
-/// Serves the page to the members of a class, whose node listens on this port. Returns the port of
-/// the page, or why there is none.
+/// Serves the browser page to the students of a class. `node` is the port of the teacher's node.
+/// Returns the port of the page, or the reason why it can't be served.
 pub(crate) fn serve_class(
     node: u16,
     directory: Option<PathBuf>,

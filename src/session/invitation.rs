@@ -58,13 +58,13 @@ pub(super) struct Cluster {
     pub spec: Arc<ChainSpec>,
     pub realm: Option<String>,
     pub realm_required_of: Option<Arc<[NodeId]>>,
-    /// The realm of the cluster's directory, which tells its copies apart whichever version runs
-    /// them.
+    /// The realm (network name) that is derived from the cluster's data directory. It tells copies
+    /// of the cluster apart, whichever version of the program runs them.
     pub directory_realm: Option<String>,
     /// The address of one of the cluster's nodes.
     pub address: SocketAddr,
     pub transport: Transport,
-    /// The ids and names of the nodes of its preset.
+    /// The ids and names of the nodes in the cluster's preset.
     pub names: Vec<(NodeId, String)>,
 }
 

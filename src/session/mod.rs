@@ -58,8 +58,9 @@ use std::sync::mpsc::{Receiver, channel};
 use std::sync::{Arc, Mutex};
 use std::thread::{self, JoinHandle};
 
-/// A run in virtual time waits while the queue for printed lines is fuller than its capacity
-/// divided by this, so that the backlog can be printed before the end.
+/// The divisor that turns the capacity of the queue of printed lines into a backpressure threshold.
+/// A run in virtual time waits while the queue is fuller than that, so that the backlog can be
+/// printed before the end.
 const LINES_QUEUE_DIVISOR: usize = 64;
 
 /// The consumers to which a run's events fan out: its live state, printed lines, `--brief` and a
@@ -160,7 +161,7 @@ impl Outputs {
         }
     }
 
-    /// Closes the queue of `--brief`, which then leaves out all later events.
+    /// Closes the event queue of `--brief`, so that its output leaves out all later events.
     fn close_brief(&self) {
         if let Some(brief) = &self.brief {
             brief.close();

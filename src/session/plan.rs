@@ -8,7 +8,8 @@ use rumormill_scenario::state::model::LogLevel;
 use rumormill_ui::Switching;
 use std::path::Path;
 
-/// The part of a plan that nodes, clusters and `watch` have in common.
+/// The display and output settings of a session, which single nodes, clusters and `watch` have in
+/// common.
 #[derive(Clone, Copy)]
 pub(crate) struct SessionPlan<'a> {
     pub display: &'a DisplayArguments,

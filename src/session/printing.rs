@@ -53,8 +53,8 @@ impl Printing {
         }
     }
 
-    /// Returns the result of a write. If the run survives lost lines, such an error is only
-    /// reported.
+    /// Passes on the result of a write, except that an error that only loses lines (as on a full
+    /// disk) is reported and ignored if the run is set to survive that.
     fn check(&self, result: io::Result<()>) -> io::Result<()> {
         if self.survives_lost_lines && result.as_ref().is_err_and(is_lost) {
             check_stdout(result);

@@ -15,8 +15,8 @@ use std::time::Duration;
 
 pub(super) struct Recording {
     pub recorder: Recorder,
-    /// The timeout for writing the recording's last lines. A stream has none, because it decides by
-    /// itself when to give up on its reader.
+    /// The timeout for writing the recording's last lines. It is unlimited for a pipe or device,
+    /// whose writer decides by itself when to give up on the reader.
     timeout: Duration,
 }
 

@@ -372,7 +372,8 @@ fn play(
     Ok(())
 }
 
-/// Does the player's work between two snapshots. Returns the time that is left until the next one.
+/// Uses the time between two snapshots of a replay to continue a seek, or else to read ahead in the
+/// recording. Returns the time that is left until the next snapshot.
 fn seek_or_read_ahead(player: &mut Player) -> Result<Duration, RecordingError> {
     let started = Instant::now();
     if player.is_seeking() {

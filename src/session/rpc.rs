@@ -48,8 +48,8 @@ pub(crate) fn start_for_node(
     }
 }
 
-/// Returns the address by which commands name a node: the one that the user chose, or the actual
-/// one if any free port was to do.
+/// Returns the address by which commands refer to a node: the one that the user chose, or the
+/// actual one if the user asked for any free port.
 pub(super) fn public_address(wanted: SocketAddr, node: &Node) -> Option<SocketAddr> {
     if wanted.port() == 0 { node.address() } else { Some(wanted) }
 }
@@ -57,10 +57,11 @@ pub(super) fn public_address(wanted: SocketAddr, node: &Node) -> Option<SocketAd
 /// Whether a cluster's RPC server was requested by the user, or is started by default.
 #[derive(Clone, Copy)]
 pub(crate) enum ClusterServer {
-    /// `--rpc` or `--rpc-listen` has asked for one at this address. The port 0 means any free one.
+    /// An RPC server that `--rpc` or `--rpc-listen` has asked for at this address. Port 0 means any
+    /// free port.
     Requested(SocketAddr),
-    /// A server that is started by default. It picks its port as a node's server does, and the
-    /// cluster also runs if it fails.
+    /// An RPC server that is started without being asked for. It picks its port as a single node's
+    /// server does, and the cluster keeps running if the server fails.
     Default,
 }
 
@@ -137,12 +138,13 @@ fn start_default_server(
     Ok(server)
 }
 
-/// Returns the address on which the node should listen for peers, and why if that isn't the wanted
-/// one.
+/// Returns the address on which the node should listen for peers, along with an explanation if that
+/// isn't the `wanted` one.
 ///
-/// Another node's RPC server doesn't keep it from starting. If that is one of the user's, and has
-/// the port only by default, it's asked to move. Otherwise the node takes any free port. A port
-/// that any other program has is returned as it is, and the start fails.
+/// Another node's RPC server on the wanted port doesn't keep this node from starting. If the server
+/// is one of the user's, and has the port only by default, it's asked to move. Otherwise the node
+/// takes any free port. If any other program has the port, the address is returned unchanged, and
+/// the start fails.
 pub(crate) async fn claim_peer_port(wanted: SocketAddr) -> (SocketAddr, Option<String>) {
     let port = wanted.port();
     let is_in_use = || bind_tcp(wanted).is_err_and(|error| error.kind() == ErrorKind::AddrInUse);

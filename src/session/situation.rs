@@ -24,7 +24,8 @@ fn member(text: &str) -> Result<NodeId, &'static str> {
 }
 
 impl SituationArguments {
-    /// Returns a warning if members are named, and the node with this id is not among them.
+    /// Returns a warning if the user has given `--members`, and the node with this id isn't in that
+    /// list.
     pub(super) fn warning(&self, id: NodeId) -> Option<String> {
         let is_outside = !self.members.is_empty() && !self.members.contains(&id);
         is_outside.then(|| {
@@ -35,8 +36,8 @@ impl SituationArguments {
         })
     }
 
-    /// Builds the `Situation` that the protocols of the node with this name see. `default` are the
-    /// members if the user has named none.
+    /// Builds the `Situation` that is passed to the protocols of the node with this name. `default`
+    /// is the list of the cluster's node ids to use if the user hasn't given `--members`.
     pub(super) fn of(&self, name: String, default: Vec<NodeId>) -> Situation {
         // Sort the members, so that all nodes have the same order, however their users have written
         // them.

@@ -39,7 +39,7 @@ static ACCEPTED: Mutex<Accepted> =
 
 struct Accepted {
     requests: Vec<File>,
-    /// The first reason why something isn't saved.
+    /// The first error that kept the process from saving something, if any.
     unsaved: Option<String>,
     /// Whether the process has made its last write.
     has_finished: bool,

@@ -22,7 +22,8 @@ One run cannot show whether a difference is more than chance. For several runs i
 --seeds 1..5.
 ";
 
-/// Largest report that is read, in bytes: those of ten thousand runs.
+/// The maximum size of a report file that is read, in bytes. It is enough for the reports of ten
+/// thousand runs.
 const MAX_REPORT: u64 = 1 << 30;
 
 /// Reads a figure from the report of a run.

@@ -87,7 +87,8 @@ pub(crate) const CRASHED: &str = "crashed";
 /// for any other.
 pub(super) const FAILURE_RATE: &str = "failure_rate";
 
-/// One part of a study that is split across machines: the runs whose number has this remainder.
+/// One part of a study that is split across machines: the runs whose number, divided by `count`,
+/// leaves `remainder`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Shard {
     remainder: usize,
@@ -123,16 +124,16 @@ pub(crate) struct Setting {
 }
 
 pub(crate) struct Study {
-    /// The preset without varied values.
+    /// The study's preset, before any `--vary` values are applied.
     pub base: Preset,
     /// The hash of the study's inputs: its preset, and the programs of its protocols.
     pub hash: String,
-    /// The hash that version 0.1.0 wrote for the same inputs.
+    /// The study's hash as version 0.1.0 computed it.
     hash_of_0_1_0: String,
-    /// The hash that the versions up to 0.1.6 wrote for the same inputs.
+    /// The study's hash as versions up to 0.1.6 computed it.
     hash_before_0_1_7: String,
     is_built_in: bool,
-    /// Whether the hash also covers the programs of protocols.
+    /// Whether the study's hash also covers the programs of custom protocols.
     has_programs: bool,
     pub vary: Vec<Vary>,
     pub settings: Vec<Setting>,
@@ -224,7 +225,7 @@ impl Study {
             .collect()
     }
 
-    /// Lists settings by their values, for a message.
+    /// Formats a list of settings for a message, naming each by its `key=value` pairs.
     fn name(&self, settings: &[&Setting]) -> String {
         if settings.len() == self.settings.len() {
             return "all settings".to_owned();
@@ -241,12 +242,13 @@ impl Study {
         names.join(", ")
     }
 
-    /// Makes the programs of protocols a part of the study's identity, and adds columns for their
-    /// figures and values. Those of values are needed before the first row, so they are those of an
-    /// extra run with the first setting and seed, and those that expectations name.
+    /// Includes the programs of custom protocols in the study's hash, and adds CSV columns for the
+    /// protocols' figures and for the values that they set. The columns must be known before the
+    /// first row is written, so the values' names come from an extra run with the first setting and
+    /// seed, and from the expectations.
     ///
-    /// Returns false if that run was cut short. Its columns could then differ from those of the
-    /// other parts of the study.
+    /// Returns false if the extra run was cut short, because the columns could then differ from
+    /// those of the study's other shards.
     pub(crate) fn add_protocols(
         &mut self,
         protocols: &Protocols,
@@ -307,7 +309,8 @@ impl Study {
         }
     }
 
-    /// Returns the preset without varied values, and one setting for each other network file.
+    /// Returns one preset for each distinct network file in the study, starting with the base
+    /// preset.
     pub(crate) fn presets_by_network(&self) -> Vec<&Preset> {
         let mut seen = HashSet::new();
         let all = self.settings.iter().map(|setting| &setting.preset);
@@ -463,8 +466,8 @@ impl Study {
         self.cell(row, VERSION)
     }
 
-    /// Returns whether another version of the program wrote a row with the same command. Its
-    /// built-in preset may have differed, and so may the hash.
+    /// Returns whether another version of the program wrote this CSV row for the same built-in
+    /// preset and overrides. That version's preset may have differed, and with it the row's hash.
     fn has_earlier_built_in(&self, row: &[String]) -> bool {
         // The cell lists the assignments of `--set`, and one for each varied key.
         let set = self.cell(row, "set");
@@ -569,7 +572,7 @@ impl Study {
     }
 }
 
-/// Returns the hash of a preset, which also covers the lists that its seeds draw from.
+/// Returns the hash of a preset, including the lists from which each seed draws random values.
 fn hash_with_draws(preset: &Preset) -> String {
     let hash = preset_hash(preset);
     match &*preset.draws.to_toml() {
@@ -702,8 +705,8 @@ fn possible_figures(preset: &Preset, vary: &[Vary]) -> Figures {
     }
 }
 
-/// Returns the columns of an empty report or of its figures, and one for each kind of events that a
-/// run can count.
+/// Returns the CSV column names for an empty report or its figures, followed by one for each kind
+/// of event that a run can count.
 fn report_columns(report: &impl Serialize) -> impl Iterator<Item = String> {
     let events = Event::NAMES.iter().filter(|name| !Event::READINGS.contains(name));
     let events = json!({ "events": events.map(|name| (*name, 0)).collect::<Value>() });

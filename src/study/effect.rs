@@ -18,8 +18,9 @@ pub(super) const MIN_EFFECT_SIZE: f64 = 0.01;
 #[derive(Clone, Debug)]
 pub(super) struct Effect {
     pub figure: usize,
-    /// The two settings that are compared, which differ only in the key, in the order of its
-    /// values. If the figure peaks or dips in between, that setting is a third one in the middle.
+    /// The indices of the two compared settings, which differ only in the varied key, ordered by
+    /// that key's values. If the figure peaks or dips between them, the setting where it does is a
+    /// third entry in the middle.
     pub settings: Vec<usize>,
     /// The effect size: the difference of the means as a fraction of the larger one.
     pub size: f64,
@@ -60,20 +61,24 @@ impl Effect {
     }
 }
 
-/// The means of a figure along one line of settings, which differ only in one key.
+/// The means of one measured figure across a series of a study's settings that differ in only one
+/// varied key.
 struct Curve<'a> {
     groups: &'a [Group],
     figure: usize,
-    /// The settings on the line that have measured the figure.
+    /// The indices of the curve's settings, leaving out those for which no run has measured the
+    /// figure.
     settings: Vec<usize>,
     /// Whether the key's values are numbers.
     is_ordered: bool,
-    /// The number of lines that the key has, by which p-values are multiplied.
+    /// The number of curves that are tested for the varied key. P-values are multiplied by it to
+    /// correct for multiple comparisons.
     line_count: usize,
 }
 
 impl Curve<'_> {
-    /// Returns the most significant difference along the curve, unless all are negligible.
+    /// Returns the most significant difference between two means on this curve, or `None` if all
+    /// differences are negligible.
     fn effect(&self) -> Option<Effect> {
         let last = self.settings.len().checked_sub(1)?;
         let lowest = (0..=last).min_by(|a, b| self.mean(*a).total_cmp(&self.mean(*b)))?;

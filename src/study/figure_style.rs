@@ -22,9 +22,9 @@ pub(super) const MAIN: &[(&str, &str)] = &[
     ("bytes_sent", "Bytes sent"),
 ];
 
-/// The figures that a study's finding is preferably about, in order, each with its name in a
-/// sentence. Consequences come before their causes: that a slow network delays blocks says less
-/// than that it wastes them.
+/// The figures that a study's finding prefers to report, best first, each with the phrase that
+/// names it in a sentence. Consequences come before their causes, because "a slow network wastes
+/// blocks" says more than "a slow network delays blocks".
 const LEADS: &[(&str, &str)] = &[
     ("nat_reachable_share", "the share of reachable nodes"),
     ("nat_punch_rate", "the success rate of hole punching"),

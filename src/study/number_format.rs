@@ -9,7 +9,7 @@ use std::borrow::Cow;
 /// The thousands separators that are recognized besides the point and the comma.
 const GROUPING: [char; 5] = [' ', '\u{a0}', '\u{202f}', '\'', '’'];
 
-/// Columns with strings, which stay as they are.
+/// The names of the CSV columns that hold text, whose cells are never converted as numbers.
 const TEXTS: [&str; 9] = [
     "version",
     "preset_hash",
@@ -158,7 +158,8 @@ impl<'a> NumberFormat<'a> {
         }
     }
 
-    /// Converts a cell to this program's number format. Fails if it can mean two numbers.
+    /// Converts a CSV cell to this program's number format. Fails if the cell is ambiguous between
+    /// two numbers.
     pub(super) fn read<'c>(&self, column: usize, cell: &'c str) -> Result<Cow<'c, str>, String> {
         let kind = self.kinds[column];
         let number = match Reading::of(cell, kind) {
@@ -177,8 +178,8 @@ impl<'a> NumberFormat<'a> {
         Ok(number.into())
     }
 
-    /// Chooses between a cell's readings with a decimal `point` and with a decimal `comma`, by the
-    /// file's other numbers.
+    /// Decides whether an ambiguous CSV cell has a decimal point or a decimal comma, judging by the
+    /// file's other numbers. `point` and `comma` are the two interpretations.
     fn disambiguate(
         &self,
         column: usize,

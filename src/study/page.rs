@@ -72,7 +72,8 @@ fn result(finding: &Finding) -> String {
     html
 }
 
-/// Returns the chart that shows what the first sentence says.
+/// Renders the opening chart of a study's HTML report, which illustrates the first sentence of the
+/// finding.
 fn lead(charts: &Charts<'_>, finding: &Finding) -> String {
     let Some(figure) = finding.figure else { return String::new() };
     let chart = charts.section(figure, &finding.settings, Baseline::Zero);
@@ -83,8 +84,8 @@ fn lead(charts: &Charts<'_>, finding: &Finding) -> String {
     )
 }
 
-/// Returns the charts of the other figures that changed. Events, and the figures that didn't
-/// change, are folded.
+/// Renders the charts of all figures except the one in the opening chart. Those of event counts,
+/// and of figures that didn't change, are collapsed.
 fn other_figures(
     study: &Study,
     groups: &[Group],

@@ -29,7 +29,8 @@ pub(crate) struct ResultsFile {
     header: String,
     /// The file offset just after the last complete row.
     end: u64,
-    /// The byte ranges that the last read has rejected, and that a repair removes.
+    /// The byte ranges of the results file that were rejected when it was last read, and that a
+    /// repair removes.
     unwanted: Vec<Range<u64>>,
 }
 
@@ -71,7 +72,8 @@ impl ResultsFile {
         Ok(results)
     }
 
-    /// Completes the header, or converts a file that another program has saved.
+    /// Makes the results file ready for new rows: writes its header if that is missing or
+    /// incomplete, or converts the file if another program has saved it.
     fn prepare(
         &mut self,
         columns: &[String],
@@ -209,7 +211,7 @@ impl ResultsFile {
         }
     }
 
-    /// Removes these parts of the file. If that fails, it stays as it is.
+    /// Removes these byte ranges from the results file. If that fails, the file is left unchanged.
     fn remove(&mut self, parts: &[Range<u64>]) -> io::Result<()> {
         let mut old = &self.file;
         let end = self.end;
@@ -229,7 +231,8 @@ impl ResultsFile {
         Ok(())
     }
 
-    /// Adds a row to the repaired file. If that fails, the file keeps the complete ones.
+    /// Appends a row to the results file, which must have been repaired first. If writing fails,
+    /// the file keeps only its complete rows.
     pub(crate) fn append(&mut self, cells: &[impl AsRef<[u8]>]) -> Result<(), CliError> {
         let row = csv_line(cells);
         let written = self

@@ -32,7 +32,8 @@ pub(crate) struct FinishedRun {
     /// The verdict in one line.
     pub line: String,
     pub junit_suite: String,
-    /// The lines of [`Report::write_arrivals`], if the plan keeps them.
+    /// The run's block arrival times as CSV lines from [`Report::write_arrivals`], if the plan
+    /// keeps them.
     pub arrivals: Vec<u8>,
     pub failures: Vec<RunFailure>,
     /// Why the run deviated from its scripted story, if it did.
@@ -71,7 +72,8 @@ pub(super) fn simulate_for(
 }
 
 impl FinishedRun {
-    /// Voids the verdict if one of these protocols, which only this run has used, was killed.
+    /// Marks this run as incomplete if the program of one of the `protocols` was killed. No other
+    /// run may have used these protocols.
     pub(super) fn unless_killed(self, protocols: &Protocols) -> Self {
         let kill = protocols.kill().cloned();
         Self { is_complete: self.is_complete && kill.is_none(), kill, ..self }

@@ -30,8 +30,8 @@ pub(crate) struct SeedSearch<'a> {
     pub stops_at_failure: bool,
 }
 
-/// Runs a preset with several seeds, in a simulation on all cores. If it is ended early, it reports
-/// the runs that are complete.
+/// Runs a preset once for each seed, using all cores if it is a simulation. If the search ends
+/// early, the completed runs are reported.
 pub(crate) fn run(
     cluster: &ClusterSettings<'_>,
     preset: &Preset,
@@ -240,7 +240,8 @@ impl<'a> Results<'a> {
         }
     }
 
-    /// Prints the table and writes the files. `count` runs were planned.
+    /// Prints the table of results and writes the report files. `count` is the number of runs that
+    /// were planned.
     fn finish(mut self, count: u64) -> Result<ExitCode, CliError> {
         self.arrivals = None;
         let completed = self.reports.len() as u64;

@@ -49,12 +49,13 @@ pub(super) struct Group {
     pub missed: u64,
     /// The number of runs that ended because of a bug in the program.
     pub crashed: u64,
-    /// The number of runs that count as met, although nothing was checked.
+    /// The number of runs that count as having met their expectations, although nothing was
+    /// checked.
     pub unchecked: u64,
     /// The statistics of each of [`Study::figures`] over the runs.
     pub figures: Vec<Sample>,
-    /// The figures of each run, by the position of its seed. Empty for a run without a row, and NaN
-    /// for a figure that it lacks.
+    /// The figures of each run, indexed by the position of the run's seed. A run without a CSV row
+    /// has an empty entry, and a figure that a run lacks is NaN.
     by_seed: Vec<Vec<f64>>,
 }
 

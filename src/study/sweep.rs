@@ -28,7 +28,8 @@ const LINE_INTERVAL: Duration = Duration::from_secs(30);
 /// The maximum number of failures that a sweep prints. Its results file has all of them.
 const SHOWN_FAILURES: usize = 5;
 
-/// A study, the part of it that runs here, and its files.
+/// A sweep to run: its study, the shard of the study that runs on this machine, and its output
+/// files.
 pub(crate) struct Sweep<'a> {
     pub study: &'a Study,
     /// The name or path of the sweep's preset, as the user wrote it.
@@ -242,8 +243,8 @@ impl Sweep<'_> {
         ));
     }
 
-    /// Adds the row of a run if it has a result, and tells the user what went wrong with it.
-    /// Without `finished`, it has crashed.
+    /// Adds a run's row to the results file if the run has a result, and tells the user about
+    /// anything that went wrong. `finished` is `None` if the run crashed.
     fn add(
         &self,
         run: usize,

@@ -36,8 +36,8 @@ impl Vary {
         if self.is_literal { text_cell(value) } else { normalize(value) }
     }
 
-    /// Returns the positions of the values: from the smallest number to the largest, or else as
-    /// they were written.
+    /// Returns the indices of this key's values, in ascending order if the values are numbers, and
+    /// otherwise in the order that the user wrote them.
     pub(super) fn order(&self) -> Vec<usize> {
         let mut positions: Vec<_> = (0..self.values.len()).collect();
         if let Some((_, numbers)) = &self.numbers {

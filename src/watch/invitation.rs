@@ -30,8 +30,8 @@ impl Invitation {
         Ok(Self { node_port, page_port, has_qr_code: watch.display.format().is_none() })
     }
 
-    /// Puts the instructions for this address into the session's title, description and log.
-    /// Returns their text.
+    /// Puts the instructions for joining the class at `address` into the session's title,
+    /// description and log, and returns their text.
     pub(super) fn publish(&self, address: Option<IpAddr>, session: &mut Session) -> String {
         let host = address.map_or_else(|| "HOST".to_owned(), |address| address.to_string());
         let hint =

@@ -89,8 +89,8 @@ pub(crate) async fn run(
     Ok(reason.exit_code())
 }
 
-/// Tells the user about the clusters that have no server to watch. `known` has the sentences of the
-/// previous call.
+/// Tells the user about the clusters that can't be watched because they have no RPC server. `known`
+/// holds the warnings from the previous call, which aren't repeated.
 fn report_unreachable(known: &mut Vec<String>, plan: &SessionPlan<'_>, session: &Session) {
     let sentences: Vec<String> =
         Unreachable::serverless_clusters().iter().map(Unreachable::to_string).collect();

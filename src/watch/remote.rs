@@ -28,11 +28,11 @@ const MAX_BACKOFF: Duration = Duration::from_secs(4);
 const IDLE_BEFORE_PROBE: Duration = Duration::from_secs(2);
 /// The timeout for the probe of a node that has stopped sending events.
 const PROBE_TIMEOUT: Duration = Duration::from_millis(1_500);
-/// The pause in a new subscription's events that is taken for the end of the current state. A
-/// server without a history does not mark that end.
+/// The length of a pause in a new subscription's events that is taken as the end of its initial
+/// state. A server that sends no `history` line doesn't mark that end.
 const END_OF_STATE_PAUSE: Duration = Duration::from_millis(200);
-/// The longest time for which a new subscription's events count as the current state, if the server
-/// does not mark its end.
+/// The longest time for which a new subscription's events are treated as its initial state, if the
+/// server doesn't mark where that state ends.
 const END_OF_STATE_TIMEOUT: Duration = Duration::from_secs(2);
 /// How much earlier than a crash its recorded time can be, because it is dated at the node's last
 /// heartbeat.
@@ -169,7 +169,7 @@ impl Watched {
         }
     }
 
-    /// Shows an outage on the dashboard, unless that shows it already.
+    /// Shows a watched node's outage on the dashboard, unless the same outage is already shown.
     fn report(&mut self, outage: Outage) {
         let outage = self.explain(outage);
         if self.outage.as_ref() == Some(&outage) {
@@ -183,8 +183,8 @@ impl Watched {
         self.outage = Some(outage);
     }
 
-    /// Shows what the data directory of one of the user's nodes says about an outage, and returns
-    /// the better reason if it has one.
+    /// Checks the data directory of a watched local node for the cause of an outage. If it shows
+    /// that the node has stopped, this updates the dashboard and returns that more precise reason.
     fn explain(&mut self, outage: Outage) -> Outage {
         let Some(local) = lookup::find(&Query::node(&self.source.to_string())).on_roster() else {
             return outage;
@@ -212,8 +212,8 @@ impl Watched {
         outage
     }
 
-    /// Shows a node from its files. The last lines of its log are added only if the dashboard has
-    /// none yet.
+    /// Shows an unreachable node on the dashboard, using the files in its data directory. The last
+    /// lines of its log are added only if the dashboard has none yet.
     fn show_offline(&self, entry: &roster::Entry, incidents: Vec<Incident>) {
         let has_log = self.subscribed_at.is_some() || self.ended_at.is_some();
         let log = if has_log { Vec::new() } else { log::last_lines(&entry.directory) };

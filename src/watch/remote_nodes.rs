@@ -95,7 +95,8 @@ impl RemoteNodes {
     }
 }
 
-/// Passes a record of a followed node on to the session.
+/// Forwards a record from a watched node to the session: a node event goes to `events`, and a run
+/// event to `outputs`.
 pub(super) fn pass_on(record: Record, events: &EventSink, outputs: &Outputs) {
     match record {
         Record::Event(event) => events(event),

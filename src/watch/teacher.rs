@@ -25,7 +25,8 @@ use std::time::Duration;
 use tokio::sync::mpsc;
 use tokio::time::Instant;
 
-/// How often a class's members get their orders, and its ranking is updated.
+/// How often the teacher's orders are sent to the students' nodes, and the class's ranking is
+/// updated.
 const CLASS_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The maximum number of inbound connections to the teacher's node. There is no limit per IP
@@ -149,7 +150,8 @@ impl Teacher {
         }
     }
 
-    /// Gives the members their orders, and shows what has changed.
+    /// Sends the teacher's current orders to the students' nodes, and publishes any changes to the
+    /// class and its ranking.
     async fn update_class(&mut self) {
         let Some(run) = &self.outputs.state else { return };
         let snapshot = run.snapshot();
@@ -186,8 +188,8 @@ impl Teacher {
     }
 }
 
-/// Creates the aggregator that merges the records of a class's members, who get the node indices
-/// after the teacher's.
+/// Creates the aggregator that merges the records from the students' nodes in a class. These nodes
+/// get the indices after that of the teacher's node.
 fn aggregate(
     events: EventSink,
     outputs: Arc<Outputs>,

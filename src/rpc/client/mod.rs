@@ -115,7 +115,8 @@ pub(crate) enum ConnectError {
     NoServer,
     #[error("the token is missing or wrong")]
     Token { given: bool },
-    /// The node is known not to be there, as when the server is that of another one.
+    /// The requested node is known not to be at this address, for example because the RPC server
+    /// there belongs to another node.
     #[error("{0}")]
     Absent(String),
 }

@@ -38,7 +38,8 @@ const UNREQUESTED_FILE: &str = "unrequested";
 /// The name of the file with the former path of the data directory, written if that has been
 /// deleted.
 const DELETED_FILE: &str = "deleted-directory";
-/// Largest file that is read, in bytes. They contain a line or two.
+/// The maximum size of an RPC server's address or token file that is read, in bytes. Such files
+/// contain a line or two.
 const MAX_FILE: u64 = 64 * 1_024;
 
 /// The name and the id of a single node, by which commands can find its RPC server.

@@ -30,7 +30,8 @@ pub(super) struct Blocks<'a> {
     /// The blocks that are still to be read, lowest first. They were listed at one moment, so a
     /// reorg cannot mix two branches.
     unread: Vec<Listed>,
-    /// The height of the highest block that was left out because of the limit.
+    /// The height of the highest block that was left out because a search reads only a limited
+    /// number of blocks.
     first_unlisted: Option<u64>,
     /// The height of the highest block that the node has turned out to lack, or 0.
     pub(super) highest_missing: u64,

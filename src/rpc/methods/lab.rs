@@ -97,8 +97,8 @@ impl<P> Call<P> {
         reply.await.map_err(|_| RpcError::Rejected("the run has ended".to_owned()))
     }
 
-    /// Stops or resumes mining on the call's node, or sets its hash rate. A cluster records the
-    /// change among those in force.
+    /// Stops or resumes mining on the node that the call is about, or sets its hash rate. A cluster
+    /// adds this to its list of active changes.
     pub(super) async fn change_mining(&self, change: MiningChange) -> Result<(), RpcError> {
         // A node handles requests in order. This first query fails if it is down, and the empty one
         // at the end returns once it has the new rate.
@@ -133,8 +133,8 @@ impl<P> Call<P> {
         Ok(())
     }
 
-    /// Records in the cluster, if there is one, a command that its node has carried out, so that
-    /// `:save`, a restart and a later run know of it.
+    /// Tells the cluster, if there is one, about a command that one of its nodes has carried out,
+    /// so that `:save`, a restart and a later run take it into account.
     pub(super) fn note(&self, command: Command) {
         if let Some(run) = &self.server.commands
             && let Ok(node) = self.find_node(&self.server.run.snapshot())
@@ -316,8 +316,8 @@ async fn fault(call: Call<AnyFault>) -> Result<String, RpcError> {
     call.run(HostCommand::inject(fault.kind, fault.duration)).await
 }
 
-/// Replaces the names, ids and addresses of nodes in a fault with the `n3` that [`read_fault`]
-/// knows.
+/// Replaces the names, ids and addresses of nodes in a fault's text with the numbered form that
+/// [`read_fault`] accepts, such as `n3`.
 fn with_numbered_nodes(snapshot: &Snapshot, fault: &str) -> String {
     const SEPARATORS: [char; 7] = [' ', '=', ',', '"', '\'', '[', ']'];
     /// The maximum length of a fault in which node names are replaced. No valid fault is this long,

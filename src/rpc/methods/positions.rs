@@ -9,11 +9,12 @@ use serde_json::{Map, Value};
 /// The parameter that names the node. All methods have it.
 pub(super) const NODE: &str = "node";
 
-/// The keyword in the schema of a parameter that follows `node`.
+/// The JSON schema keyword that marks an RPC parameter whose position is after `node`.
 pub(super) const AFTER_NODE: &str = "x-after-node";
 
-/// The methods and parameters that version 0.1.1 put at the position where version 0.1.0 has
-/// `node`. They are never strings, so the value tells which one is meant.
+/// The parameters, each with its method, that version 0.1.1 put at the position where version 0.1.0
+/// has `node`. They are never strings, so the type of a positional value tells which parameter is
+/// meant.
 const IN_PLACE_OF_NODE: [(&str, &str); 2] =
     [("node_pay", "replaces"), ("mempool_submit", "only_next_nonce")];
 

@@ -185,8 +185,8 @@ pub(crate) fn response(status: StatusCode, text: String) -> Response {
     response
 }
 
-/// Adds the CORS headers that let a page of this origin read the response. Without the token, it
-/// gets nothing but the reason for its refusal.
+/// Adds the CORS headers that let a web page from `origin` read the response. A page without the
+/// RPC token can read only the reason why it was refused.
 pub(crate) fn allow_origin(mut response: Response, origin: Option<HeaderValue>) -> Response {
     if let Some(origin) = origin {
         let headers = response.headers_mut();

@@ -39,7 +39,7 @@ pub(super) struct Binding {
     retry: Mutex<Option<Instant>>,
     /// The port that the server should have, or 0 for any.
     wanted: AtomicU16,
-    /// Whether the server leaves its port to a node that needs it.
+    /// Whether the RPC server gives up its port when a node needs it.
     can_move: AtomicBool,
     /// Notified when the server has to move to another port.
     pub moves: Notify,
@@ -101,7 +101,8 @@ impl Binding {
         tokio::time::sleep_until(retry).await;
     }
 
-    /// Sets the port that the server should have, and reports if it has another one.
+    /// Sets the port that the RPC server should have, and reports a failure if `address` has a
+    /// different one.
     pub(super) fn set_wanted(&self, address: SocketAddr, wanted: u16, can_move: bool) {
         self.wanted.store(wanted, Ordering::Relaxed);
         self.can_move.store(can_move, Ordering::Relaxed);

@@ -94,8 +94,9 @@ impl RpcServer {
         Ok(Self { address, stop, binding, token })
     }
 
-    /// Sets the port that the server should have, and reports if it has another one. If it
-    /// `can_move`, it leaves its port to a node of this user that needs it.
+    /// Sets the port that the server should have, and reports a failure if it listens on a
+    /// different one. With `can_move`, the server gives up its port when one of this user's nodes
+    /// needs it.
     pub fn set_wanted_port(&self, port: u16, can_move: bool) {
         self.binding.set_wanted(self.address, port, can_move);
     }
@@ -271,7 +272,8 @@ impl FailureReporter {
         }
     }
 
-    /// Waits for the end of a failure, if there is one, and reports it.
+    /// Waits until the current failure counts as over, and then reports the recovery. Never
+    /// completes if there is no failure.
     async fn wait_for_end(&mut self) {
         let Some(ends) = self.ends else { return std::future::pending().await };
         tokio::time::sleep_until(ends).await;

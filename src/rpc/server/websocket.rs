@@ -203,8 +203,8 @@ async fn read(
     }
 }
 
-/// Sends what is queued, and pings. Returns when the connection fails, or if nothing arrives for
-/// three pings.
+/// Sends the queued messages and periodic pings over a WebSocket. Returns when the connection
+/// fails, or if nothing arrives for three ping intervals.
 async fn write(
     sender: &mut SplitSink<Socket, Message>,
     mut queued: mpsc::Receiver<String>,

@@ -24,14 +24,15 @@ const LONG_RUN_DIVISOR: u32 = 100;
 /// How long an event is held back before it is printed. By then, it usually names all the nodes
 /// that take part in it.
 const SETTLING: Duration = Duration::from_secs(5);
-/// How far back the diagnosis may date a problem, or add a node to it.
+/// The furthest that the dashboard's diagnosis may backdate a problem, or go back to add a node to
+/// one.
 const HINDSIGHT: Duration = Duration::from_secs(120);
-/// The limits of how long the output stays silent before a status line is printed. Within them, the
-/// silence lasts as long as the run had when it began. They are short because somebody is waiting
-/// for each line.
+/// The shortest and longest time that `--brief` stays silent before it prints a status line. Within
+/// these limits, the silence lasts as long as the run's age at the previous line. The limits are
+/// short because somebody is waiting for each line.
 const SILENCE: RangeInclusive<Duration> = Duration::from_secs(10)..=Duration::from_secs(30);
-/// The limits of the silence before a status line in a run at full speed, where an hour should take
-/// only a few lines.
+/// The shortest and longest time that `--brief` stays silent before a status line when the run is
+/// at full speed, where an hour should take only a few lines.
 const SILENCE_AT_FULL_SPEED: RangeInclusive<Duration> = Duration::from_secs(60)..=Duration::MAX;
 
 /// The kind of a line of `--brief`. Lines with the same time are printed in this order, so that a
@@ -40,7 +41,7 @@ const SILENCE_AT_FULL_SPEED: RangeInclusive<Duration> = Duration::from_secs(60).
 enum Kind {
     Event,
     Note,
-    /// The dashboard's status, which is printed when there has been nothing else for a while.
+    /// A status line, which is printed when there has been no other line for a while.
     State,
 }
 
@@ -208,8 +209,8 @@ impl Brief {
         )
     }
 
-    /// Counts a line among the repeats, and returns whether to print it. A status line is dropped
-    /// if another line has postponed it meanwhile.
+    /// Records a line for the detection of repeats, and returns whether to print it. A status line
+    /// is dropped if another line has postponed it in the meantime.
     fn admit(&mut self, line: &Line) -> bool {
         match line.kind {
             Kind::Event => self.repeats.admit_event(line.time, &line.text),
@@ -247,14 +248,14 @@ impl Brief {
     }
 }
 
-/// Returns how long a run of this age stays silent before it prints its status.
+/// Returns how long `--brief` stays silent before it prints a status line, for a run of this age.
 fn silence_after(age: Duration, is_full_speed: bool) -> Duration {
     let limits = if is_full_speed { SILENCE_AT_FULL_SPEED } else { SILENCE };
     age.clamp(*limits.start(), *limits.end())
 }
 
-/// Returns whether `event` is one that was already reported, or what is left of it after some of
-/// its nodes have moved to a later row.
+/// Returns whether `event` is the same as the `reported` one, or is what remains of it after the
+/// dashboard has moved some of its nodes to a later event.
 fn covers(reported: &RecentEvent, event: &RecentEvent) -> bool {
     let is_same_moment = (reported.time..reported.time + SETTLING).contains(&event.time);
     is_same_moment

@@ -27,8 +27,8 @@ struct Occurrences {
 }
 
 impl Repeats {
-    /// Records a note, and returns whether to print it. Its author has chosen its figures, so only
-    /// identical text counts as a repeat.
+    /// Records a demo's note, and returns whether to print it. Any numbers in a note were chosen by
+    /// its author, so only identical text counts as a repeat.
     pub(super) fn admit_note(&mut self, text: &str) -> bool {
         self.notes.insert(text.to_owned())
     }

@@ -94,7 +94,8 @@ impl Site {
         Some(&self.directory.as_ref()?.path)
     }
 
-    /// Returns the cluster's realm, which keeps its nodes from connecting to those of its copies.
+    /// Returns the cluster's realm: a network name that keeps its nodes from connecting to those of
+    /// a copy of the cluster.
     pub(super) fn realm(&self) -> Option<String> {
         self.directory.as_ref()?.realm()
     }

@@ -75,12 +75,12 @@ pub(super) fn report(
 /// The form of the summary that is printed at the end of a cluster's run.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Ending {
-    /// An account of what happened, without a verdict, because the user has only played.
+    /// A description of what happened, without a verdict, because the user was only experimenting.
     Account,
-    /// The table of nodes and the summary, below the story of `--brief`.
+    /// The table of nodes and the summary, printed below the lines of `--brief`.
     Brief,
-    /// The lines for scripts, and then the table and the summary for somebody who has expected a
-    /// dashboard.
+    /// The result lines for scripts, followed by the table of nodes and the summary, for a user who
+    /// expected a dashboard but got the log.
     AfterLog,
     /// The normal result, in the output format that the user has chosen.
     Usual,
@@ -116,8 +116,8 @@ impl Ending {
         }
     }
 
-    /// Returns whether somebody who reads standard error sees the summary, there or on the same
-    /// terminal.
+    /// Returns whether a user who reads standard error sees the run's summary, because it is
+    /// printed either there or to the same terminal.
     fn reaches_stderr(self, session: &SessionPlan<'_>) -> bool {
         if report::is_for_people(session.format) {
             io::stderr().is_terminal()

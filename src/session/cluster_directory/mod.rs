@@ -36,7 +36,8 @@ pub(crate) struct ClusterDirectory {
     /// The stored preset, whose network file is the copy in this directory.
     pub preset: Preset,
     description: Mutex<Description>,
-    /// Whether the last change of the description has yet to be saved, because saving it failed.
+    /// Whether the last change to the cluster's description file has yet to be saved, because
+    /// saving it failed.
     is_pending: AtomicBool,
     /// Detects the deletion of the directory, after which its path may lead to that of another
     /// cluster.
@@ -129,7 +130,7 @@ impl ClusterDirectory {
         lock(&self.description).realm(&self.path)
     }
 
-    /// Changes the description and saves it.
+    /// Applies `change` to the cluster's description, and saves it in the data directory.
     pub(crate) fn update(&self, change: impl FnOnce(&mut Description)) -> Result<(), String> {
         let mut description = lock(&self.description);
         change(&mut description);
@@ -142,7 +143,7 @@ impl ClusterDirectory {
         saved
     }
 
-    /// Tries again to save the description, if that has failed.
+    /// Tries again to save the cluster's description file, if the last attempt failed.
     pub(crate) fn save_pending(&self) -> Result<(), String> {
         if self.is_pending.load(Ordering::Relaxed) { self.update(|_| {}) } else { Ok(()) }
     }

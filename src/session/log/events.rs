@@ -16,12 +16,12 @@ pub(crate) struct EventLog {
     names: Names,
     sync_target: AtomicU64,
     routine: Routine,
-    /// The ids of the users' payments that were reported since the last other event. The node
-    /// reports the status of a payment just before its submission, which this identifies as a
-    /// user's.
+    /// The ids of the users' payments whose status was reported since the last event of another
+    /// kind. The node reports a payment's status just before its submission, so this list
+    /// identifies the submission as a user's.
     user_payments: Vec<TxId>,
-    /// Small payments to the node in the latest block, which share a line. Nothing tells whether a
-    /// user or a generator has made them.
+    /// The small payments to the node in the latest block, which are logged together in one line.
+    /// There is no way to tell whether a user or a payment generator made them.
     received: Vec<NodeEvent>,
     /// The height of the block whose small payments are being collected for one line.
     height: u64,
@@ -118,7 +118,7 @@ impl EventLog {
     }
 }
 
-/// Logs an event of a node, which synchronizes up to the height `sync_target`.
+/// Logs a node's event. `sync_target` tracks the height up to which the node is synchronizing.
 pub fn event(event: &NodeEvent, names: &Names, sync_target: &AtomicU64) {
     write(
         event,

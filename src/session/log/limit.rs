@@ -6,7 +6,8 @@ use tokio::sync::watch;
 
 impl Priority {
     /// Returns the size of a day's log above which records of this priority are dropped, and the
-    /// line that announces that. The rest is reserved for higher priorities.
+    /// log line that announces the dropping. The rest of the daily quota is reserved for higher
+    /// priorities.
     pub(super) fn limit(self) -> (u64, &'static str) {
         match self {
             Self::Routine => (
@@ -31,8 +32,8 @@ pub(super) struct DailyLimit<W, D> {
     today: D,
     day: u64,
     written: u64,
-    /// The highest priority that has reached its limit. Smaller records that would fit are omitted
-    /// too, so that there are no gaps.
+    /// The highest priority that has reached its daily limit. Further records up to this priority
+    /// are dropped even if they are small enough to fit, so that the log has no gaps.
     omitted: Option<Priority>,
     /// Publishes why records are being lost, since the log itself can't say so. Dropping routine
     /// records beyond their limit doesn't count.

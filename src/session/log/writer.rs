@@ -103,7 +103,7 @@ impl<F: FnMut(Priority, &[u8])> Write for Output<F> {
     }
 }
 
-/// The thread that writes the records. Dropping this writes the remaining ones.
+/// A handle to the thread that writes log records. Dropping it writes the remaining records.
 pub(super) struct WriterThread {
     pub records: QueueWriter,
     guard: Option<WorkerGuard>,

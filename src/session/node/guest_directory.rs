@@ -10,8 +10,9 @@ use rumormill_node::store::{DataDirectory, DiskStore, StoreError};
 use rumormill_scenario::values::shell;
 use std::path::Path;
 
-/// The name of the file with the directory's fingerprint, and the realm in which its node last ran.
-/// It is needed because the store can't tell a cluster from its copy.
+/// The name of the file that records the directory's fingerprint, and the realm (network name) in
+/// which its node last ran. It is needed because the chain store can't tell a cluster from a copy
+/// of that cluster.
 const REALM_FILE: &str = "cluster-realm";
 const MAX_FILE: u64 = 1_024;
 const CHOOSE_ANOTHER: &str = "Choose another directory";
@@ -67,8 +68,9 @@ pub(super) fn claim(path: &Path, network: &Network) -> Result<Claim, StoreError>
     Ok(Claim::Granted(directory))
 }
 
-/// Returns the realm in which the directory's node last ran. Returns `None` if the directory has
-/// been copied or moved since, as happens along with its cluster; it is then free to join any copy.
+/// Returns the realm (network name) in which the directory's node last ran. Returns `None` if the
+/// directory has been copied or moved since, as happens when its cluster is; the node may then join
+/// any copy of the cluster.
 fn last_realm(path: &Path, fingerprint: &str) -> Option<String> {
     let text = read_text(&path.join(REALM_FILE), MAX_FILE).ok()?;
     let (written_in, realm) = text.split_once(' ')?;

@@ -49,7 +49,8 @@ pub(crate) struct RunArguments {
     pub display: DisplayArguments,
 }
 
-/// The custom protocols that a node runs, with the members and parameters that they are given.
+/// The custom protocols that a node runs, with the values of `--members` and `--param` that are
+/// passed to them.
 pub(crate) struct NodeProtocols<'a> {
     pub factories: ProtocolFactories,
     pub situation: &'a SituationArguments,

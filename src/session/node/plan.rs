@@ -63,8 +63,8 @@ pub(super) struct Network {
     pub spec: Arc<ChainSpec>,
     pub realm: Option<String>,
     pub realm_required_of: Option<Arc<[NodeId]>>,
-    /// The realm of the cluster's directory, which tells its copies apart whichever version runs
-    /// them.
+    /// The realm (network name) that is derived from the cluster's data directory. It tells copies
+    /// of the cluster apart, whichever version of the program runs them.
     pub directory_realm: Option<String>,
     pub transport: Transport,
     /// The value of `--chain`, or `None` for a cluster's chain, which has no name.
@@ -84,8 +84,8 @@ pub(super) struct Network {
 pub(super) enum Location {
     Memory,
     Directory(PathBuf),
-    /// This directory if it is compatible with the cluster that the node joins, and otherwise
-    /// memory.
+    /// The given directory if its data is compatible with the cluster that the node joins, and
+    /// otherwise memory.
     Guest(PathBuf),
     /// The first free one of the default directories for this network and port.
     Default {

@@ -106,7 +106,8 @@ pub(super) async fn send(node: &Node, to: AccountId, number: u64) -> Result<(), 
 }
 
 /// Returns whether the node can afford another automatic payment, and the mempool would accept it
-/// after the `waiting` ones. While nobody mines, each rejected one would be a warning.
+/// on top of the `waiting` pending ones. Without this check, every rejected payment would cause a
+/// warning while nobody mines.
 fn can_pay(balance: u64, waiting: u64) -> bool {
     // Use at most half of the pending payments that an account may have, and leave the rest for the
     // user.

@@ -11,9 +11,9 @@ use super::figure_style::leads;
 use super::summary::Group;
 use rumormill_node::shared_sort::SharedSort;
 
-/// The part of [`SIGNIFICANCE`] that is divided among the [`leads`]. All other figures share the
-/// rest. Without this correction, one of a hundred figures would nearly always seem to have
-/// changed.
+/// The part of [`SIGNIFICANCE`] that is divided among the preferred figures, the [`leads`]. All
+/// other figures share the rest. Without this correction, one of a hundred figures would nearly
+/// always seem to have changed.
 const SIGNIFICANCE_OF_LEADS: f64 = 0.8 * SIGNIFICANCE;
 
 /// The relative size from which an effect is preferred to a smaller one on a more important figure.
@@ -22,12 +22,12 @@ const LARGE_EFFECT_SIZE: f64 = 0.2;
 /// The conclusion of a study: which keys changed which figures, in sentences and as a chart to lead
 /// with.
 pub(super) struct Finding {
-    /// The index of the key for the horizontal axis: the first one with a clear effect. It is
-    /// `None` if there are no two settings to compare.
+    /// The index of the varied key for the charts' horizontal axis: the first key with a
+    /// significant effect. It is `None` if there are no two settings to compare.
     pub key: Option<usize>,
-    /// The figure for the first chart.
+    /// The index of the figure that the first chart of the study's HTML report plots.
     pub figure: Option<usize>,
-    /// The settings that the first sentence names.
+    /// The indices of the settings that the finding's first sentence mentions.
     pub settings: Vec<usize>,
     /// A sentence for each key that has several values, starting with `key`. There is at least one.
     pub sentences: Vec<String>,
@@ -43,7 +43,7 @@ enum Outcome {
     Untested(Effect),
     /// No difference is significant, and this is the most notable one.
     Unclear(Effect),
-    /// The key changed no figure's mean.
+    /// The varied key didn't change the mean of any figure.
     Same,
 }
 
@@ -65,7 +65,8 @@ impl Outcome {
         }
     }
 
-    /// Returns whether another effect of the same key counts as a change.
+    /// Returns whether `effect`, another effect of the key with this outcome, is to be reported as
+    /// a change.
     fn admits(&self, effect: &Effect) -> bool {
         match self {
             Self::Clear(_) => effect.is_significant_at(SIGNIFICANCE),

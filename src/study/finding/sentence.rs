@@ -62,14 +62,14 @@ pub(super) fn without_comparison(study: &Study, groups: &[Group], figure: Option
     }
 }
 
-/// A value of the key, and the mean of the figure there.
+/// One value of a varied key, and the mean of a figure at that value.
 struct Point<'a> {
     value: &'a str,
     mean: f64,
     number: String,
 }
 
-/// The parts of a sentence about an effect.
+/// The pieces of text from which the sentence about a varied key's effect is built.
 struct Words<'a> {
     figure: String,
     first: Point<'a>,

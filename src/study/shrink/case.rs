@@ -13,19 +13,20 @@ use std::time::Duration;
 /// The time to which the first remaining fault is moved when earlier ones are dropped. The nodes
 /// need that long to connect and begin their work.
 const WARM_UP: Duration = Duration::from_secs(2);
-/// How much later than before a smaller preset may fail.
+/// The extra time that a smaller preset gets to reproduce the failure, beyond what the larger one
+/// had.
 const SLACK: Duration = Duration::from_secs(2);
 /// Faults are not made shorter than this.
 const SHORTEST_FAULT: Duration = Duration::from_millis(250);
 
-/// A preset with the failure that it has, or that it should have.
+/// A test case for shrinking: a preset, and the failure that it produces or is expected to produce.
 #[derive(Clone)]
 pub(super) struct Case {
     pub preset: Preset,
     pub failure: RunFailure,
-    /// The start times of the faults that shrinking must keep. An expectation is written for the
-    /// script of its preset, and without those steps a correct program could miss it too. A
-    /// violation or an exception is wrong whatever has led to it.
+    /// The start times of the faults that shrinking must keep. An expectation assumes its preset's
+    /// scripted faults, so without them even a correct program could miss it. A protocol's
+    /// violation or exception needs no such faults, because it is a bug whatever has led to it.
     pub required_faults: BTreeSet<Duration>,
 }
 
@@ -47,17 +48,19 @@ impl Case {
         Self { preset, failure, required_faults }
     }
 
-    /// Returns whether all of its faults have a fixed time, so that they can be removed one by one.
+    /// Returns whether all faults of this case have a fixed time, so that they can be removed one
+    /// by one.
     pub(super) fn has_fixed_faults(&self) -> bool {
         self.preset.random_faults.is_empty()
             && self.preset.triggers.iter().all(|trigger| trigger.fault.is_none())
     }
 
-    /// Returns two versions of this case that end at its failure, with the `faults` that it has
-    /// had, and without its story and its other expectations.
+    /// Returns two versions of this case that end at its failure. Both have the `faults` that
+    /// occurred as their timeline, and drop the story and all other expectations.
     ///
-    /// A preset can't undo a fault after its end. In the first version such faults end with the
-    /// run, and in the second they are permanent. Neither is sure to fail.
+    /// A preset can't undo a fault after the end of the run. In the first version, faults that
+    /// would last that long end with the run, and in the second they are permanent. Neither version
+    /// is sure to fail.
     pub(super) fn trimmed(&self, faults: Vec<TimelineEntry>) -> [Self; 2] {
         let Self { preset, failure, .. } = self;
         let is_missed = |expectation: &&Expectation| {
@@ -198,7 +201,8 @@ impl Case {
         suffixes
     }
 
-    /// Returns the timeline without all optional faults, without each half of them, and so on.
+    /// Returns candidate timelines with fewer faults: first without all removable faults, then
+    /// without each half of them, each quarter, and so on.
     fn fewer_faults(&self) -> Vec<Vec<TimelineEntry>> {
         let optional = self.optional();
         let mut timelines = Vec::new();

@@ -61,9 +61,9 @@ impl Search<'_> {
         }
     }
 
-    /// Runs a preset with these seeds until one has a failure that `is_wanted`, and returns a case
-    /// that has been seen to fail. Neither that case nor the count of runs depends on how many run
-    /// in parallel.
+    /// Runs a preset with each of the `seeds` until a run has a failure that `is_wanted` accepts,
+    /// and returns that run as a case. Neither the case nor the count of runs depends on how many
+    /// run in parallel.
     pub(super) fn first_failing(
         &mut self,
         preset: &Preset,
@@ -129,8 +129,9 @@ impl Search<'_> {
         Ok(case)
     }
 
-    /// Returns whether a run that meets the expectation of this case misses it once its random
-    /// faults are gone. The expectation then counts on them, as one does that asks for restarts.
+    /// Returns whether a run that meets this case's expectation misses it once the random faults
+    /// are removed. If so, the expectation depends on those faults, like one that asks for
+    /// restarts.
     pub(super) fn needs_random_faults(
         &self,
         preset: &Preset,
@@ -160,7 +161,8 @@ impl Search<'_> {
         Ok(false)
     }
 
-    /// Plays the text of a case twice, as the user will.
+    /// Parses a case's preset from the TOML `text` and simulates it twice, to check that the user
+    /// will be able to reproduce the failure.
     pub(super) fn replay(&self, case: &Case, text: &str) -> Result<Replay, CliError> {
         let preset = Preset::parse(&case.preset.name, text)?;
         let first = self.simulate(&preset, None)?;

@@ -47,9 +47,10 @@ fn has_same_network_file(stored: &Preset, given: &Preset) -> bool {
     stored.topology.file().map(|file| file.hash()) == given.topology.file().map(|file| file.hash())
 }
 
-/// Returns whether two presets agree in the parts that no release has changed in a built-in one,
-/// such as the seed, the chain and the topology. If the directory doesn't record its command, a
-/// difference there is the only sign of an omitted `--set`.
+/// Returns whether two presets agree in the parts that have never changed between releases of a
+/// built-in preset, such as the seed, the chain and the topology. If the data directory doesn't
+/// record the command that created it, a difference in these parts is the only sign of an omitted
+/// `--set`.
 fn has_same_network(stored: &Preset, given: &Preset) -> bool {
     let with_given_network = Preset {
         seed: given.seed,

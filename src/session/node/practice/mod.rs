@@ -19,14 +19,14 @@ use std::time::Duration;
 use tokio::time::{Instant, Interval};
 
 const MAX_PEERS: usize = 5;
-/// The hashes per second that all practice peers share. With more, the user's side of a fork would
-/// outweigh a friend's.
+/// The total hash rate that all practice peers share, in hashes per second. With more, the user's
+/// side of a fork would outweigh the side of a friend who runs another node.
 const TOTAL_HASH_RATE: u64 = Mining::DEFAULT_TRIES / 4;
 /// The time between two payments of one practice peer.
 const PAYMENT_INTERVAL: Duration = Duration::from_secs(3);
-/// The cap on a practice peer's redial backoff. It doesn't listen, so only it can restore the
-/// connection. It has to be quick, or a spammer's reputation recovers between the drops and never
-/// falls far enough for a ban.
+/// The cap on a practice peer's redial backoff. A practice peer doesn't listen, so only its own
+/// redial can restore the connection. That has to be quick, or a spamming peer's reputation
+/// recovers between disconnections and never falls far enough for a ban.
 const MAX_REDIAL_BACKOFF: Duration = Duration::from_millis(500);
 /// The amount that a practice peer takes from the faucet when it runs low, in hundredths of a coin.
 /// Its first block can be minutes away.
