@@ -52,7 +52,7 @@ const HISTORY: &str = "Lists an account's transactions and rewards, newest first
 /// A block's header.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub(crate) struct HeaderInfo {
-    /// 64 hexadecimal digits.
+    /// The block's id, as 64 hexadecimal digits.
     pub id: String,
     pub height: u64,
     pub parent: String,
@@ -60,7 +60,7 @@ pub(crate) struct HeaderInfo {
     pub time: u64,
     /// The account of the miner.
     pub miner: String,
-    /// Expected number of hashes.
+    /// Expected number of hashes to mine the block.
     pub difficulty: u64,
     /// The block's stream, counted from 0. Most chains have only one.
     #[serde(default)]
@@ -96,7 +96,7 @@ async fn tip(call: Call<NoParameters>) -> Result<HeaderInfo, RpcError> {
 #[derive(Clone, Serialize, JsonSchema)]
 struct BlockInfo {
     header: HeaderInfo,
-    /// Bytes.
+    /// The block's size in bytes.
     size: usize,
     on_main_chain: bool,
     transactions: Vec<TransferInfo>,
@@ -105,7 +105,7 @@ struct BlockInfo {
 /// A transaction. Amounts are in hundredths of a coin.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct TransferInfo {
-    /// 64 hexadecimal digits.
+    /// The transaction's id, as 64 hexadecimal digits.
     pub id: String,
     /// The sender's account.
     pub from: String,
@@ -199,7 +199,7 @@ struct HeaderRange {
     /// The first header's height.
     #[schemars(extend("examples" = [1]))]
     from: u64,
-    /// Defaults to the maximum of 1,000.
+    /// Number of headers. Defaults to the maximum of 1,000.
     #[schemars(extend("examples" = [10]))]
     count: Option<usize>,
 }
@@ -227,7 +227,7 @@ pub(super) struct AccountQuery {
 /// An account.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct AccountInfo {
-    /// In hundredths of a coin.
+    /// The balance, in hundredths of a coin.
     pub balance: u64,
     /// Transactions from the account on the main chain.
     pub transfers: u64,
@@ -289,7 +289,7 @@ pub struct TransactionInfo {
     pub transfer: TransferInfo,
     /// The height of the transaction's block, or `null` while it's in the mempool.
     pub height: Option<u64>,
-    /// Number of blocks from its own to the tip.
+    /// Number of blocks from the transaction's block to the tip.
     pub confirmations: u64,
 }
 
@@ -324,7 +324,7 @@ struct HistoryQuery {
 /// One page of an account's history.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct History {
-    /// The newest first.
+    /// The entries of this page, newest first.
     pub entries: Vec<HistoryEntry>,
     /// The `before` for the next call, or `null` at the end.
     pub next: Option<u64>,
@@ -342,7 +342,7 @@ pub struct HistoryEntry {
     pub time: u64,
     /// `sent`, `received` or `mined`.
     pub kind: String,
-    /// Excludes the fee. For a mined block, it's the reward plus the fees.
+    /// The amount without the fee. For a mined block, it's the reward plus the fees.
     pub amount: u64,
     /// What the account paid to the miner.
     pub fee: u64,
@@ -420,7 +420,7 @@ fn changes(block: &Block, account: &AccountId, spec: &ChainSpec) -> Vec<HistoryE
 /// The tip of a branch.
 #[derive(Clone, Serialize, JsonSchema)]
 struct ForkInfo {
-    /// 64 hexadecimal digits.
+    /// The id of the branch's tip, as 64 hexadecimal digits.
     id: String,
     height: u64,
     /// Blocks that are not on the main chain; 0 for the main chain itself.

@@ -33,7 +33,7 @@ const TOO_SLOW: &str =
 struct Filter {
     /// Event names, such as `block-mined`. Defaults to all.
     events: Option<BTreeSet<String>>,
-    /// Defaults to all nodes.
+    /// The nodes whose events to send. Defaults to all nodes.
     nodes: Option<Vec<String>>,
     /// Set to false to skip the current state.
     state: Option<bool>,

@@ -154,7 +154,7 @@ struct FaultInfo {
     /// The fault's number, for `lab_undo`.
     number: u32,
     description: String,
-    /// Seconds until it ends, or `null` if it lasts until you undo it.
+    /// Seconds until the fault ends, or `null` if it lasts until you undo it.
     seconds_left: Option<u64>,
 }
 
@@ -173,7 +173,7 @@ async fn faults(call: Call<NoParameters>) -> Result<Vec<FaultInfo>, RpcError> {
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct LinkParameters {
-    /// The node at one end.
+    /// The node at one end of the link.
     #[schemars(extend("examples" = ["n0"]))]
     from: String,
     /// The node at the other end. By default, all of `from`'s links change.
@@ -183,7 +183,7 @@ struct LinkParameters {
     /// second) or `{"cut": true}`.
     #[schemars(extend("examples" = [{ "latency_ms": 200 }]))]
     change: Change,
-    /// How long it lasts. By default, until you undo it.
+    /// How long the change lasts. By default, until you undo it.
     #[schemars(extend("examples" = [30]))]
     seconds: Option<u64>,
 }
@@ -198,7 +198,7 @@ enum Change {
     LossPercent(f64),
     /// Bytes per second.
     Bandwidth(u64),
-    /// Nothing passes.
+    /// Cuts the link, so that nothing passes.
     Cut(bool),
 }
 
@@ -231,10 +231,10 @@ async fn link(call: Call<LinkParameters>) -> Result<String, RpcError> {
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct Partition {
-    /// The nodes on one side.
+    /// The nodes on one side of the partition.
     #[schemars(extend("examples" = [["n0", "n1"]]))]
     nodes: Vec<String>,
-    /// How long it lasts. By default, until you undo it.
+    /// How long the partition lasts. By default, until you undo it.
     #[schemars(extend("examples" = [30]))]
     seconds: Option<u64>,
 }
@@ -255,7 +255,7 @@ async fn partition(call: Call<Partition>) -> Result<String, RpcError> {
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct Kill {
-    /// How long until it restarts. By default, it stays down.
+    /// How long until the node restarts. By default, it stays down.
     #[schemars(extend("examples" = [10]))]
     seconds: Option<u64>,
 }
@@ -279,7 +279,7 @@ struct Misbehave {
     /// `spam`, `invalid-blocks` or `forged-payments`.
     #[schemars(extend("examples" = ["spam"]))]
     how: Misconduct,
-    /// How long it lasts, up to 3600. Defaults to 30.
+    /// How long the misbehavior lasts, up to 3600. Defaults to 30.
     #[schemars(extend("examples" = [20]))]
     seconds: Option<u64>,
 }

@@ -55,7 +55,7 @@ struct SignedTransfer {
     /// The recipient's account, in full.
     #[schemars(with = "String", extend("examples" = [examples::OTHER_ID]))]
     to: AccountId,
-    /// In hundredths of a coin.
+    /// The amount, in hundredths of a coin.
     #[schemars(extend("examples" = [250]))]
     amount: u64,
     /// The miner's fee, in hundredths of a coin.

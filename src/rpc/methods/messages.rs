@@ -31,7 +31,7 @@ struct Selection {
 /// A message on a connection, or a note about it.
 #[derive(Serialize, JsonSchema)]
 struct CapturedEntry {
-    /// Grows with each entry of a node.
+    /// The entry's sequence number, which grows with each entry of a node.
     number: u64,
     /// Unix time in microseconds.
     at: u64,
@@ -52,22 +52,22 @@ struct CapturedEntry {
 /// A frame, before compression and encryption.
 #[derive(Serialize, JsonSchema)]
 struct CapturedFrame {
-    /// The kind of its message, or `unknown`.
+    /// The kind of the frame's message, or `unknown`.
     kind: &'static str,
     /// What this kind of message is for.
     purpose: &'static str,
-    /// Whether the node sent it, rather than received it.
+    /// Whether the node sent the frame, rather than received it.
     is_sent: bool,
-    /// How many frames the connection had carried before it.
+    /// How many frames the connection had carried before this one.
     index: u64,
-    /// Frames right before it that were not kept; `null` if the result has nothing earlier from its
-    /// connection.
+    /// How many frames right before this one were not kept; `null` if the result has nothing
+    /// earlier from the same connection.
     missing: Option<u64>,
     /// The frame's size in bytes.
     size: u32,
-    /// The size with which it was sent, if it was compressed.
+    /// The size with which the frame was sent, if it was compressed.
     compressed: Option<u32>,
-    /// Whether it was sent in several chunks.
+    /// Whether the frame was sent in several chunks.
     is_chunked: bool,
     /// The frame's first 256 bytes in hexadecimal.
     start: String,
@@ -79,7 +79,7 @@ struct CapturedFrame {
 #[derive(Serialize, JsonSchema)]
 struct CapturedField {
     name: String,
-    /// The number of structs and lists that contain it.
+    /// The number of structs and lists that contain the field.
     depth: usize,
     /// The field's value, as the dashboard shows it.
     value: String,

@@ -60,12 +60,12 @@ pub(super) fn add(methods: &mut Registry) {
 #[serde(default)]
 #[schemars(!default)]
 pub(crate) struct PeerInfo {
-    /// 64 hexadecimal digits.
+    /// The peer's id, as 64 hexadecimal digits.
     pub id: String,
     /// The peer's name if it's one of this server's nodes, or else eight digits of its id, without
     /// leading zeros.
     pub name: String,
-    /// What the dashboard calls it: the name that the peer claims, or else its address.
+    /// What the dashboard calls the peer: the name that it claims, or else its address.
     pub label: String,
     pub address: String,
     /// `inbound` or `outbound`.
@@ -74,13 +74,13 @@ pub(crate) struct PeerInfo {
     pub ready: bool,
     /// The program and its version.
     agent: String,
-    /// The height that it last reported or proved.
+    /// The height that the peer last reported or proved.
     pub height: u64,
     /// Round-trip time in milliseconds; `null` before the first pong, and while the peer is silent.
     pub rtt_ms: Option<f64>,
-    /// From -100 to 100.
+    /// The peer's reputation, from -100 to 100.
     pub reputation: f64,
-    /// The last change to its reputation, in words.
+    /// The last change to the peer's reputation, in words.
     last_change: Option<String>,
     bytes_in: u64,
     bytes_out: u64,
@@ -88,7 +88,7 @@ pub(crate) struct PeerInfo {
     messages_out: u64,
     /// Messages waiting to be sent.
     outbox: u64,
-    /// How much of its allowance for unrequested messages it has used, in percent.
+    /// How much of its allowance for unrequested messages the peer has used, in percent.
     rate_used: u8,
     /// Seconds since the connection was made.
     pub connected: u64,
@@ -98,11 +98,12 @@ pub(crate) struct PeerInfo {
     /// Bytes per second to the peer, in the last 5 seconds.
     #[schemars(with = "u64")]
     pub rate_out: Option<u64>,
-    /// Whether the peer is too old to report its tip, so that it may be above `height`.
+    /// Whether the peer's version is too old to report its tip, which may therefore be above
+    /// `height`.
     pub height_is_lower_bound: bool,
-    /// How many seconds it has been silent, if a pong is overdue.
+    /// How many seconds the peer has been silent, if a pong is overdue.
     pub silent: Option<u64>,
-    /// How many seconds its clock is ahead, if the clocks differ by more than two minutes.
+    /// How many seconds the peer's clock is ahead, if the clocks differ by more than two minutes.
     clock_offset: Option<i64>,
     /// Seconds since anything arrived from the peer, as of the node's last reading.
     last_heard: Option<f64>,
@@ -123,21 +124,22 @@ pub(crate) struct PeerInfo {
     pub trouble: Option<String>,
     /// The version of the protocol in use.
     protocol: u32,
-    /// A score in percent, based on its pings and answers. The healthiest peers are asked first.
+    /// The peer's score in percent, based on its pings and answers. The healthiest peers are asked
+    /// first.
     health: Option<u8>,
     /// The peer's blocks, transactions and published messages that the node has dropped, by reason.
     #[serde(skip_deserializing)]
     #[schemars(!skip_deserializing)]
     dropped: Vec<Counter>,
-    /// The last request to it, in words.
+    /// The last request to the peer, in words.
     last_request: Option<String>,
-    /// The last thing that it sent, in words.
+    /// The last thing that the peer sent, in words.
     last_received: Option<String>,
-    /// Milliseconds that it took to confirm the last message with a receipt.
+    /// Milliseconds that the peer took to confirm the last message with a receipt.
     receipt_ms: Option<f64>,
     /// The most bytes per second that the node sends to one peer.
     upload_limit: Option<u64>,
-    /// The last 16 changes to its reputation, newest first.
+    /// The last 16 changes to the peer's reputation, newest first.
     #[serde(skip_deserializing)]
     #[schemars(!skip_deserializing)]
     reputation_changes: Vec<ChangeInfo>,
@@ -302,16 +304,16 @@ struct AddressInfo {
     address: String,
     /// The id of the node at this address. With `all` it can be empty.
     id: String,
-    /// Seconds since a node was last seen there. With `all` it can be `null`.
+    /// Seconds since a node was last seen at this address. With `all` it can be `null`.
     #[schemars(with = "u64")]
     age: Option<u64>,
-    /// Where it came from: `given`, `kept` from an earlier run, or `from` a peer, a network of
-    /// peers or a DNS seed.
+    /// Where the address came from: `given`, `kept` from an earlier run, or `from` a peer, a
+    /// network of peers or a DNS seed.
     source: String,
     /// Whether a dial has ever succeeded, even in an earlier run.
     has_answered: bool,
-    /// Seconds since a connection with it last worked in this run, whichever side had dialed; 0
-    /// while it is open.
+    /// Seconds since a connection with this address last worked in this run, whichever side had
+    /// dialed; 0 while one is open.
     last_success: Option<u64>,
     /// Failed dials and short connections in a row.
     failures: u32,
@@ -374,7 +376,8 @@ fn address_info(entry: &BookEntry, peers: &[Peer]) -> AddressInfo {
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct Address {
-    /// Such as `127.0.0.1:8080`. Put `ID@` in front to accept only the node with that id.
+    /// The address to dial, such as `127.0.0.1:8080`. Put `ID@` in front to accept only the node
+    /// with that id.
     #[schemars(extend("examples" = ["127.0.0.1:8081"]))]
     address: String,
 }
@@ -457,7 +460,7 @@ struct NewBan {
     /// The peer's name, id or address, or an IP address without a port.
     #[schemars(extend("examples" = ["192.0.2.7"]))]
     peer: String,
-    /// Defaults to the length of an automatic ban.
+    /// How long the ban lasts. Defaults to the length of an automatic ban.
     #[schemars(extend("examples" = [600]))]
     seconds: Option<u64>,
 }

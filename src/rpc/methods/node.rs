@@ -70,15 +70,15 @@ pub(crate) struct NodeSummary {
     pub state: String,
     pub height: u64,
     peers: usize,
-    /// Where it listens for peers.
+    /// Where the node listens for peers.
     pub address: String,
     /// The node's condition as the dashboard words it, such as "in sync", "alone" or "bad links".
     pub condition: String,
-    /// Whether the cluster has started without it, and it has yet to join.
+    /// Whether the cluster has started without this node, which has yet to join.
     #[schemars(with = "bool")]
     pub joins_later: Option<bool>,
-    /// Why it's unusable: it couldn't start, its store is failing, or its clock is behind the
-    /// chain.
+    /// Why the node is unusable: it couldn't start, its store is failing, or its clock is behind
+    /// the chain.
     pub failure: Option<String>,
 }
 
@@ -110,17 +110,18 @@ pub struct NodeStatus {
     pub id: String,
     /// The program and its version.
     pub agent: String,
-    /// The address that it listens on.
+    /// The address that the node listens on.
     pub address: String,
-    /// Whether others can dial it: `reachable`, `behind-router`, `unknown`, `blocked` or
+    /// Whether others can dial the node: `reachable`, `behind-router`, `unknown`, `blocked` or
     /// `wrong-family`. A blocked node has no router to blame, and one in the wrong family listens
     /// on IPv4 while its peers use IPv6, or the reverse.
     #[serde(default)]
     pub reachability: Option<String>,
-    /// The address at which a peer reached it, or else the one that a peer sees it connect from.
+    /// The address at which a peer reached the node, or else the one that a peer sees it connect
+    /// from.
     #[serde(default)]
     pub external_address: Option<String>,
-    /// Connected peers that it has reached by hole punching.
+    /// Connected peers that the node has reached by hole punching.
     #[serde(default)]
     pub punched_peers: usize,
     /// `starting`, `ok`, `syncing`, `lagging` or `down`.
@@ -182,7 +183,8 @@ pub struct SyncStatus {
     /// Height to reach.
     pub target: u64,
     pub percent: u64,
-    /// 0 if the speed is unknown: before two batches of blocks have arrived, and while none arrive.
+    /// The speed of the sync, or 0 if it's unknown: before two batches of blocks have arrived, and
+    /// while none arrive.
     pub blocks_per_second: f64,
     /// Estimated seconds until the target is reached, once the speed is steady.
     pub seconds_left: Option<u64>,
@@ -285,7 +287,7 @@ struct NewPayment {
     /// The recipient's account, or a node of the same cluster.
     #[schemars(extend("examples" = [examples::ID]))]
     to: String,
-    /// In hundredths of a coin.
+    /// The amount, in hundredths of a coin.
     #[schemars(extend("examples" = [250]))]
     amount: u64,
     /// The miner's fee, in hundredths of a coin. Defaults to 1.
@@ -372,7 +374,7 @@ async fn mining(call: Call<NoParameters>) -> Result<MiningStatus, RpcError> {
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct Speed {
-    /// Defaults to 2000.
+    /// The hash rate. Defaults to 2000.
     #[schemars(extend("examples" = [5_000]))]
     hashes_per_second: Option<u64>,
     /// Default to the hash rate that the node had last, instead of 2000.
@@ -413,7 +415,7 @@ struct Blocks {
     /// Number of blocks, up to 100. Defaults to 1.
     #[schemars(extend("examples" = [3]))]
     blocks: Option<u32>,
-    /// Mine them all, even if that slows down the blocks after them.
+    /// Mine all requested blocks, even if that slows down the blocks after them.
     raise_difficulty: Option<bool>,
 }
 

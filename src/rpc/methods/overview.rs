@@ -22,7 +22,7 @@ pub(super) fn add(methods: &mut Registry) {
 /// A node's recent past.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub(crate) struct Overview {
-    /// Seconds since it started, or `null` if it isn't running.
+    /// Seconds since the node started, or `null` if it isn't running.
     pub uptime: Option<u64>,
     /// `noise`, `tls`, `plain` or `quic`. In a cluster, it's `null`.
     pub transport: Option<String>,
@@ -30,18 +30,18 @@ pub(crate) struct Overview {
     pub chain: Option<String>,
     /// The node's `--network`.
     pub network: Option<String>,
-    /// Peers that it's dialing or that have left, latest first.
+    /// Peers that the node is dialing or that have left, latest first.
     pub missing_peers: Vec<MissingPeer>,
-    /// Newest first. For a single node, this includes earlier runs.
+    /// Past events, newest first. For a single node, this includes earlier runs.
     pub events: Vec<PastEvent>,
-    /// The addresses in its address book that have answered a dial.
+    /// The addresses in the node's address book that have answered a dial.
     pub answered_addresses: Option<u32>,
     /// What peer discovery has done since the node started.
     pub discovery: Option<Vec<Counter>>,
-    /// The bytes that it has sent to its peers since it started.
+    /// The bytes that the node has sent to its peers since it started.
     pub bytes_sent: Option<u64>,
-    /// The bytes that its data directory takes on the disk, or `null` if it has none. In a cluster,
-    /// it's the directory of all nodes.
+    /// The bytes that the node's data directory takes on the disk, or `null` if it has none. In a
+    /// cluster, it's the directory of all nodes.
     pub disk_bytes: Option<u64>,
 }
 
@@ -61,22 +61,22 @@ impl From<&(String, u64)> for Counter {
 /// A peer that isn't connected.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub(crate) struct MissingPeer {
-    /// The name that it has claimed, or else its address.
+    /// The name that the peer has claimed, or else its address.
     pub label: String,
     pub address: String,
     /// `dialing`, `refused`, `left` or `banned`.
     pub state: String,
     pub reason: Option<String>,
-    /// Seconds since it left, or since the node first dialed it.
+    /// Seconds since the peer left, or since the node first dialed it.
     pub age: u64,
-    /// Seconds until the node dials it again, if that is known.
+    /// Seconds until the node dials the peer again, if that is known.
     pub next_attempt: Option<u64>,
-    /// Whether it was refused because it is on another chain.
+    /// Whether the peer was refused because it is on another chain.
     pub has_other_chain: bool,
-    /// Who ended its last connection, if it had one: `node`, `peer` or `network`.
+    /// Who ended the peer's last connection, if it had one: `node`, `peer` or `network`.
     #[schemars(with = "Option<String>")]
     pub ended_by: Option<EndedBy>,
-    /// 64 hexadecimal digits; `null` if it has never answered.
+    /// The peer's id, as 64 hexadecimal digits; `null` if it has never answered.
     pub id: Option<String>,
 }
 

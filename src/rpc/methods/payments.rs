@@ -41,20 +41,21 @@ pub struct PaymentInfo {
     pub state: String,
     /// The payment and its state in words.
     pub description: String,
-    /// Whether it is expected in a block.
+    /// Whether the payment is still expected to be mined.
     pub waiting: bool,
-    /// Unix time in milliseconds at which it got this state, if the node knows.
+    /// Unix time in milliseconds at which the payment got this state, if the node knows.
     pub since: Option<u64>,
-    /// Height of its block, or of the one that a reorg has dropped.
+    /// Height of the payment's block, or of the one that a reorg has dropped.
     pub height: Option<u64>,
-    /// Number of blocks from its own to the tip; 0 unless it is confirmed.
+    /// Number of blocks from the payment's block to the tip; 0 unless it is confirmed.
     pub confirmations: u64,
-    /// The id of the payment with the same nonce that took its place.
+    /// The id of the payment with the same nonce that took this one's place.
     pub rival: Option<String>,
-    /// The lowest fee that replaces it and all known conflicting payments, or `null` if a block has
-    /// used its nonce.
+    /// The lowest fee that replaces the payment and all known conflicting ones, or `null` if a
+    /// block has used its nonce.
     pub replacement_fee: Option<u64>,
-    /// Whether it was submitted to this node, which keeps it until it is deep in the chain.
+    /// Whether the payment was submitted to this node, which keeps it until it is deep in the
+    /// chain.
     pub kept: bool,
 }
 
@@ -175,7 +176,7 @@ async fn payments(call: Call<AccountQuery>) -> Result<Vec<PaymentInfo>, RpcError
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct ShortId {
-    /// At least the first eight digits.
+    /// At least the first eight digits of an id.
     #[schemars(extend("examples" = ["5d41a7c3"]))]
     id: String,
 }

@@ -25,16 +25,16 @@ pub(crate) struct Readiness {
     pub catch_up: CatchUp,
     /// The node's sync status in words, or its state if it isn't running.
     pub summary: String,
-    /// Why it's unusable at any height, as in `node_list`.
+    /// Why the node is unusable at any height, as in `node_list`.
     pub failure: Option<String>,
     pub height: u64,
-    /// Blocks that it's known to lack.
+    /// The number of blocks that the node is known to lack.
     pub missing: u64,
-    /// Seconds since it started, or `null` if it isn't running.
+    /// Seconds since the node started, or `null` if it isn't running.
     pub uptime: Option<u64>,
-    /// Whether it's about to start, unlike a node that is down or joins later.
+    /// Whether the node is about to start, unlike one that is down or joins later.
     pub starting: bool,
-    /// Whether it's acting as an adversary, which has a chain of its own choosing.
+    /// Whether the node is acting as an adversary, which has a chain of its own choosing.
     pub adversary: bool,
 }
 

@@ -144,10 +144,10 @@ struct ConfirmedMessage {
     /// Text, or `0x` and hexadecimal digits.
     #[schemars(extend("examples" = ["hello"]))]
     data: String,
-    /// Defaults to all connected peers.
+    /// The recipients. Defaults to all connected peers.
     #[schemars(extend("examples" = [["n1", "n2"]]))]
     peers: Option<Vec<String>>,
-    /// If you name one, only peers that run it send a receipt.
+    /// A protocol's name. If you give one, only peers that run it send a receipt.
     protocol: Option<String>,
     /// The kind of message. Defaults to `message`.
     kind: Option<String>,
