@@ -16,8 +16,8 @@ impl App {
         self.applicable().map(Action::name)
     }
 
-    /// Cancels a pop-up or a text input, and performs one of the [`actions`](Self::actions). Does
-    /// nothing for another name.
+    /// Cancels any open pop-up or text input, and performs the action called `name`. Does nothing
+    /// if `name` isn't one of the [`actions`](Self::actions).
     pub(super) fn press_control(&mut self, name: &str) -> Option<HostCommand> {
         let action = self.applicable().find(|action| action.name() == name)?;
         self.uncover_page();

@@ -41,8 +41,8 @@ pub(super) struct Failures {
 }
 
 impl Failures {
-    /// Returns what to halt if the snapshot has a new failure that is worth stopping at, and
-    /// otherwise `None`.
+    /// Returns whether to pause the run or only freeze the screen, if the snapshot has a new
+    /// failure that is worth stopping at. Returns `None` otherwise.
     pub(super) fn halt_at(&mut self, snapshot: &Snapshot) -> Option<Halt> {
         let seen = std::mem::replace(&mut self.seen, snapshot.failures.len());
         let latest = snapshot.failures.get(seen..)?.last()?;
@@ -55,7 +55,8 @@ impl Failures {
     }
 }
 
-/// Opens the view that shows failures, without anything that would cover them there.
+/// Opens the view that shows the run's failures. If that view is already open, closes any detail
+/// screen that would hide them.
 pub(super) fn open_view(ui: &UiState) -> Outcome {
     let view = if ui.snapshot.sequence.is_some() { ViewId::Messages } else { ViewId::Faults };
     if view == ui.view() { Outcome::Switch(Screen::View(view)) } else { Outcome::open_view(view) }

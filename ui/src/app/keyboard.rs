@@ -16,8 +16,8 @@ impl App {
         self.is_for_terminal(input, Action::Suspend)
     }
 
-    /// Returns whether a key is bound to `action`, which the terminal carries out even in a text
-    /// field.
+    /// Returns whether `input` is a key that is bound to `action`. This is for actions that the
+    /// terminal front end handles itself, and that work even while a text field is open.
     pub(crate) fn is_for_terminal(&self, input: &Input, action: Action) -> bool {
         let Input::Key(key) = input else { return false };
         !self.is_text(*key)
@@ -59,8 +59,8 @@ impl App {
         self.type_char(key.character()?)
     }
 
-    /// Cancels the open pop-up or text input for Ctrl-C. Also leaves any text field on the stage
-    /// behind it, so that the next Ctrl-C quits.
+    /// Handles Ctrl-C by cancelling the open pop-up or text input. Also leaves any text field on
+    /// the presentation screen behind it, so that the next Ctrl-C quits.
     fn leave_field(&mut self) -> Option<HostCommand> {
         let command =
             self.act(if self.popup.is_some() { Action::Cancel } else { Action::CancelInput });

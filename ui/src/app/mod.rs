@@ -104,8 +104,8 @@ impl App {
         }
     }
 
-    /// Sets whether the program can start another run that the user picks. If it can, it has to
-    /// call [`choice`](Self::choice) after each input.
+    /// Sets whether the user can switch to another preset or lesson. If so, the host program must
+    /// call [`choice`](Self::choice) after each input to learn what was picked.
     pub fn set_switching(&mut self, switching: Switching) {
         self.ui.switching = switching;
         self.picker = (switching == Switching::BeforeFirstRun).then(|| Picker::new(&self.ui));

@@ -77,7 +77,8 @@ impl Notices {
         }
     }
 
-    /// Clears the message and hides the run's description, as any key press does.
+    /// Clears the text in the message line and hides the run's description, as happens on any key
+    /// press.
     pub(super) fn dismiss(&mut self) {
         self.message = None;
         self.description_left = 0;
@@ -105,8 +106,8 @@ impl Notices {
     }
 
     /// Prepares to show the run's next notice as the result of `command`, because a replay or
-    /// another program answers only with a notice. Commands that pause, change the speed or go to a
-    /// slide aren't worth one.
+    /// another host program answers only with a notice. No notice is awaited for commands that
+    /// pause, change the speed or go to a slide.
     pub(super) fn await_result(&mut self, command: &HostCommand) {
         use PlaybackRequest::{Slide, Speed, TogglePause};
         if self.answer.take().is_some() {

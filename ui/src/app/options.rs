@@ -39,8 +39,8 @@ pub struct Options {
     pub colors: ColorDepth,
     /// The time zone in which the times of day of real nodes are shown.
     pub time_zone: TimeZone,
-    /// Whether a story continues from its pauses without a key press, which a run needs to end by
-    /// itself.
+    /// Whether a story continues from its pauses without a key press. Without this, a run with such
+    /// pauses cannot end unattended.
     pub autoplay: bool,
 }
 

@@ -270,8 +270,9 @@ impl App {
         self.stage.close_input();
     }
 
-    /// Prepares the screen for the result of `command`, and returns it for the run. Without a
-    /// command, returns any change of the link whose messages the user is viewing.
+    /// Prepares the screen for the result of `command`, and returns the command to send to the run.
+    /// If `command` is `None`, returns the command that starts or stops capturing a link's
+    /// messages, if the user has just opened or left such a screen.
     fn finish(&mut self, command: Option<HostCommand>) -> Option<HostCommand> {
         let command = command.map(|command| run::with_known_address(command, &self.ui));
         if let Some(command) = &command {

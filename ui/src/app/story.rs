@@ -16,14 +16,14 @@ pub(super) struct Story {
     scenes: usize,
     /// Whether the user has chosen the view, in which case the story does not change it.
     has_own_view: bool,
-    /// Whether the story has left the stage for a view, and should return at its next scene with
-    /// stage panels.
+    /// Whether the story has switched from the stage (the presentation screen) to a view, and
+    /// should switch back at its next scene that has stage panels.
     returns_to_stage: bool,
 }
 
 impl Story {
-    /// Returns the story's scenes that are new in a snapshot. They are skipped for good while the
-    /// user has chosen the view.
+    /// Returns the story's scenes that are new in a snapshot. If the user has chosen a view
+    /// themselves, returns none, and those scenes are never played.
     pub(super) fn scenes_to_play<'a>(&mut self, snapshot: &'a Snapshot) -> &'a [Moment] {
         let first_new = self.scenes.saturating_sub(snapshot.unlisted_scenes);
         self.scenes = snapshot.unlisted_scenes + snapshot.story.len();
@@ -59,7 +59,8 @@ impl Story {
         }
     }
 
-    /// Hands control of the view back to the story if the user has navigated to the stage.
+    /// Lets the story switch views again if the user has navigated back to the stage (the
+    /// presentation screen).
     pub(super) fn note_location(&mut self, ui: &UiState) {
         if ui.stage().is_some() {
             self.returns_to_stage = false;

@@ -189,7 +189,7 @@ impl<'a> LineWriter<'a> {
         self
     }
 
-    /// Moves the write position forward to `columns` before the right edge.
+    /// Moves the write position forward until it is `columns` away from the right edge.
     pub(crate) fn end_at(&mut self, columns: usize) -> &mut Self {
         let x = self.end.saturating_sub(u16::try_from(columns).unwrap_or(u16::MAX));
         self.x = self.x.max(x);

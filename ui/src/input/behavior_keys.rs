@@ -12,8 +12,9 @@ use rumormill_scenario::state::model::{
 };
 use std::time::Duration;
 
-/// The default duration of a single node's misbehavior. It is long enough to get banned even with a
-/// good reputation, and even if only one side can dial.
+/// The default duration of a single node's misbehavior. It is long enough for the node to get
+/// banned even if it has a good reputation, and even if only one end of the connection can dial the
+/// other.
 const UNTIL_BANNED: Duration = Duration::from_secs(60);
 
 const fn misconduct_of(action: Action) -> Option<Misconduct> {

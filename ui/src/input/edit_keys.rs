@@ -20,7 +20,7 @@ const ATTACK_POWER: u32 = 750_000;
 /// one in 2,000 ever falls so far behind.
 const GIVE_UP: u32 = 6;
 /// How long a double-spending attacker leaves its payment confirmed, so that an audience sees the
-/// victim get paid. Its lead only grows meanwhile.
+/// victim get paid. The delay only increases the lead of the attacker's secret branch.
 const PAID_TIME: Duration = Duration::from_secs(6);
 
 /// The number of seconds that a newly added node should take to download the chain.

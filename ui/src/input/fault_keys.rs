@@ -39,8 +39,9 @@ pub(crate) fn active_pause(ui: &UiState, node: u32) -> bool {
     ui.snapshot.active_fault(FaultKind::Pause, node).is_some()
 }
 
-/// Handles the key of a fault. `link` is the other end of the selected link, `None` for all links
-/// of the selected node, or the reason why the link cannot be changed.
+/// Handles a key that injects a fault. `link` is `Ok(Some(_))` with the other end of the selected
+/// link, `Ok(None)` for all links of the selected node, or `Err` with the reason why the link
+/// cannot be changed.
 pub(crate) fn outcome(action: Action, ui: &UiState, link: Result<Option<u32>, String>) -> Outcome {
     let snapshot = &*ui.snapshot;
     let Some(node) = ui.selected_node() else { return Outcome::Nothing };
@@ -106,8 +107,8 @@ pub(crate) fn outcome(action: Action, ui: &UiState, link: Result<Option<u32>, St
     }
 }
 
-/// Opens the pop-up for a change to the selected node's `link`, which is as for [`outcome`]. Its
-/// title begins with `what`.
+/// Opens the pop-up for a fault that changes one or all links of the selected node. `link` has the
+/// same meaning as in [`outcome`], and `what` is the start of the pop-up's title.
 fn change_link(
     ui: &UiState,
     link: Result<Option<u32>, String>,

@@ -60,8 +60,8 @@ fn would_end(action: Action, ui: &UiState) -> bool {
     }
 }
 
-/// Returns whether a node can take commands: it is running, not paused, and not a member of a
-/// class, which only obeys its own user.
+/// Returns whether a node can take commands: it is running, not paused, and not a student's node in
+/// a class, since such a node obeys only its own user.
 fn takes_commands(ui: &UiState, node: &Node) -> bool {
     let is_member =
         ui.snapshot.ranking.iter().flatten().any(|standing| standing.node == node.index);

@@ -21,7 +21,7 @@ pub(crate) enum Outcome {
     Back,
     /// Return to the previous screen.
     Leave,
-    /// Return to the first screen.
+    /// Return to the screen at the bottom of the navigation stack.
     LeaveAll,
     /// Show this snapshot, which is from another moment of the run.
     Show(RunSnapshot),

@@ -15,7 +15,7 @@ enum Unit {
     Milliseconds,
     Percent,
     Blocks,
-    /// Thousands of bytes per second.
+    /// A data rate in kilobytes (1,000 bytes) per second.
     Kilobytes,
     /// A duration in seconds of run time, with the label for "unlimited" if that is allowed.
     Seconds(Option<&'static str>),

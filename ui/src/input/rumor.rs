@@ -35,7 +35,8 @@ impl RumorLine {
         Outcome::Send(HostCommand::Node(node, NodeRequest::Rumor { text }))
     }
 
-    /// Puts a refused text back into the line, unless the user has begun another one.
+    /// Handles the node's answer to a sent rumor. A refused rumor is put back into the input line,
+    /// unless the user has begun typing another one.
     pub(crate) fn on_answer(&mut self, answer: &Answer) {
         if let Some(text) = self.unanswered.pop_front()
             && answer.is_err()
@@ -46,8 +47,9 @@ impl RumorLine {
     }
 }
 
-/// Opens the input for a rumor: the chat line for a single node, and otherwise a pop-up. A host
-/// that takes only the commands of earlier releases is asked for a test message instead.
+/// Opens the input for a rumor: the chat line for a single node, and otherwise a pop-up. If the
+/// host program supports only the commands of earlier releases, asks it to publish a test message
+/// instead.
 pub(crate) fn prompt(ui: &UiState) -> Outcome {
     let command = HostCommand::Node(ui.node, NodeRequest::Rumor { text: String::new() });
     if !ui.host.takes(&command) {

@@ -64,7 +64,8 @@ impl Section {
         }
     }
 
-    /// Names the views in which a binding works, beyond those in the heading.
+    /// Returns a suffix such as ` (also in Node)` that names the other views in which a binding
+    /// works, besides those in this section's heading.
     fn other_views(self, binding: &KeyBinding) -> String {
         let (Self::Views(own), Scope::Views(views)) = (self, binding.scope) else {
             return String::new();

@@ -50,7 +50,8 @@ impl Requires {
         }
     }
 
-    /// Returns a message that says why the requirement isn't met, or where it would be.
+    /// Returns a message that says why the requirement isn't met, or in which kind of run it would
+    /// be.
     pub(crate) fn reason(self, context: KeyContext) -> &'static str {
         let host = context.host;
         match self {

@@ -129,8 +129,8 @@ fn work_text(snapshot: &Snapshot, block: &ChainBlock) -> String {
     }
 }
 
-/// Draws how many nodes a block has reached, in a row that a single node's dashboard doesn't have.
-/// Returns the rest of the area.
+/// Draws a row that says how many nodes a block has reached, and returns the rest of the area. The
+/// row is omitted on a single node's dashboard.
 fn draw_spread(ctx: &mut RenderContext<'_>, area: Rect, block: &ChainBlock) -> Rect {
     let theme = ctx.theme;
     let (row, rest) = layout::top(area, u16::from(!ctx.ui.is_single()));

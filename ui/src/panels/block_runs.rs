@@ -37,9 +37,10 @@ impl Reason {
 /// A row of a single node's message list: one message, or a collapsed run of consecutive blocks.
 #[derive(Clone, Copy)]
 pub(super) struct Row<'a> {
-    /// The row's message, or the newest block of a collapsed run.
+    /// The row's message, or the newest block if the row stands for several consecutive blocks.
     pub relay: &'a Relay,
-    /// The oldest block of a collapsed run, or `None` if the row is a single message.
+    /// The oldest block if the row stands for several consecutive blocks, or `None` if it is a
+    /// single message.
     start: Option<&'a Relay>,
 }
 

@@ -361,8 +361,9 @@ pub(crate) fn draw_tips(ctx: &mut RenderContext<'_>, area: Rect, scroll: &mut Sc
     }
 }
 
-/// Returns the note for the frame of the tips: which branch has more work, and whether there is a
-/// fork. If both don't fit into `columns`, the fork is dropped, because the header also shows it.
+/// Returns the caption for the panel of chain tips: which branch has more work, and whether there
+/// is a fork. If `columns` has no room for both, the fork is omitted, because the header also shows
+/// it.
 fn tips_note(ctx: &RenderContext<'_>, columns: u16) -> String {
     let snapshot = ctx.snapshot;
     let fork = match (snapshot.fork(), branches(snapshot).len()) {

@@ -13,13 +13,13 @@ use rumormill_scenario::state::model::{EventGroup, RecentEvent, Time};
 use std::sync::Arc;
 use std::time::Duration;
 
-/// How much older a crash event can be than the node's last log lines, because it has the time of
-/// the node's last sign of life.
+/// The most by which a crash event can predate the node's last log lines. The event is stamped with
+/// the last time that the node was known to be alive.
 const LAST_SIGN_OF_LIFE: Duration = Duration::from_secs(2);
 /// The number of columns by which the parts of a grouped event are indented.
 const INDENT: usize = 2;
-/// The maximum number of rows for one event. The sentence about lost rewards needs that many in a
-/// narrow panel.
+/// The maximum number of rows for one event. The event about lost block rewards needs that many in
+/// a narrow panel.
 const MAX_ROWS: usize = 3;
 
 /// A row of the event list: an event, or one part of an expanded group.
@@ -164,8 +164,8 @@ impl Events {
         self.cursor.step(by, &self.rows(ui), key);
     }
 
-    /// Shows or hides the parts of the selected event. Without any, opens its reorg, or else the
-    /// log of the node that has reported it, at its time.
+    /// Expands or collapses the selected event if it is a group. Otherwise opens the event's reorg
+    /// if it has one, or else the reporting node's log at the time of the event.
     pub(crate) fn open(&mut self, ui: &UiState) -> Outcome {
         let Some(row) = self.selected_row(ui) else { return Outcome::Nothing };
         if !row.parts.is_empty() {
@@ -187,9 +187,9 @@ impl Events {
         Outcome::Open(Screen::LogAt { node: event.reporter, at: event.at })
     }
 
-    /// Draws the event list. The newest events get more rows if they need them, as long as three
-    /// events remain visible. Two are enough for a single node, whose user has to read why their
-    /// coins are gone.
+    /// Draws the event list. The newest events wrap onto extra rows if necessary, as long as three
+    /// events remain visible. A single node's dashboard keeps only two visible, so that its user
+    /// can read the full explanation of lost coins.
     pub(crate) fn draw(&mut self, ctx: &mut RenderContext<'_>, area: Rect) {
         let events = self.rows(ctx.ui);
         let size = Size::of(ctx.buf.area);
@@ -234,8 +234,8 @@ impl Events {
         ctx.mark_cut(&drawn, events.len());
     }
 
-    /// Returns the note for the frame, which says if earlier events are missing, and if the
-    /// selected one can be expanded.
+    /// Returns the caption for the events panel, which says whether earlier events are missing, and
+    /// whether the selected event can be expanded.
     fn note(&self, ctx: &RenderContext<'_>, selected: Option<&Row<'_>>) -> String {
         let is_incomplete = ctx.snapshot.nodes.iter().any(|node| node.lacks_history);
         let can_expand =

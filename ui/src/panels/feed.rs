@@ -91,8 +91,8 @@ pub(super) fn draw_row(
     1
 }
 
-/// Draws the time and the symbol of a row, and returns the area beside them. Rumors and the user's
-/// own messages have a star instead.
+/// Draws the time and the symbol at the start of a message's row, and returns the rest of the row.
+/// For rumors and the user's own messages, a star replaces `symbol`.
 pub(super) fn draw_start(
     ctx: &mut RenderContext<'_>,
     area: Rect,
@@ -245,7 +245,8 @@ pub(super) fn path_of(ctx: &RenderContext<'_>, relay: &Relay, room: usize) -> Wo
     separated(stops, arrow, label)
 }
 
-/// Returns the names along a message's path. For a single node, the last is whom it was sent on to.
+/// Returns the node names along a message's path. On a single node's dashboard, the list ends with
+/// the peer that the node forwarded the message to, or with the number of such peers.
 fn stops(ctx: &RenderContext<'_>, relay: &Relay) -> Words {
     let label = ctx.theme.label;
     let stop = |name: &String| {

@@ -18,7 +18,8 @@ use std::time::Duration;
 
 /// The number of blank columns between the parts of a header line.
 const GAP: usize = 3;
-/// The width to which the header's title is shortened before the clock loses a part.
+/// The width to which the header's title is shortened before any of the texts on the right of the
+/// header are dropped.
 const MIN_TITLE: usize = 10;
 
 /// Formats the run's speed, preceded by the measured one if the run cannot keep up: `7.5x of 20x`.
@@ -297,7 +298,8 @@ enum TabSpacing {
 }
 
 impl TabSpacing {
-    /// Returns the widest spacing that fits in `area`, beside a tab of `stage_columns`.
+    /// Returns the widest tab spacing that fits in `area`, after reserving `stage_columns` for the
+    /// tab of the presentation screen.
     fn widest(snapshot: &Snapshot, area: Rect, stage_columns: usize) -> Self {
         let names: usize = ViewId::ALL.iter().map(|view| view.title(snapshot).len()).sum();
         let room = usize::from(area.width).saturating_sub(names + stage_columns + 2);

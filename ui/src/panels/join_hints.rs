@@ -21,7 +21,8 @@ const CONTINUATION: &str = if cfg!(windows) { " `" } else { " \\" };
 /// row of the smallest screen.
 const FRIEND_NOTE: &str =
     "--listen lets others on your network connect too. --name NAME is optional.";
-/// How long to wait for a peer that has gone offline or was dropped, before suggesting another.
+/// How long to wait for a peer that has gone offline or was dropped, before suggesting that the
+/// user find another peer.
 const PATIENCE: Duration = Duration::from_secs(60);
 
 struct Advice {
@@ -36,8 +37,8 @@ impl Advice {
     }
 }
 
-/// Draws the hints on how to get a first peer, below room for `listed` rows of absent peers.
-/// Returns the area for those rows.
+/// Draws the hints on how to get a first peer, leaving space above them for up to `listed` rows of
+/// peers that aren't connected. Returns the area for those rows.
 pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, node: &Node, listed: usize) -> Rect {
     let lines = fit(advice(ctx, node), area);
     // Give the first absent peer its row first, then the advice, and then the other absent peers.

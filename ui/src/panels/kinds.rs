@@ -159,8 +159,8 @@ impl Columns {
     }
 }
 
-/// Counts the blocks, payments and published messages that arrived more than once. Nodes also count
-/// each known id in an announcement as a duplicate, so those are subtracted.
+/// Counts the blocks, payments and published messages that arrived more than once. `duplicates`
+/// also includes announcements of ids that a node already knew, so those are subtracted.
 fn copies(duplicates: u64, messages: &[MessageCount]) -> u64 {
     let announcements = messages.iter().find(|kind| kind.kind == MessageKind::Announce.name());
     duplicates.saturating_sub(announcements.map_or(0, |kind| kind.duplicates))

@@ -11,7 +11,8 @@ use ratatui::style::Style;
 use rumormill_scenario::state::model::FaultLine;
 use rumormill_scenario::values::format;
 
-/// The maximum number of rows for a long message. All but the last cover the page.
+/// The maximum number of rows for a long text in the message line. All but the last row are drawn
+/// over the page.
 const MAX_ROWS: usize = 3;
 /// The width of a message's symbol with the gap after it.
 const SYMBOL: usize = 2;
@@ -111,7 +112,8 @@ fn draw_time_left(ctx: &mut RenderContext<'_>, area: Rect, fault: &FaultLine) ->
 /// Draws the key hint for the list of problems if there is room, since a message has displaced the
 /// worst problem from the line.
 fn offer_problems(ctx: &mut RenderContext<'_>, area: Rect) {
-    /// The width of the key in the hint, including the gaps around it.
+    /// The width of the key's label in the hint for the list of problems, including the gaps around
+    /// it.
     const KEY: usize = 6;
     let count = ctx.ui.summary.assessment.problems().len();
     let hint = format::plural(count as u64, "problem", "problems");

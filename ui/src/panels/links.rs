@@ -14,7 +14,8 @@ use std::array;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-/// The titles of the columns that only a preset or a fault fills.
+/// The titles of the link table's columns that have values only if a preset or a fault has
+/// configured the link.
 const CONFIGURED_COLUMNS: [&str; 7] =
     ["latency", "loss", "lost", "limit/s", "corrupt", "reorder", "duplicate"];
 

@@ -52,7 +52,8 @@ const TITLES: &[&str] = &[
     "restarts",
 ];
 
-/// The width of the sign before the selected node or a marked one.
+/// The width of the marker before the row of the selected node, or of a node that the user has
+/// marked.
 const SIGN: usize = 1;
 /// The width of the column for the letter that names a node in the link matrix.
 const LETTER: u16 = 2;
@@ -323,7 +324,8 @@ fn unless_zero(count: u64, text: String) -> String {
 fn strip_columns(ctx: &RenderContext<'_>, area: Rect) -> u16 {
     /// The width that the node table needs to show the state of each node.
     const NARROW_TABLE: u16 = 62;
-    /// The width that the node table needs for all columns that an operator wants.
+    /// The width that the node table needs to show all the columns that are useful for monitoring
+    /// nodes.
     const WHOLE_TABLE: u16 = 98;
     let least = track_record::TITLE.len() as u16 + 2;
     if ctx.snapshot.kind != RunKind::Watch || area.width < NARROW_TABLE + least {
@@ -520,8 +522,9 @@ impl Nodes {
         drawn
     }
 
-    /// Divides a row's width among the table's columns and those of the protocols' values. The
-    /// values come before all optional columns, because whoever runs a protocol watches them.
+    /// Divides a row's width between the node table's own columns and those for custom protocols'
+    /// values. The values take precedence over all optional columns, because they matter most to
+    /// someone who runs a protocol.
     fn fit_columns<'a>(
         &self,
         snapshot: &'a Snapshot,

@@ -44,7 +44,8 @@ pub(crate) struct Payments {
 
 impl Payments {
     /// Returns the payments that match the filter, sorted by [`rank`] and otherwise newest first.
-    /// The other versions of a payment follow the one that holds its nonce.
+    /// Versions of a payment (transfers with the same payer and nonce) are listed together, with
+    /// the confirmed or winning one first.
     fn matching<'a>(&self, ui: &'a UiState) -> Vec<&'a Payment> {
         let snapshot = &*ui.snapshot;
         let mut groups = group_versions(snapshot);
@@ -136,8 +137,8 @@ impl Payments {
     }
 }
 
-/// Shifts the `visible` rows up towards the first version of the selected payment, which is the one
-/// that counts, as far as the selected row stays in sight.
+/// Scrolls the `visible` range up towards the first row of the selected payment, which is the
+/// version that takes effect, without moving the selected row out of view.
 fn with_first_version(
     payments: &[&Payment],
     selected: usize,
@@ -272,8 +273,8 @@ fn rank(versions: &[&Payment], own: Option<AccountId>, now: Duration) -> Rank {
     }
 }
 
-/// Formats a time in the life of a payment. Returns `earlier` for a payment that a node loaded from
-/// storage, because the node reports those only at its start.
+/// Formats the time of an event in a payment's history. Returns `earlier` if the node loaded the
+/// payment from storage, because its events then carry the node's start time.
 fn time_of(ui: &UiState, payment: &Payment, at: Duration) -> String {
     let is_stored = payment.sent_by.is_none()
         && ui.snapshot.node(payment.node).is_some_and(|node| node.started_at == at);

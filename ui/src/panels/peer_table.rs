@@ -33,7 +33,7 @@ const SORT_KEYS: [SortKey<SortValue>; 7] = [
     (6, "out/s", |peer| peer.rate.1 as f64),
 ];
 
-/// The width of the sign before the selected peer.
+/// The width of the marker before the selected peer's row.
 const SIGN: usize = 1;
 /// The index of the peer table's reputation column.
 const REPUTATION: usize = 4;
@@ -68,8 +68,8 @@ pub(super) fn name_columns(node: &Node) -> usize {
     tagged.fold(longest, usize::max) + 3
 }
 
-/// Returns the tag that follows a practice peer's name. Its trailing space sets it apart from the
-/// next column.
+/// Returns the `practice` tag that follows a peer's name if it is a practice peer on the node's own
+/// machine. The trailing space separates the tag from the next column.
 fn tag(node: &Node, peer: &Peer) -> Option<&'static str> {
     peer.is_practice_peer_of(node).then_some("practice ")
 }
@@ -276,7 +276,8 @@ fn cells<'a>(
     }
 }
 
-/// Gives the free width to the bar for the reputation, and to the column that has the remarks.
+/// Distributes the peer table's spare width between the reputation bar and the column that shows
+/// the remarks.
 fn stretch(columns: &mut [Column; 12], free: usize) {
     let remarks = [REMARK, LAST_MINUTE].into_iter().find(|column| columns[*column].width > 0);
     let wanted = if remarks.is_some() { free.saturating_sub(SPARE_REMARK) } else { free };

@@ -85,9 +85,9 @@ pub(crate) fn node_of(problem: &Problem) -> Option<u32> {
     }
 }
 
-/// Draws the headline of a problem into a line, with its advice if that fits, and its keys if they
-/// also have that effect here. The key that opens all problems is at the right, unless the line
-/// says all there is.
+/// Draws a problem's headline in one line, followed by its advice if that fits, and by its
+/// suggested keys if they work in this view. Unless the line already shows everything, a hint at
+/// the right names the key that opens the list of problems.
 pub(crate) fn draw_line(
     ctx: &mut RenderContext<'_>,
     area: Rect,
@@ -241,7 +241,8 @@ impl Problems {
         }
     }
 
-    /// Returns the note for the frame: the keys that work, and the position of the selected row.
+    /// Returns the caption for the list of problems: the keys that work, and the position of the
+    /// selected row.
     fn note(&self, ctx: &RenderContext<'_>, rows: &[Row<'_>], selected: usize) -> String {
         let can_expand =
             rows.get(selected).is_some_and(|row| row.has_parts() && self.opened != Some(key(row)));

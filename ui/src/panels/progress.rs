@@ -39,7 +39,7 @@ const TITLES: &[&str] = &[
     "last catch-up",
 ];
 
-/// The width of the sign before the selected node.
+/// The width of the marker before the selected node's row.
 const SIGN: usize = 1;
 /// The index of the sync table's column with the progress bar.
 const BAR: usize = 6;

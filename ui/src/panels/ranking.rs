@@ -9,7 +9,7 @@ use rumormill_scenario::state::model::Standing;
 use rumormill_scenario::values::format;
 use std::collections::BTreeSet;
 
-/// The width of the sign before the selected member of a class.
+/// The width of the marker before the selected row in the ranking of a class's nodes.
 const SIGNS: usize = 1;
 
 #[derive(Clone, Default)]
@@ -34,7 +34,7 @@ fn cells<'a>(ctx: &RenderContext<'a>, standing: &Standing) -> [Cell<'a>; 5] {
 }
 
 impl Ranking {
-    /// Selects the member `by` places further down.
+    /// Moves the selection `by` rows down in the ranking of a class's nodes.
     pub(crate) fn step(&self, ui: &mut UiState, by: isize) {
         let members: Vec<u32> =
             ui.snapshot.ranking.iter().flatten().map(|standing| standing.node).collect();

@@ -51,9 +51,9 @@ fn has_passed_through(ui: &UiState, relay: &Relay, node: u32, name: &str) -> boo
     relay.path.iter().any(|step| step == name) || relay.hops.iter().any(|hop| hop.node == node)
 }
 
-/// Returns whether a payment gets a row in the short message list. Those of users, of a timeline
-/// and of attackers do. Generated traffic would displace all else in a cluster; a single node shows
-/// it until it is in a block.
+/// Returns whether a payment gets a row in the short message list. Payments made by users, by a
+/// scenario's timeline or by attackers do. Automatic payments would displace everything else in a
+/// cluster, so only a single node's dashboard lists them, until they are in a block.
 fn is_notable(ui: &UiState, payment: &Payment) -> bool {
     let is_attacker =
         payment.sent_by.and_then(|node| ui.snapshot.node(node)).is_some_and(Node::hides_blocks);
@@ -74,8 +74,9 @@ fn with_yours(ui: &UiState) -> Vec<&Relay> {
     relays
 }
 
-/// Returns a message from the point of view of the shown node, if that is one of several: with the
-/// path by which it got there, and the time that this took.
+/// Returns a relayed message as the selected node saw it, with the path and the time that it took
+/// to reach that node. The message is unchanged unless the view is narrowed to one of several
+/// nodes.
 fn as_seen<'a>(ui: &UiState, relay: &'a Relay) -> Cow<'a, Relay> {
     let hop_of = |node: u32| relay.hops.iter().find(|hop| hop.node == node);
     let Some(arrival) = ui.shown_node().and_then(hop_of) else { return Cow::Borrowed(relay) };
@@ -113,8 +114,9 @@ pub(crate) fn copied_text(relay: &Relay) -> String {
 #[derive(Clone, Default)]
 pub(crate) struct Relays {
     pub filter: String,
-    /// The only kind of message to show, if the user chose one. Without it and a filter, addresses
-    /// of peers and the connections of a cluster are omitted, because they would displace blocks.
+    /// The only kind of message to show, if the user chose one. If there is neither a chosen kind
+    /// nor a filter, the list omits peer addresses and a cluster's connection events, because they
+    /// would displace blocks.
     pub kind: Option<RelayKind>,
     /// Whether this is the short message list, which, unless filtered, also omits most payments and
     /// whatever the events panel beside it shows.
@@ -155,8 +157,8 @@ impl Relays {
         relays
     }
 
-    /// Returns whether a message is of the kind that the user chose. Without such a choice, a
-    /// filter searches all kinds, and an unfiltered list omits some.
+    /// Returns whether the list shows this kind of message. If the user has chosen a kind, only
+    /// that one is shown. Otherwise a filter searches all kinds, and an unfiltered list omits some.
     fn shows_kind_of(&self, ui: &UiState, relay: &Relay) -> bool {
         match self.kind {
             Some(kind) => kind == relay.kind,

@@ -249,8 +249,8 @@ fn transactions(snapshot: &Snapshot, reorg: &Reorg) -> (String, Vec<String>) {
     (format!("{count} dropped: {}", fates.describe(has_gap(snapshot, reorg))), reversals)
 }
 
-/// Returns the summary of a reorg's dropped transactions if there are none, or if not all of them
-/// are among the `known` transfers, so that their fates can't be told.
+/// Summarizes a reorg's dropped transactions when their outcomes can't be listed: either there are
+/// none, or only some of them are known (`known` is that count). Returns `None` otherwise.
 fn without_fates(reorg: &Reorg, known: u64) -> Option<String> {
     let Some(lowest) = reorg.old.blocks.first() else {
         return Some("unknown, like the dropped blocks".to_owned());

@@ -48,7 +48,8 @@ pub(super) struct RumorRow {
     route: Words,
     /// The number of columns before a rumor's text, which hold the sender's name.
     indent: usize,
-    /// The width of a rumor's text in all lines but the last, which it shares with the route.
+    /// The width of each line of a rumor's text except the last, which also holds the rumor's
+    /// route.
     columns: usize,
     /// The column where the rumor's route begins, counted from the start of the text. A longer text
     /// pushes it to the right.

@@ -68,8 +68,8 @@ struct Hint {
     action: Action,
 }
 
-/// Returns the hint for continuing a run that waits, or else for opening the story's view if the
-/// user has chosen another.
+/// Returns the key hint for continuing a run that is paused at a note. Otherwise, if the user has
+/// left the view that the story chose, returns the hint for going back to it.
 fn hint(ctx: &RenderContext<'_>, current: ViewId, is_past: bool) -> Option<Hint> {
     if !is_past && ctx.snapshot.waits_for_reader() {
         // This hint is highlighted, because nothing happens until the user notices it.
@@ -94,8 +94,8 @@ pub(crate) fn headline(ctx: &mut RenderContext<'_>, area: Rect) -> Rect {
     rest
 }
 
-/// Draws the description of the run at the lower edge of the page, and its notes so far if the user
-/// asked for them.
+/// Draws the run's description at the bottom of the page. If `has_notes` is set, the story's notes
+/// so far follow it.
 pub(crate) fn description(ctx: &mut RenderContext<'_>, area: Rect, has_notes: bool) {
     let theme = ctx.theme;
     let snapshot = ctx.snapshot;

@@ -18,7 +18,8 @@ use std::time::Duration;
 
 /// The minimum width at which the order of arrival is shown beside a message's propagation tree.
 const TWO_PANELS: u16 = 100;
-/// The share of the width that the tree gets beside the order of arrival.
+/// The percentage of the width that a message's propagation tree gets when the list of arrivals is
+/// shown beside it.
 const TREE_PERCENT: u16 = 56;
 /// The width by which each level of the tree is indented.
 const INDENT: usize = 3;
@@ -45,7 +46,7 @@ struct Branch {
 }
 
 impl Branch {
-    /// Returns the row for a hop that this row's node has sent.
+    /// Returns the child row in the propagation tree for a hop that starts at this row's node.
     fn child(self, hop: Hop, is_last: bool) -> Self {
         let depth = (self.depth + 1).min(MAX_DEPTH);
         let bit = 1 << (depth - 1);
@@ -130,8 +131,9 @@ fn missing(snapshot: &Snapshot, relay: &Relay) -> String {
 /// Returns the height of a message's details, including their frame. There is room for all nodes,
 /// so that the panel doesn't grow.
 pub(crate) fn height(ctx: &RenderContext<'_>, relay: &Relay) -> u16 {
-    /// The rows that aren't hops: the summary, the titles, a gap and a note. They also hold all
-    /// that a single node knows about a message.
+    /// The number of rows in a message's details besides its hops: the summary, the column titles,
+    /// a gap and a note. This is also enough for everything that a single node knows about a
+    /// message.
     const OTHER_ROWS: usize = 6;
     let hops = if ctx.ui.is_single() || relay.hops.is_empty() {
         0
@@ -314,8 +316,8 @@ fn draw_tree(
     }
 }
 
-/// Returns the width of the tree's first column: enough for each row's lines and name, as far as
-/// that leaves room for the two times.
+/// Returns the width of the propagation tree's first column: enough for each row's connector lines
+/// and node name, as far as that leaves room for the two time columns.
 fn path_columns(snapshot: &Snapshot, branches: &[Branch], area: Rect) -> usize {
     const MIN_COLUMNS: usize = 12;
     let row_width =

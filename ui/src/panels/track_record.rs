@@ -15,9 +15,10 @@ pub(super) const MAX_COLUMNS: usize = 60;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Period {
     Unknown,
-    /// The node had been asked to stop.
+    /// The node was down during the period because it had been asked to stop.
     Stopped,
-    /// The node was observed, and this is the severity of its worst trouble, if it had any.
+    /// The node was observed during the period. Holds the severity of its worst problem, if it had
+    /// any.
     Known(Option<Severity>),
 }
 

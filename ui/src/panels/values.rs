@@ -14,8 +14,8 @@ use rumormill_scenario::state::model::{Node, ProtocolValue, Snapshot};
 /// The maximum width of a protocol value in a table.
 const MAX_WIDTH: usize = 14;
 
-/// Returns the names of all protocol values, in the order in which they were first set. Those that
-/// a watched node had set earlier come last.
+/// Returns the names of all custom protocols' values, in the order in which they were first set.
+/// Values that a watched node had set before the dashboard began recording come last.
 pub(crate) fn names(snapshot: &Snapshot) -> Vec<&str> {
     let mut names: Vec<_> = snapshot
         .sequence

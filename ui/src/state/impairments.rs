@@ -11,7 +11,7 @@ const MAX_LINKS: usize = 1_000;
 #[derive(Default)]
 pub(crate) struct Impairments {
     /// The conditions of each link in both directions, as of the last snapshot in which no fault
-    /// changed any.
+    /// affected any link.
     usual: SmallMap<(u32, LinkEnd), (LinkConditions, LinkConditions)>,
     is_active: bool,
 }

@@ -73,8 +73,8 @@ impl InputLine {
         self.text().chars().nth(self.0.cursor())
     }
 
-    /// Draws the text in up to `columns`, and returns the cell of the cursor. A longer text is
-    /// scrolled so that this is visible.
+    /// Draws the input line's text in up to `columns`, and returns the cell of the cursor. A longer
+    /// text is scrolled to keep the cursor visible.
     pub(crate) fn draw(&self, writer: &mut LineWriter<'_>, columns: usize, theme: &Theme) -> Rect {
         let text = self.text();
         let cursor = text.char_indices().nth(self.0.cursor()).map_or(text.len(), |(byte, _)| byte);

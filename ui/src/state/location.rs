@@ -18,7 +18,8 @@ const MAX_WAY_BACK: usize = 16;
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) enum Screen {
     /// The presentation screen of a demo or lesson, which is always at the bottom of the stack. It
-    /// uses the keys of the Cluster view, which also replaces it at moments that have no stage.
+    /// uses the Cluster view's keys, and the Cluster view is shown instead whenever the run has
+    /// nothing to present.
     Stage,
     /// A view in its default state, as its digit key opens it.
     View(ViewId),
@@ -82,11 +83,12 @@ pub(crate) enum Overlay {
     Menu,
 }
 
-/// An entry of the screen stack: a screen, with the user's focus and marks on it.
+/// An entry of the screen stack: a screen, with its focused panel and the nodes that the user has
+/// marked on it.
 #[derive(Clone, Debug)]
 pub(crate) struct Visit {
-    /// A number that tells two visits of one view apart. A detail screen has the number of the
-    /// visit that it was opened from.
+    /// An id that distinguishes stack entries for the same view. A detail screen shares the id of
+    /// the entry that it was opened from.
     pub number: u64,
     pub screen: Screen,
     /// The panel that has the keyboard focus.
@@ -144,7 +146,7 @@ pub(crate) struct Location {
     below: Vec<Visit>,
     here: Visit,
     overlay: Option<Overlay>,
-    /// The number of the most recently begun visit of a screen.
+    /// The id of the most recently created entry of the screen stack.
     latest: u64,
 }
 
@@ -208,7 +210,8 @@ impl Location {
         Visit::new(self.latest, screen)
     }
 
-    /// Returns whether going back can still lead to the visit with this number.
+    /// Returns whether the stack entry with this `number` is still below the open screen, so that
+    /// going back can reach it.
     pub(crate) fn leads_back_to(&self, number: u64) -> bool {
         self.below.iter().any(|visit| visit.number == number)
     }
@@ -241,7 +244,8 @@ impl Location {
         self.here = visit;
     }
 
-    /// Closes the overlay, or else the top screen, unless that is the first one.
+    /// Closes the overlay if one is open, and otherwise the top screen, unless it is the only one
+    /// on the stack.
     pub(crate) fn pop(&mut self) {
         if self.overlay.take().is_some() {
             return;
@@ -251,14 +255,14 @@ impl Location {
         }
     }
 
-    /// Returns to the first screen. An overlay stays.
+    /// Returns to the screen at the bottom of the navigation stack. An open overlay stays open.
     pub(crate) fn pop_all(&mut self) {
         if let Some(first) = self.below.drain(..).next() {
             self.here = first;
         }
     }
 
-    /// Puts a screen below all others.
+    /// Inserts a screen at the bottom of the navigation stack.
     pub(crate) fn insert_first(&mut self, screen: Screen) {
         let visit = self.begin_visit(screen);
         self.below.insert(0, visit);
@@ -300,7 +304,8 @@ impl Location {
         }
     }
 
-    /// Closes the messages, links and blocks of a network that is no longer shown. The view stays.
+    /// Closes the detail screens for messages, links and blocks, because their network is no longer
+    /// shown. The current view stays open.
     pub(super) fn forget_network(&mut self) {
         if self.here.screen.is_detail() && !matches!(self.here.screen, Screen::Downloads) {
             self.switch(Screen::View(self.here.screen.view()));

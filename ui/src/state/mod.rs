@@ -57,8 +57,8 @@ const ROOM_FOR_FORMER_PEERS: usize = 4;
 #[derive(Default)]
 pub(crate) struct UiState {
     pub snapshot: Arc<Snapshot>,
-    /// The last snapshot passed in, with all its networks and with counters that the user's reset
-    /// hasn't changed.
+    /// The most recently received snapshot, unmodified: it includes all networks, and its counters
+    /// ignore the user's reset.
     latest: Arc<Snapshot>,
     /// Why each invalid block is invalid.
     pub flaws: Arc<SmallMap<BlockId, String>>,
@@ -69,15 +69,16 @@ pub(crate) struct UiState {
     pub pasts: Arc<[Past]>,
     pub summary: Summary,
     pub location: Location,
-    /// The index of the selected node. It stays selected from screen to screen, as does its peer.
+    /// The index of the selected node. The selection persists across screens, as does the selected
+    /// peer.
     pub node: u32,
     /// The [key](PeerRow::key) of the selected node's selected peer.
     pub peer: Option<String>,
     pub spread: Spread,
     pub changes: UserChanges,
     pub tints: Tints,
-    /// The number of nodes that the run began with. The network and the colors depend on it, so
-    /// that a node that is added moves nothing.
+    /// The number of nodes that the run began with. The network's layout and the node colors are
+    /// based on it, so that adding a node doesn't change the others.
     pub planned: usize,
     pub density: Density,
     pub node_room: ReservedRows,
@@ -99,13 +100,13 @@ pub(crate) struct UiState {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Switching {
-    /// The program doesn't run a cluster, so the picker isn't offered.
+    /// The host program doesn't run a cluster, so the preset picker isn't offered.
     #[default]
     Unsupported,
     Allowed,
     /// The user can't switch presets, and is told this reason.
     Refused(&'static str),
-    /// The dashboard opens with the picker, and has nothing behind it.
+    /// No run has started yet, so the dashboard opens with the preset picker.
     BeforeFirstRun,
 }
 
@@ -118,7 +119,8 @@ pub(crate) struct UserChanges {
     /// Whether the user has sent a change that the host hasn't answered yet, so that the screen is
     /// out of date.
     awaits_answer: bool,
-    /// Whether the user has done more to the run than get a peer, and so needs no suggestion.
+    /// Whether the user has changed the run in any way other than adding a peer, and so no longer
+    /// needs a tip on what to try.
     pub has_acted: bool,
 }
 
@@ -304,8 +306,8 @@ impl UiState {
             .or_else(|| self.snapshot.faults.last().map(Undoable::from))
     }
 
-    /// Returns the command that undoes what the screen offers to undo. If a newer action is still
-    /// unanswered, the user means that one instead.
+    /// Returns the command that reverts the change for which the screen offers an undo. If the host
+    /// hasn't answered a newer command yet, the returned command reverts that one instead.
     pub(crate) fn undo_command(&self) -> HostCommand {
         if self.changes.awaits_answer {
             return HostCommand::undo(UndoTarget::Latest(None));
@@ -313,7 +315,8 @@ impl UiState {
         HostCommand::undo(UndoTarget::Latest(self.next_undo().and_then(|offered| offered.id)))
     }
 
-    /// Forgets what belongs to an earlier run, or to a later moment of a replay.
+    /// Resets the propagation animation and the record of the user's changes, because another run
+    /// has started or a replay has gone back in time.
     pub(crate) fn start_over(&mut self) {
         self.spread = Spread::default();
         self.changes = UserChanges::default();
@@ -358,7 +361,8 @@ impl UiState {
         }
     }
 
-    /// Returns the open screen, with its focus and its marks.
+    /// Returns the top entry of the screen stack: the open screen, its focused panel and its marked
+    /// nodes.
     pub(crate) const fn here(&self) -> &Visit {
         self.location.here()
     }
@@ -497,8 +501,8 @@ fn subtract_counters(snapshot: &mut Snapshot, totals: &Totals, messages: &[Messa
     }
 }
 
-/// Returns the number of rows that a node's peer table should have room for. Addresses that it
-/// dials come and go too often to count.
+/// Returns the number of rows that a node's peer table should have room for. Addresses that the
+/// node is merely dialing aren't counted, because they come and go too often.
 fn listed_peers(node: &Node) -> usize {
     let former = node.absent_peers.iter().filter(|peer| peer.id.is_some()).count();
     node.peers.len() + former.max(node.bans.len()).min(ROOM_FOR_FORMER_PEERS)

@@ -42,7 +42,8 @@ impl Networks {
         Arc::clone(chosen.or(largest).copied().unwrap_or(snapshot))
     }
 
-    /// Chooses the network after the one that is shown. Returns false if there is no other.
+    /// Selects the next watched network after the one that is shown. Returns false if there is no
+    /// other.
     pub(super) fn choose_next(&mut self, shown: &Snapshot) -> bool {
         let Some(position) = self.list.iter().position(|(known, _)| *known == name(shown)) else {
             return false;

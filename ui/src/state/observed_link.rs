@@ -7,7 +7,7 @@ use std::sync::Arc;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct ObservedLink {
     pub node: u32,
-    /// The [key](PeerRow::key) of the peer.
+    /// The [key](PeerRow::key) of the peer at the other end of the observed link.
     pub peer: String,
     pub name: String,
 }

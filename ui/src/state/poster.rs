@@ -7,6 +7,6 @@
 pub(crate) struct Poster<'a> {
     /// The node that keeps its name when the others have no room for theirs.
     pub subject: Option<u32>,
-    /// Groups of nodes that stand apart even while they are connected.
+    /// The sets of nodes that are drawn apart from each other, even while they are connected.
     pub sides: &'a [Vec<u32>],
 }

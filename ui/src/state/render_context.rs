@@ -126,8 +126,8 @@ impl RenderContext<'_> {
         self.keys.label(action, self.ui.key_context(), self.glyphs.set)
     }
 
-    /// Returns the number of nodes that tables leave room for. A cluster has room for one more than
-    /// it began with, and then grows in steps.
+    /// Returns the number of nodes that tables reserve rows for. A cluster starts with at least one
+    /// spare row, and the reservation grows in steps once that is used up.
     pub(crate) fn expected_nodes(&self) -> usize {
         let snapshot = self.snapshot;
         let room = self.ui.node_room.rows();

@@ -6,15 +6,15 @@ use std::time::Duration;
 /// The factor by which the block rate must differ from the usual one to be reported. The difficulty
 /// wanders by less than that on its own, most of the time.
 const NOTABLE: f64 = 1.4;
-/// How long after a change of hash power an unusual block rate is attributed to it. A halt shows in
-/// the difficulty only with the next blocks.
+/// How long after a change of hash power an unusual block rate is attributed to that change. A
+/// pause in mining affects the difficulty only once further blocks are mined.
 const AFTERMATH: Duration = Duration::from_secs(20);
 /// The number of blocks with equal difficulty from which the difficulty is considered constant.
 const CONSTANT_BLOCKS: usize = 3;
 
 #[derive(Default)]
 pub(crate) struct Retarget {
-    /// The blocks per second that could be expected before the user's first change.
+    /// The expected block rate before the user first changed the run, in blocks per second.
     usual_pace: Option<f64>,
     /// The combined mining power of all nodes, in hashes per second.
     hash_rate: u64,

@@ -11,8 +11,9 @@ use ratatui::style::Style;
 use rumormill_scenario::preset::{Mention, Subject};
 use std::cell::Cell;
 
-/// The nodes, blocks and numbers that the note on the screen mentions, which panels highlight. It
-/// is empty outside of a stage, and once the run has moved on from the note.
+/// The nodes, blocks and numbers that the story's current note mentions, which panels highlight. It
+/// is empty outside of a stage (the presentation screen), and once the run has moved on from the
+/// note.
 #[derive(Default)]
 pub(crate) struct Spotlight<'a> {
     mentions: &'a [Mention],
@@ -28,7 +29,8 @@ impl<'a> Spotlight<'a> {
         self.mentions
     }
 
-    /// Returns everything that the note mentions, so that a panel can decide what to keep in sight.
+    /// Returns everything that the story's note mentions, so that a panel can decide what to keep
+    /// in sight.
     pub(crate) fn subjects(&self) -> impl Iterator<Item = &'a Subject> + use<'a> {
         self.mentions.iter().map(|mention| &mention.subject)
     }
@@ -37,7 +39,8 @@ impl<'a> Spotlight<'a> {
         self.subjects().any(|named| named == subject)
     }
 
-    /// Returns the note's mentions that no panel has shown so far.
+    /// Returns the nodes, blocks and numbers that the story's note mentions and that no panel has
+    /// shown so far.
     pub(crate) fn missing(&self) -> Vec<&'a Mention> {
         let all = self.mentions.iter().zip(&self.is_shown);
         all.filter(|(_, is_shown)| !is_shown.get()).map(|(mention, _)| mention).collect()

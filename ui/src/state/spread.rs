@@ -81,8 +81,8 @@ impl Spread {
         }
     }
 
-    /// Starts animating the newest item if it hasn't been shown yet, or else updates the resting
-    /// picture. Returns whether the picture changes.
+    /// Starts animating the newest block or message if it hasn't been shown yet, or else updates
+    /// the still picture of how it spread. Returns whether the picture changes.
     fn turn_to_newest(&mut self, snapshot: &Snapshot) -> bool {
         let Some(newest) = snapshot.relays.iter().find(has_spread) else { return false };
         let is_new = self.last.as_ref().is_none_or(|last| last.key != newest.key);
@@ -113,8 +113,8 @@ impl Spread {
         self.arrivals = arrivals(item);
     }
 
-    /// Interrupts the current animation to show the user's latest message, once that has left its
-    /// node.
+    /// Interrupts the current animation to show the user's latest message, as soon as that message
+    /// has reached another node.
     pub(super) fn prefer(&mut self, yours: Option<&Arc<Relay>>) {
         let Some(relay) = yours else { return };
         let can_be_animated = has_paths(relay) && relay.is_timed();
@@ -151,8 +151,9 @@ impl Spread {
         }
     }
 
-    /// Skips the animation of anything older than the story's current note to its final state. A
-    /// note is about its own moment, which replaying an earlier message would contradict.
+    /// Skips to the end of the animation of any block or message that is older than the story's
+    /// current note. The note describes the present, so animating an earlier message would
+    /// contradict it.
     pub(crate) fn catch_up_with_note(&mut self, snapshot: &Snapshot) {
         let Some((note_time, _)) = snapshot.note() else { return };
         // A run that waits at a note has stopped a little after it, so count that time too.
@@ -168,8 +169,8 @@ impl Spread {
         }
     }
 
-    /// Ends the animation, and skips all blocks and messages so far, because they are no longer the
-    /// present.
+    /// Ends the animation, and marks all blocks and messages so far as shown, because they are too
+    /// old to animate.
     pub(crate) fn skip(&mut self, snapshot: &Snapshot) {
         *self = Self { yours: self.yours.take(), ..Self::default() };
         if let Some(newest) = snapshot.relays.iter().find(has_spread) {
@@ -186,8 +187,8 @@ impl Spread {
         self.moving.as_deref().or(self.last.as_deref())
     }
 
-    /// Returns the number of nodes that got the latest block or message after its trace was full.
-    /// Which nodes they are is unknown.
+    /// Returns the number of nodes that got the latest block or message after the limit on recorded
+    /// hops was reached. Which nodes they are is unknown.
     pub(crate) fn untraced(&self) -> usize {
         self.latest().map_or(0, |item| (item.seen.0 as usize).saturating_sub(item.hops.len()))
     }
@@ -196,8 +197,8 @@ impl Spread {
         self.moving.is_some()
     }
 
-    /// Returns the point that the animation has reached, as the time since the item's first
-    /// arrival.
+    /// Returns the animation's current position, as the time since the block or message first
+    /// reached a node.
     fn now(&self, item: &Relay) -> Duration {
         item.took.mul_f64((self.played.as_secs_f64() / self.length().as_secs_f64()).min(1.0))
     }
@@ -229,8 +230,8 @@ impl Spread {
         self.arrivals.values().map(|(_, hops)| *hops).max().unwrap_or(0)
     }
 
-    /// Returns the number of hops from the origin to a node that the latest block or message has
-    /// reached. It stays valid until the next one spreads.
+    /// Returns the number of hops that the latest block or message took to reach a node, or `None`
+    /// if it hasn't arrived there. The result stays valid until the next block or message spreads.
     pub(crate) fn hops(&self, node: u32) -> Option<u8> {
         let is_on_its_way = self.has_arrived(node) == Some(false);
         if is_on_its_way {
@@ -275,12 +276,13 @@ impl Spread {
     }
 }
 
-/// Returns whether an item is animated even if it isn't the user's own.
+/// Returns whether a relayed message is a block or a published message with enough known hops to
+/// animate. Other kinds are animated only if the user sent them.
 fn has_spread(relay: &&Arc<Relay>) -> bool {
     matches!(relay.kind, RelayKind::Block | RelayKind::Message) && has_paths(relay)
 }
 
-/// Returns whether enough of an item's hops are known to draw its paths.
+/// Returns whether enough hops of a block or message are known to draw its propagation paths.
 fn has_paths(relay: &Relay) -> bool {
     // In very large networks, only the first arrivals are traced. Those of a payment are too few
     // for a picture.
@@ -288,7 +290,8 @@ fn has_paths(relay: &Relay) -> bool {
     relay.hops.len() > 1 && !relay.has_unknown_start && has_enough
 }
 
-/// Returns the delay after which each node got an item, and the number of hops that this took.
+/// Returns the delay after which each node got a block or message, and the number of hops that this
+/// took.
 fn arrivals(item: &Relay) -> BTreeMap<u32, (Duration, u8)> {
     let mut arrivals: BTreeMap<u32, (Duration, u8)> = BTreeMap::new();
     // One pass is enough, because the hops list each sender before its receivers.

@@ -105,9 +105,10 @@ impl Tints {
 }
 
 impl Seen<'_> {
-    /// Returns a node's preferred color, which depends only on that node, so that dashboards agree
-    /// wherever it is free. On this machine it comes from the port, which keeps neighbors apart.
-    /// Elsewhere it comes from the id, since all nodes may have the same port.
+    /// Returns a node's preferred color. It depends only on that node, so that separate dashboards
+    /// use the same color unless it is already taken. A local node's color is derived from its
+    /// port, so that consecutive ports differ. A remote node's is derived from its id, since remote
+    /// nodes may all use the same port.
     fn favorite_color(&self) -> Option<usize> {
         let AccountId([.., last_byte]) = self.id.parse().ok()?;
         let number = match self.address.parse::<SocketAddr>() {

@@ -15,9 +15,11 @@ pub(crate) fn filter_note(filter: &str) -> Option<String> {
     (!filter.is_empty()).then(|| format!("/{filter}"))
 }
 
-/// The number of rows that a long list must keep for its column titles to be drawn.
+/// The minimum number of rows that must remain for a long list's items for its column titles to be
+/// drawn.
 const MIN_ROWS: usize = 6;
-/// The typical width of the mark which says that a list has more rows.
+/// The typical width of the indicator in a panel's border that says how many rows of a list are out
+/// of view.
 const CUT_MARK: usize = 14;
 
 impl RenderContext<'_> {
@@ -33,8 +35,8 @@ impl RenderContext<'_> {
         inside
     }
 
-    /// Returns the area that [`Self::frame`] will return, without drawing, for a note that depends
-    /// on what fits into it.
+    /// Returns the inner area that [`Self::frame`] will return, without drawing anything. Use it
+    /// when the frame's caption depends on how much content fits.
     pub(crate) fn inside_frame(&self, area: Rect) -> Rect {
         Block::new().borders(self.borders()).inner(area.intersection(self.buf.area))
     }
@@ -43,8 +45,8 @@ impl RenderContext<'_> {
         if Size::of(self.buf.area) == Size::Full { Borders::ALL } else { Borders::TOP }
     }
 
-    /// Draws a frame with a note whose parts have their own styles. If there is no room for all,
-    /// the gray ones go first, and then the last.
+    /// Draws a frame with a caption that consists of individually styled `parts`. If they don't all
+    /// fit, gray parts are dropped first, and then parts from the end.
     pub(crate) fn frame_with_counts(
         &mut self,
         area: Rect,
@@ -85,8 +87,8 @@ impl RenderContext<'_> {
         inside
     }
 
-    /// Marks the last drawn frame with how many of its list's `count` rows are above and below the
-    /// `visible` ones.
+    /// Writes into the border of the last drawn panel how many of its list's `count` rows are above
+    /// and below the `visible` ones.
     pub(crate) fn mark_cut(&mut self, visible: &Range<usize>, count: usize) {
         self.mark_hidden(Hidden::around(visible, count));
     }
@@ -111,8 +113,8 @@ impl RenderContext<'_> {
         self.mark(&text, style);
     }
 
-    /// Marks the last drawn frame with the number of links that its picture leaves out. `kind` is
-    /// empty, or an adjective with a space after it.
+    /// Writes the number of links that a picture omits into the border of the last drawn panel.
+    /// `kind` is empty, or an adjective with a space after it.
     pub(crate) fn mark_undrawn_links(&mut self, count: usize, kind: &str) {
         if count > 0 {
             let links =
@@ -121,8 +123,8 @@ impl RenderContext<'_> {
         }
     }
 
-    /// Writes a mark into the lower border of the last drawn frame, or after its title if it has no
-    /// lower border.
+    /// Writes a short text into the bottom border of the last drawn panel, or after its title if it
+    /// has no bottom border.
     fn mark(&mut self, text: &str, style: Style) {
         let DrawnFrame { area, has_bottom, title, note } = self.last_frame;
         if has_bottom {
@@ -143,7 +145,7 @@ impl RenderContext<'_> {
         self.line(Rect { x: title.right(), width: columns, ..title }).put(text.trim_start(), style);
     }
 
-    /// Joins notes for the frame of a panel.
+    /// Joins the parts of a panel's caption with separators, skipping those that are `None`.
     pub(crate) fn join(&self, notes: impl IntoIterator<Item = Option<String>>) -> String {
         notes
             .into_iter()
@@ -209,8 +211,8 @@ impl RenderContext<'_> {
         Clear.render(area.intersection(self.buf.area), self.buf);
     }
 
-    /// Draws the titles of a list's columns if `rows` rows fit below them, or at least `MIN_ROWS`.
-    /// Returns the area below.
+    /// Draws a list's column titles, provided that they leave room for all its `rows` or for at
+    /// least `MIN_ROWS` of them. Returns the area that remains for the list.
     pub(crate) fn column_titles(
         &mut self,
         area: Rect,

@@ -87,8 +87,9 @@ impl Hidden {
 }
 
 impl Scroll {
-    /// Chooses up to `room` rows of a table: the selected one, those in trouble, and a window of
-    /// the others in the rest. `is_trouble` has an entry for each row.
+    /// Chooses up to `room` rows of a table to show: the selected row, the rows that report
+    /// trouble, and a scrolling window of the others in the remaining space. `is_trouble` has an
+    /// entry for each row.
     pub(crate) fn fold(&mut self, selected: usize, room: usize, is_trouble: &[bool]) -> Folded {
         let all = 0..is_trouble.len();
         let (troubled, healthy): (Vec<usize>, Vec<usize>) =
@@ -132,7 +133,8 @@ pub(crate) struct Cursor<K> {
     scroll: Scroll,
 }
 
-/// In all methods, `key` returns the identity of an item.
+/// Methods for moving and locating the selection. In all of them, `key` returns the identity of an
+/// item.
 impl<K: PartialEq> Cursor<K> {
     /// Returns the position of the selected item, or its last known position if it has disappeared.
     pub(crate) fn position<T>(&self, items: &[T], key: impl Fn(&T) -> K) -> usize {

@@ -322,7 +322,7 @@ impl Table {
         self.hidden = self.titles.iter().copied().filter(|title| !shown.contains(title)).collect();
     }
 
-    /// Sorts by the next column.
+    /// Sorts the table by the next sortable column, wrapping around after the last one.
     pub(crate) fn sort_by_next(&mut self) {
         self.sort_key = (self.sort_key + 1) % self.sort_columns.len();
     }

@@ -31,8 +31,8 @@ fn next_network(ui: &mut UiState) -> Outcome {
     }
 }
 
-/// Switches between the sequence diagram and the relayed messages. The messages on a link have no
-/// such choice.
+/// Switches between the sequence diagram and the list of relayed messages. Does nothing while the
+/// messages captured on a link are shown.
 fn toggle_diagram(ui: &UiState) -> Outcome {
     if ui.observed_link().is_some() {
         return Outcome::Nothing;

@@ -118,7 +118,8 @@ impl Pages {
         Outcome::Nothing
     }
 
-    /// Moves the focus in steps of `by` panels, to the first one that this run has.
+    /// Moves the focus `by` panels at a time, wrapping around, until it reaches a panel that is
+    /// shown in this run.
     fn move_focus(&mut self, by: Panel, ui: &mut UiState) {
         let count = ui.view().panels();
         let view = self.view(ui);
@@ -128,7 +129,7 @@ impl Pages {
         view.focused(ui);
     }
 
-    /// Moves the focus on if the focused panel is no longer shown.
+    /// Moves the focus to the next panel if the focused one is no longer shown.
     pub(crate) fn keep_focus_visible(&mut self, ui: &mut UiState) {
         if !self.view(ui).has_panel(ui, ui.focus()) {
             self.move_focus(1, ui);

@@ -17,8 +17,8 @@ pub(crate) enum Purpose {
     List,
     /// The action has its usual effect, and the list of problems stays open.
     Elsewhere,
-    /// The action closes the list of problems and applies to the subject of the selected one, so
-    /// the keys that a problem suggests never act on another node.
+    /// The action closes the list of problems, and applies to the node or peer that the selected
+    /// problem is about. This way, the keys that a problem suggests never act on another node.
     Subject,
 }
 
@@ -36,8 +36,8 @@ impl Purpose {
     }
 }
 
-/// Returns the view in which the keys that problems suggest work: Node for a single node, and
-/// otherwise Cluster.
+/// Returns the view in which the keys suggested for a problem work: the Node view for a single
+/// node, and otherwise the Cluster view.
 pub(crate) fn home(ui: &UiState) -> ViewId {
     if ui.is_single() { ViewId::Node } else { ViewId::Cluster }
 }
@@ -60,8 +60,9 @@ pub(crate) fn perform(
     Outcome::Nothing
 }
 
-/// Selects the subject of a problem in the [`home`] view. Returns what to perform there: the same
-/// action, except that Enter opens the view with the subject's details.
+/// Selects the node or peer that a problem is about in the [`home`] view, and returns the action to
+/// perform there. That is `action` itself, except that Enter becomes the action that opens the view
+/// with the details.
 pub(crate) fn select_subject(
     problem: Option<&Problem>,
     action: Action,

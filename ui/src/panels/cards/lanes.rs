@@ -68,8 +68,9 @@ pub(crate) fn of_branches(blocks: &[ChainBlock]) -> Vec<usize> {
     lanes
 }
 
-/// Groups blocks into runs of ancestors with the same rank, as positions from the highest block
-/// down. The runs are sorted by rank, and then by height, highest first.
+/// Splits the blocks into chains in which each block is followed by its parent and all have the
+/// same rank. Each chain lists positions in `blocks`. The chains are sorted by rank, and then by
+/// height, highest first.
 fn runs(blocks: &[ChainBlock]) -> Vec<(Rank, Vec<usize>)> {
     let mut is_used = vec![false; blocks.len()];
     let mut runs = Vec::new();

@@ -330,7 +330,8 @@ fn note(ctx: &RenderContext<'_>, rows: u16, columns: u16) -> String {
     texts.find(|text| width(text) + " Chain ".len() + 8 <= columns.into()).unwrap_or_default()
 }
 
-/// Says how many secret blocks there are, and how cards that are `rows` high mark them.
+/// Returns the legend text that says how many secret blocks there are, and how their cards are
+/// marked. The marking depends on `rows`, the height of a card.
 fn secret_note(snapshot: &Snapshot, rows: u16) -> Option<String> {
     let secret = || snapshot.chain.iter().filter(|block| block.is_secret);
     let count = secret().filter(|block| block.place != BlockPlace::Stale).count() as u64;
@@ -343,7 +344,7 @@ fn secret_note(snapshot: &Snapshot, rows: u16) -> Option<String> {
     Some(format!("{mark}: {at_least}{}", format::plural(count, "secret block", "secret blocks")))
 }
 
-/// Explains the mark of final blocks, if the selected node has any.
+/// Returns the legend text that explains the symbol for final blocks, if the selected node has any.
 fn finality_note(ctx: &RenderContext<'_>) -> Option<String> {
     let node = ctx.ui.selected_node()?;
     let height = node.final_height?;

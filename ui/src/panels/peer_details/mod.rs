@@ -74,8 +74,8 @@ fn is_duplicate(reason: &str) -> bool {
     reason == DropReason::Duplicate.to_string()
 }
 
-/// Returns a peer's user agent, or `simulated` for a simulated node. Those have no address, and
-/// send a fixed agent so that a new release changes no run.
+/// Returns a peer's user agent, or `simulated` for a simulated node. Simulated nodes have no
+/// address, and send a fixed user agent so that simulations give the same results in every release.
 pub(super) fn agent<'a>(ctx: &RenderContext<'_>, peer: &'a Peer) -> &'a str {
     let is_simulated = peer
         .node

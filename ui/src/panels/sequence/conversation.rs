@@ -32,7 +32,8 @@ struct Built {
 #[derive(Clone)]
 pub(crate) struct ConversationDiagram {
     pub diagram: Diagram,
-    /// The numbers of the rows whose runs of repeated messages the user has expanded.
+    /// The numbers of the diagram's rows that the user has expanded. Each such row stands for a
+    /// series of repeated messages.
     unfolded: BTreeSet<u64>,
     built: Option<Built>,
 }

@@ -36,8 +36,8 @@ enum Line {
     Field(FieldLine, Style),
 }
 
-/// Draws one part of the captured message in a diagram's row. A row without one is a note, which
-/// has a text but no bytes.
+/// Draws the decoded fields or the raw bytes of the captured message in a diagram's row. A row
+/// without a captured message has only a text, and no bytes.
 pub(super) fn draw(
     ctx: &mut RenderContext<'_>,
     area: Rect,
@@ -94,7 +94,7 @@ fn paragraph(text: &str, inside: Rect, style: Style) -> Vec<Line> {
         .collect()
 }
 
-/// Returns remarks on a captured frame: whether it is one of a run, compressed, chunked or
+/// Returns remarks on a captured frame: whether it is the first of a series, compressed, chunked or
 /// truncated.
 fn remarks(message: &SequenceMessage, frame: &Frame) -> Vec<String> {
     let run = message.frames.len() as u64;

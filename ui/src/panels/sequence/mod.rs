@@ -61,7 +61,8 @@ pub(crate) struct Diagram {
     top: Option<RowKey>,
     /// The names of the nodes that had a column in the last frame.
     columns: Vec<String>,
-    /// The highlighting of the rows that are new in the story's current step. Set only on a stage.
+    /// The state for highlighting the diagram's rows that are new in the story's current step. Set
+    /// only on a stage (the presentation screen of a demo or lesson).
     pub news: Option<News>,
 }
 
@@ -241,8 +242,8 @@ impl Diagram {
         self.top = None;
     }
 
-    /// Selects the next of the rows that may explain a failure: its claims, and then the faults,
-    /// both from the latest to the earliest.
+    /// Selects the next row that may explain a failure. Cycles through the rows marked as evidence,
+    /// and then through the faults, each from the latest to the earliest.
     pub(crate) fn select_next_cause(&mut self, sequence: Option<&Sequence>) {
         let rows = sequence.into_iter().flat_map(|sequence| sequence.rows.iter().rev());
         let claims = rows

@@ -17,8 +17,8 @@ pub(crate) struct News {
 }
 
 impl News {
-    /// Restyles a diagram's row after it has been drawn: dims it if it is old, and otherwise
-    /// highlights it and what the note mentions in it.
+    /// Restyles a diagram's row after it has been drawn. A row from before the story's current step
+    /// is dimmed. A newer row is highlighted, as is anything in it that the story's note mentions.
     pub(super) fn mark(self, ctx: &mut RenderContext<'_>, area: Rect, row: &SequenceRow) {
         let theme = ctx.theme;
         let area = area.intersection(ctx.buf.area);
@@ -44,14 +44,15 @@ impl News {
     }
 }
 
-/// Returns whether a diagram's row is later than `since`. A run of messages stays new as long as it
-/// grows.
+/// Returns whether a diagram's row is later than `since`. A row that stands for a series of
+/// messages is judged by the last of them.
 pub(crate) fn is_new(row: &SequenceRow, since: Duration) -> bool {
     let last = row.entry.message().and_then(|message| message.frames.last());
     last.map_or(row.at, |line| line.at) > since
 }
 
-/// Returns the phrases by which a message's summary may refer to something that a note mentions.
+/// Returns the phrases by which a message's summary may refer to a node, block or number that the
+/// story's note mentions.
 fn spellings(ctx: &RenderContext<'_>, subject: &Subject) -> Vec<String> {
     match subject {
         Subject::Node(index) => {

@@ -10,7 +10,8 @@ use rumormill_scenario::values::format;
 /// The minimum distance between two nodes' lifelines, in columns: enough for an arrow with a short
 /// word.
 const MIN_LANE: u16 = 12;
-/// The maximum margin outside the outermost lifelines, in columns: half of a typical mark.
+/// The maximum margin outside the diagram's outermost lifelines, in columns: half the width of a
+/// typical annotation on a lifeline.
 const MARGIN: u16 = 11;
 /// The number of columns that an arrow needs besides its label: the line at both ends, the head,
 /// and spaces.
@@ -311,7 +312,8 @@ struct Arrow {
     /// The column where the arrow starts.
     tail: u16,
     heads: Vec<Head>,
-    /// The start of the arrow's label: the kind of message, and any end that has no lifeline.
+    /// The start of the arrow's label: the kind of message, and the name of any sender or recipient
+    /// that isn't shown in the diagram.
     title: String,
 }
 
@@ -331,8 +333,8 @@ impl Arrow {
         self.heads.iter().map(|head| head.x).fold(self.tail, u16::max)
     }
 
-    /// Returns the column of the head that the label leads up to: the nearest one to the right of
-    /// the tail, or else the nearest one to the left.
+    /// Returns the column of the arrowhead at which the label ends: the nearest one to the right of
+    /// the arrow's tail, or else the nearest one to the left.
     fn labeled_head(&self) -> u16 {
         let heads = self.heads.iter().map(|head| head.x);
         heads.min_by_key(|x| (*x < self.tail, x.abs_diff(self.tail))).unwrap_or(self.tail)
@@ -348,8 +350,8 @@ struct LabelPart<'a> {
 }
 
 impl LabelPart<'_> {
-    /// Draws the text with a space on either side. `wire_title` is the arrow's title if the message
-    /// consists of captured frames, and is then emphasized.
+    /// Draws this part of an arrow's label with a space on either side. For a message that consists
+    /// of captured frames, `wire_title` is the arrow's title, which is emphasized.
     fn draw(&self, ctx: &mut RenderContext<'_>, wire_title: Option<&str>) {
         let length = usize::from(self.area.width).saturating_sub(2).min(width(self.text));
         if length == 0 {

@@ -17,7 +17,7 @@ use rumormill_scenario::state::model::{Link, Node};
 use rumormill_scenario::values::format;
 use std::time::Duration;
 
-/// The largest hop count that is recognized in a note.
+/// The largest hop count that is recognized in a story's note.
 const MAX_HOPS: u64 = 64;
 /// Blank columns between two counts in the legend.
 const GAP: usize = 2;
@@ -42,7 +42,8 @@ impl Count {
     }
 }
 
-/// Returns the network statistics that the current note mentions, in the order of the legend.
+/// Returns the network statistics that the story's current note mentions, in the order of the
+/// legend.
 pub(crate) fn named(ctx: &RenderContext<'_>) -> Vec<Count> {
     if ctx.spotlight.mentions().is_empty() {
         return Vec::new();
@@ -65,7 +66,8 @@ pub(crate) fn named(ctx: &RenderContext<'_>) -> Vec<Count> {
     candidates
 }
 
-/// The number of nodes in each state that a note can mention, and the number of their regions.
+/// The node counts that a story's note can mention: the number of nodes in each state, and the
+/// number of regions.
 #[derive(Default)]
 struct NodeTally {
     running: usize,
@@ -153,7 +155,8 @@ fn typical_hops(ctx: &RenderContext<'_>) -> Option<Count> {
     Some(Count::new(Subject::Value(hops), (ctx.glyphs.arrow, ctx.theme.text), text))
 }
 
-/// Returns the number in a mention such as `3 hops`, or `None` if it is not a hop count.
+/// Returns the number in a phrase of a story's note such as `3 hops`, or `None` if the phrase is
+/// not a hop count.
 fn parse_hop_count(subject: &Subject) -> Option<u64> {
     let Subject::Value(text) = subject else { return None };
     let (number, _noun) = text.split_once(' ')?;
@@ -202,8 +205,8 @@ impl LatencyRange {
     }
 }
 
-/// Returns the latency of the slowest links, if the current note mentions it and other links are
-/// faster.
+/// Returns the latency of the slowest links, if the story's current note mentions it and other
+/// links are faster.
 pub(super) fn named_latency(ctx: &RenderContext<'_>) -> Option<Duration> {
     let range = LatencyRange::of(&ctx.snapshot.links)?;
     if range.is_uniform() {

@@ -13,7 +13,8 @@ use rumormill_scenario::preset::Subject;
 use rumormill_scenario::state::model::{Layout, Node};
 use std::f64::consts::TAU;
 
-/// The radius of the adversaries' ring, as a share of the outer one.
+/// The radius of the adversaries' inner ring in the picture of an eclipse attack, as a fraction of
+/// the outer ring's radius.
 const INNER_RADIUS: f64 = 0.55;
 /// The minimum width and height at which the two rings of the eclipse picture stay apart.
 const MIN_SIZE: (u16, u16) = (34, 11);

@@ -112,7 +112,8 @@ fn place(ctx: &RenderContext<'_>, area: Rect) -> Places {
 }
 
 /// Positions the nodes, given the widths of their names. Disconnected parts of the network are
-/// drawn apart, and a stage keeps its sides apart even while they are connected.
+/// drawn apart. A presentation can also name sets of nodes that are drawn apart even while they are
+/// connected.
 fn place_with(ctx: &RenderContext<'_>, area: Rect, names: &[u16]) -> Places {
     let points = picture::points(ctx);
     let parts = &ctx.ui.summary.sides;

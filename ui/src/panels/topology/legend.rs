@@ -101,8 +101,8 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, lines: Lines, drawn:
     draw_entries(ctx, rest, &entries);
 }
 
-/// Returns the entry that says what the `count` lines of a picture stand for, unless each is simply
-/// a link.
+/// Returns the legend entry that explains the `count` lines in a picture of the network, or `None`
+/// if each line is simply one link.
 fn meaning_of_lines(ctx: &RenderContext<'_>, lines: Lines, count: usize) -> Option<Entry> {
     let set = ctx.glyphs.set;
     let style = Kind::Normal.style(ctx);

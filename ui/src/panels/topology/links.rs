@@ -24,8 +24,8 @@ pub(super) const MAX_LABELS: usize = 24;
 const PIECES: u8 = 12;
 /// The base distance between the dots of a faint line, in Braille dots.
 const FAINT_SPACING: usize = 3;
-/// The number of lines for which the spacing of faint dots grows by one, so that many lines don't
-/// fill the picture.
+/// The number of link lines that it takes to widen the gaps in faint lines by one dot, so that many
+/// lines don't fill the picture.
 const LINES_PER_SPACING: usize = 120;
 
 /// The choice of which links a picture of the network draws, and how.
@@ -125,7 +125,8 @@ impl Kind {
 /// A classifier that determines the visual category of each link in a network.
 pub(super) struct Kinds<'a> {
     snapshot: &'a Snapshot,
-    /// The effects of faults on links, or `None` on a stage, which leaves faults to its notes.
+    /// The effects of faults on links. `None` on a stage (the presentation screen), where the
+    /// story's notes describe the faults instead.
     impairments: Option<&'a Impairments>,
     selected: Option<(u32, LinkEnd)>,
     troubled: BTreeSet<(u32, LinkEnd)>,
@@ -227,8 +228,8 @@ fn troubled_pairs(snapshot: &Snapshot) -> BTreeSet<(u32, LinkEnd)> {
     pairs
 }
 
-/// Returns the links that a picture has to account for, each with the positions of its ends among
-/// the nodes and the external peers.
+/// Returns the links that a picture of the network must either draw or count as omitted. Each comes
+/// with its two ends, as positions among the nodes followed by the external peers.
 pub(super) fn existing<'a>(ctx: &RenderContext<'a>) -> Vec<(&'a Link, (usize, usize))> {
     let snapshot = ctx.snapshot;
     let mut links = Vec::new();

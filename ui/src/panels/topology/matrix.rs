@@ -21,8 +21,8 @@ const BEFORE_CELLS: u16 = 3;
 const AFTER_CELLS: u16 = 1;
 const FRAME: u16 = 2;
 const WIDEST_CELL: u16 = 3;
-/// The number of rows at the bottom of the node table that the link matrix beside it takes for its
-/// legend.
+/// The number of rows at the bottom of the node table that are reserved for the legend of the
+/// adjacent link matrix.
 pub(crate) const LEGEND_ROWS: u16 = 1;
 
 /// The rows that the table of nodes has drawn: where each is on the screen, and the index of its

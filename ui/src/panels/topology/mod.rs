@@ -27,8 +27,8 @@ use picture::{Picture, Setting};
 use ratatui::layout::Rect;
 use strum::VariantArray;
 
-/// The number of columns in the frame's upper edge that aren't available for its note: the title,
-/// the corners and the spaces.
+/// The number of columns in the network panel's top border that aren't available for its caption,
+/// because the title, the corners and the spaces take them.
 const AROUND_NOTE: usize = 16;
 
 /// The measurement with which the network's links are labeled.
@@ -95,7 +95,7 @@ fn inside(ctx: &RenderContext<'_>, area: Rect) -> Rect {
     )
 }
 
-/// Returns the note for the network's frame: what the nodes' colors mean, or else which block is
+/// Returns the caption for the network panel: what the nodes' colors mean, or else which block is
 /// spreading.
 fn note(ctx: &RenderContext<'_>, area: Rect, colors: Option<&Colors<'_>>) -> String {
     if let Some(colors) = colors {

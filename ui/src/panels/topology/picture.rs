@@ -20,14 +20,15 @@ use rumormill_scenario::state::model::{HostKind, Layout, RunKind, Snapshot};
 const MAX_RING: usize = 80;
 /// The number of nodes and external peers that can be added to a graph without moving the others.
 const ADDED_NODES: usize = 12;
-/// The maximum number of links that a stage draws at full brightness. It has no table for a matrix,
-/// so it draws all links of a dense network, and more than this would hide the nodes.
+/// The maximum number of links that a stage (the presentation screen) draws at full brightness. A
+/// stage has no link matrix, so it draws every link of a dense network, and more bright lines would
+/// hide the nodes.
 const BRIGHT_LINKS: usize = 40;
 /// The maximum number of watched nodes that are drawn as a graph. The table of more leaves no room
 /// for both a graph and the bandwidth chart.
 const MAX_WATCHED_GRAPH: usize = 6;
-/// The minimum screen width at which a link matrix leaves the table of watched nodes room for their
-/// reputation and their last half hour.
+/// The minimum screen width at which the table of watched nodes still has room for their reputation
+/// and their 30-minute history when a link matrix is beside it.
 const WIDE_SCREEN: u16 = 120;
 /// The minimum width and height of a drawing in which links can be followed.
 const MIN_DRAWING: (u16, u16) = (12, 4);
@@ -82,8 +83,8 @@ impl Picture {
     }
 }
 
-/// Returns whether a graph of watched nodes would take the place of the bandwidth chart. A narrow
-/// screen has no graph, and needs its columns for the table.
+/// Returns whether a graph of the watched nodes would leave no room for the bandwidth chart. Always
+/// false on a narrow screen, which shows no graph because the table needs its whole width.
 fn displaces_bandwidth(ctx: &RenderContext<'_>) -> bool {
     let snapshot = ctx.snapshot;
     snapshot.kind == RunKind::Watch
@@ -142,8 +143,8 @@ fn has_groups(snapshot: &Snapshot) -> bool {
     snapshot.nodes.iter().any(|node| node.group.is_some())
 }
 
-/// Returns the number of positions that the graph is laid out for. Nodes that are added later find
-/// room between the others, unless they become many.
+/// Returns the number of node positions that the network graph is laid out for. A few nodes that
+/// are added later are placed between the others, but many cause a new layout.
 pub(super) fn points(ctx: &RenderContext<'_>) -> usize {
     let all = ctx.snapshot.nodes.len() + ctx.snapshot.external_peers.len();
     if all > ctx.ui.planned + ADDED_NODES || ctx.ui.host.kind == HostKind::Class {

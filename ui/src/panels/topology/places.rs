@@ -18,7 +18,8 @@ const DIVIDE: u16 = 3;
 
 /// The number of steps along each axis of the grid on which added nodes are placed.
 const GRID: u8 = 8;
-/// The maximum number of positions that are kept free for removed nodes.
+/// The maximum number of positions in the network's layout that stay empty after their nodes are
+/// removed. With more, the gaps are closed.
 const MAX_GAPS: usize = 32;
 /// The minimum width reserved for a node's name, so that adding `n10` moves nothing.
 const MIN_NAME: u16 = 4;
@@ -99,8 +100,8 @@ impl Places {
         Self { places, dividers, all_fit }
     }
 
-    /// Turns each label into a framed card, at whose middle the links aim. Returns whether that
-    /// leaves room for the links.
+    /// Turns each node's label into a framed card, and moves the ends of its links to the card's
+    /// center. Returns whether the cards leave room for the links.
     pub(super) fn grow_into_cards(&mut self) -> bool {
         for place in &mut self.places {
             place.cell.0 = place.label.x + place.label.width / 2;
@@ -142,8 +143,8 @@ fn on_circle(slot: usize, count: usize) -> Point {
     (0.5 + sine / 2.0, 0.5 - cosine / 2.0)
 }
 
-/// Returns the number of the point that each node, and then each external peer, stands on. A node's
-/// slot is normally its index, so that nothing moves when another node leaves.
+/// Returns the index of the layout point for each node, and then for each external peer. A node
+/// normally uses the point with its own index, so that nothing moves when another node leaves.
 fn slots(snapshot: &Snapshot) -> Vec<usize> {
     let first_external = snapshot.layout.places.len().max(snapshot.next_index() as usize);
     let of_nodes = snapshot.nodes.iter().map(|node| node.index as usize);
@@ -159,9 +160,9 @@ fn slots(snapshot: &Snapshot) -> Vec<usize> {
     slots
 }
 
-/// Sorts the positions of `count` nodes and external peers by the side of a partition that they are
-/// on. Whatever is on no side, such as a node that is down, goes with the first. Without sides, or
-/// with too many, all form a single one.
+/// Groups the positions of `count` nodes and external peers by their side of a network partition.
+/// Those on no side, such as a node that is down, join the first group. Returns a single group if
+/// there are no sides, or too many.
 fn members_of_sides(snapshot: &Snapshot, sides: &[Vec<u32>], count: usize) -> Vec<Vec<usize>> {
     let sides = if sides.len() <= MAX_SIDES { sides } else { &[] };
     let mut members = vec![Vec::new(); sides.len().max(1)];
@@ -225,8 +226,9 @@ impl Axis {
     }
 }
 
-/// Returns the range of one coordinate that is stretched over a side's area: the whole layout if
-/// the side has all nodes, and otherwise only the extent of its members.
+/// Returns the range of one coordinate that is scaled to fill the area for one side of a network
+/// partition. This is the whole layout if `members` lists all nodes, and otherwise only the extent
+/// of those nodes.
 fn bounds(points: &[Point], members: &[usize], coordinate: fn(&Point) -> f64) -> (f64, f64) {
     let initial = if members.len() == points.len() { (0.0, 1.0) } else { (f64::MAX, f64::MIN) };
     let values = members.iter().map(|member| coordinate(&points[*member]));
@@ -248,9 +250,9 @@ fn is_free(label: Rect, area: Rect, taken: &[Rect]) -> bool {
     label.intersection(area) == label && taken.iter().all(|other| !other.intersects(with_gaps))
 }
 
-/// Stretches all points, or those of one side of a partition, over an area, and moves each to the
-/// nearest cell with room for its label. Returns whether all have room. On an ellipse, names are on
-/// the outside.
+/// Scales the `points` listed in `members` (all nodes, or one side of a network partition) to fill
+/// an area, and moves each to the nearest cell with room for its label. Returns whether all labels
+/// fit. On an ellipse, names go on the outside.
 fn place_side(
     points: &[Point],
     members: &[usize],

@@ -110,7 +110,8 @@ const fn text_area(place: &Place) -> Rect {
     if place.is_card() { place.label.inner(CARD_MARGIN) } else { place.label }
 }
 
-/// Draws a symbol, and its name if it has room for one. Returns their area.
+/// Draws the symbol of a node or an external peer, and its name if there is room. Returns the area
+/// that they cover.
 fn draw_point(
     ctx: &mut RenderContext<'_>,
     area: Rect,

@@ -11,12 +11,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 pub(super) struct Race {
-    /// The number of the double spend's fault, if it has one.
+    /// The id of the fault that represents this double spend, if there is one.
     fault: Option<u32>,
     attacker: u32,
     attempt: DoubleSpend,
     since: Duration,
-    /// Whether a snapshot has shown the double spend yet. The receipt can arrive a moment earlier.
+    /// Whether a snapshot has shown the double spend yet. The host's answer to the command can
+    /// arrive a moment earlier.
     is_reported: bool,
     /// The double spender's payment to the victim, as a snapshot last listed it.
     payment: Option<Arc<Payment>>,
@@ -93,8 +94,8 @@ impl Race {
         total_blocks(secret.filter(|block| block.miner == attacker.name && block.at >= self.since))
     }
 
-    /// Returns the status of a double spend whose race is over. The state of the victim's payment
-    /// tells who has won.
+    /// Returns the status of a double spend once the attacker has stopped competing with the honest
+    /// chain. The state of the victim's payment shows who has won.
     fn ending(&self, attacker: &Node, victim: &Node) -> Progress {
         let name = &attacker.name;
         let coins = format::coins(self.attempt.amount);

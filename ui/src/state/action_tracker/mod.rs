@@ -28,7 +28,8 @@ const NEWS_SNAPSHOTS: u8 = 24;
 /// The maximum number of the user's own messages, payments and blocks that are kept for the lists.
 pub(crate) const MAX_YOURS: usize = 16;
 
-/// A point in the course of the user's action that counts as news when it is reached.
+/// A phase of the user's latest action: its start or its outcome. Reaching one briefly gives the
+/// action priority in the message line.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Milestone {
     Start,
@@ -178,7 +179,8 @@ fn push_latest<T>(list: &mut Vec<T>, item: T) {
     list.drain(..list.len().saturating_sub(MAX_YOURS));
 }
 
-/// Returns whether a relayed message is the one that a receipt says was sent.
+/// Returns whether `relay` is the message, payment or block that was sent in response to the user's
+/// command.
 fn identifies(sent: Sent, relay: &Relay) -> bool {
     match sent {
         Sent::Known { kind, id } => relay.kind == kind && relay.key == Some(id_prefix(&id.0)),

@@ -30,9 +30,9 @@ fn during_misconduct(node: &Node, sanctions: &Sanctions, fault: &FaultLine) -> P
     Progress::ongoing(Tone::Hostile, text).during(Some(fault))
 }
 
-/// Returns the status of a single node after its fault has ended. `misconduct` is the misbehavior
-/// that the fault was, if any. Returns `None` while the header and the problems say why the node
-/// isn't in sync, which may have nothing to do with the fault.
+/// Returns the status line for a single node after its fault has ended. `misconduct` is the kind of
+/// misbehavior, if the fault was one. Returns `None` while the header and the list of problems
+/// already explain why the node isn't in sync, since the cause may be unrelated to the fault.
 pub(super) fn after(
     node: &Node,
     assessment: &Assessment,

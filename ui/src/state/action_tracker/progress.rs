@@ -4,9 +4,9 @@ use rumormill_scenario::state::model::FaultLine;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Tone {
-    /// The status is about a message that the user has sent.
+    /// The status line is about a message that the user has sent.
     Yours,
-    /// The status is about an attack.
+    /// The status line is about an attack.
     Hostile,
     Busy,
     Good,

@@ -13,8 +13,8 @@ use rumormill_scenario::values::format;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// How long to wait for the nodes to recover, or for a message to get everywhere. Another fault may
-/// be in the way.
+/// How long to wait for the nodes to recover, or for a message to reach all of them, before
+/// reporting the result so far. Another fault may prevent either from happening.
 const SETTLING: Duration = Duration::from_secs(30);
 
 /// A user's action whose outcome is being tracked, with the state that is needed to follow it.
@@ -40,8 +40,8 @@ pub(super) enum TrackedAction {
 }
 
 impl TrackedAction {
-    /// Starts tracking the action that a command began, or returns `None` if its receipt already
-    /// says everything.
+    /// Starts tracking the action that a command began, or returns `None` if the host's answer to
+    /// the command leaves nothing to report.
     pub(super) fn of(effect: &CommandEffect) -> Option<Self> {
         Some(match *effect {
             CommandEffect::Nothing | CommandEffect::Recovery | CommandEffect::Ban(_) => {
@@ -62,8 +62,9 @@ impl TrackedAction {
         })
     }
 
-    /// Returns the action's current status, or `None` while the receipt, the problems or the list
-    /// of faults already describe it. `yours` holds the messages that the user has sent.
+    /// Returns the current status of the user's action, or `None` while the answer to the command,
+    /// the list of problems or the list of faults already describes it. `yours` holds the messages
+    /// that the user has sent.
     pub(super) fn progress(
         &mut self,
         snapshot: &Snapshot,
@@ -139,8 +140,9 @@ pub(super) fn listed(snapshot: &Snapshot, number: u32) -> Option<&FaultLine> {
     snapshot.faults.iter().find(|fault| fault.number == number)
 }
 
-/// Returns the status for a fault that takes nodes away for a limited time. Other faults get `None`
-/// and are only listed, so that a problem can take the message line.
+/// Returns the status line for a fault that kills, pauses or cuts off nodes for a limited time.
+/// Returns `None` for other faults, which appear only in the list of faults, so that the message
+/// line stays free for problems.
 fn of_fault(snapshot: &Snapshot, fault: &FaultLine) -> Option<Progress> {
     let verb = match (fault.kind, fault.until) {
         (FaultKind::Kill, Some(_)) => "killed",

@@ -23,7 +23,8 @@ pub(super) struct Requests {
     position: Request<Duration>,
 }
 
-/// A requested value, and for how many more snapshots it is valid.
+/// A playback speed or position that the user has requested, and the number of further snapshots
+/// for which the request stays valid.
 #[derive(Debug, Default)]
 struct Request<T>(Option<(T, u8)>);
 

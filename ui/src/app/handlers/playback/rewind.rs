@@ -111,7 +111,8 @@ impl RewindBuffer {
         self.shown().cloned()
     }
 
-    /// Ends rewinding. Returns the latest snapshot, or `None` if it is already shown.
+    /// Stops rewinding and returns to the present. Returns the latest snapshot, or `None` if it is
+    /// already shown.
     pub(super) fn end(&mut self) -> Option<RunSnapshot> {
         if std::mem::take(&mut self.behind) > 0 { self.latest.clone() } else { None }
     }

@@ -5,8 +5,8 @@ use rumormill_scenario::state::model::{RunSnapshot, Snapshot};
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-/// The number of slides that are kept for repeating notes, which never end. Slides for the story's
-/// steps are all kept.
+/// The maximum number of slides that are kept for a story's repeating notes, which would otherwise
+/// pile up forever. The slides for the story's steps are all kept.
 const REPEATED_NOTES: usize = 20;
 /// The time that autoplay allows for looking at a slide's picture, on top of the time for reading
 /// its note.
@@ -18,7 +18,7 @@ const WORD: Duration = Duration::from_millis(300);
 /// because it can seek to any slide.
 #[derive(Default)]
 pub(super) struct Slides {
-    /// The snapshot of the run at each note, by slide number.
+    /// The snapshot that was taken at each of the story's notes, keyed by slide number.
     kept: BTreeMap<u32, RunSnapshot>,
     present: RunSnapshot,
     /// The number of the earlier slide that is shown in place of the present, if any.
@@ -44,8 +44,8 @@ impl Slides {
         self.present = snapshot.clone();
     }
 
-    /// Drops the oldest repeated note if too many are kept. A slide repeats a note if it is at the
-    /// same step of the story as the slide before it.
+    /// Drops the oldest slide of a repeating note if too many such slides are kept. A slide counts
+    /// as a repeat if it is at the same step of the story as the slide before it.
     fn drop_old_repeats(&mut self) {
         let step = |snapshot: &Snapshot| snapshot.stage.as_ref().map(|stage| stage.steps.0);
         let mut repeats = Vec::new();

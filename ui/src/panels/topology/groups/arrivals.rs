@@ -12,7 +12,7 @@ use rumormill_scenario::preset::{StageFigure, Subject};
 use rumormill_scenario::state::model::{Hop, Relay};
 use rumormill_scenario::values::format;
 
-/// Returns the latest block to spread, if the current note mentions the propagation time.
+/// Returns the latest block to spread, if the story's current note mentions the propagation time.
 pub(super) fn timed_block<'a>(ctx: &RenderContext<'a>) -> Option<&'a Relay> {
     if !ctx.spotlight.names(&Subject::Figure(StageFigure::Propagation)) {
         return None;

@@ -16,10 +16,10 @@ use rumormill_scenario::state::model::{Layout, Snapshot};
 /// The name of the box for nodes without a group, such as those that were added later.
 const UNGROUPED: &str = "other nodes";
 const MAX_GROUPS: usize = 9;
-/// The spacing of boxes in columns. The smallest box has room for the number of its links, the
-/// smallest gap for a number on a line, and the preferred gap for `24 links`.
+/// The horizontal spacing of the groups' boxes, in columns. The smallest box has room for its link
+/// count, the smallest gap for a number on a connecting line, and the preferred gap for `24 links`.
 const HORIZONTAL: Spacing = Spacing { min_box: 12, min_gap: 5, preferred_gap: 16 };
-/// The spacing of boxes in rows.
+/// The vertical spacing of the groups' boxes, in rows.
 const VERTICAL: Spacing = Spacing { min_box: 3, min_gap: 1, preferred_gap: 4 };
 /// The room that a box's frame and margin take on each side.
 const FRAME: Margin = Margin::new(2, 1);
@@ -29,7 +29,8 @@ const SMALL_GROUP: usize = 4;
 const LONGEST_NAME: usize = 12;
 /// The weight of each node when a stage divides its space among the groups' boxes.
 const NODE_WEIGHT: usize = 4;
-/// The weight that a box's frame and title add when a stage divides its width among the groups.
+/// The weight that a group's border and title add to its box when the presentation screen divides
+/// its width among the groups.
 const FRAME_WEIGHT: usize = 4 * NODE_WEIGHT;
 
 /// The sizes of the boxes and of the gaps between them, along one axis.
@@ -52,7 +53,7 @@ pub(in crate::panels::topology) struct Boxes {
 
 pub(super) struct Group {
     pub name: String,
-    /// The group's members, as positions among the nodes followed by the external peers.
+    /// The group's nodes, as positions among all nodes followed by the external peers.
     pub members: Vec<usize>,
     pub frame: Rect,
     /// Whether the group's nodes stand on a ring, which leaves room to draw the links between them.
@@ -181,8 +182,8 @@ fn slots(
     Some(slots)
 }
 
-/// Deals the groups into up to three stacks of boxes, from left to right. Each stack lists the
-/// positions of its groups from top to bottom.
+/// Distributes the groups' boxes over up to three columns, from left to right. Each column lists
+/// the positions of its groups from top to bottom.
 fn stacks(snapshot: &Snapshot, groups: &[Group]) -> Vec<Vec<usize>> {
     let mut centers: Vec<(usize, (usize, usize))> =
         groups.iter().map(|group| center(snapshot, group)).enumerate().collect();
@@ -245,8 +246,8 @@ fn divide(start: u16, length: u16, parts: usize, spacing: Spacing) -> Option<Vec
 }
 
 impl Group {
-    /// Makes the group's box fill the whole slot, and returns the places of its members, or `None`
-    /// if they don't fit.
+    /// Expands the group's box to fill `slot`, and returns the screen positions of the group's
+    /// nodes, or `None` if they don't fit.
     fn fill(&mut self, slot: Rect, labels: &[Label]) -> Option<Vec<Place>> {
         let room = slot.inner(FRAME);
         let ring = filling::ring(room, labels);
@@ -256,8 +257,8 @@ impl Group {
         ring.or_else(|| filling::rows(room, labels))
     }
 
-    /// Fits the group's box into a slot, and returns the places of its members, or `None` if they
-    /// don't fit. They get names that are `name_columns` wide, if there is room.
+    /// Fits the group's box into `slot`, and returns the screen positions of the group's nodes, or
+    /// `None` if they don't fit. Each node gets `name_columns` for its name if there is room.
     fn arrange(&mut self, slot: Rect, name_columns: u16) -> Option<Vec<Place>> {
         const SYMBOL_ONLY: u16 = 1;
         let room = slot.inner(FRAME);
@@ -281,8 +282,9 @@ impl Group {
         None
     }
 
-    /// Places the members in centered rows, each `label` columns wide and `gap` apart, and fits the
-    /// box's height to them. Returns `None` if they don't fit into the slot.
+    /// Arranges the group's nodes in centered rows, and fits the height of its box to them. Each
+    /// node is `label` columns wide, with `gap` columns between neighbors. Returns `None` if they
+    /// don't fit into `slot`.
     fn in_rows(&mut self, slot: Rect, label: u16, gap: u16) -> Option<Vec<Place>> {
         let room = slot.inner(FRAME);
         let count = u16::try_from(self.members.len()).ok()?;

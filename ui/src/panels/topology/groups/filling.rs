@@ -7,7 +7,8 @@ use std::f64::consts::TAU;
 
 /// The minimum height of a ring of nodes, in rows.
 pub(super) const RING_ROWS: u16 = 5;
-/// The maximum number of nodes on a group's ring. Nobody can follow the links within a larger one.
+/// The maximum number of nodes that are arranged in a circle inside their group's box. With more,
+/// the links between them would be too hard to follow.
 const MAX_RING: usize = 10;
 /// The width in columns that a ring of nodes needs for each node, not counting the names at its
 /// sides.

@@ -22,8 +22,8 @@ use rumormill_node::small_map::SmallMap;
 use rumormill_scenario::state::model::{Direction, Reachability, Relay, Snapshot};
 use rumormill_scenario::values::format;
 
-/// The maximum number of lines between groups that are labeled with words. With more, each has only
-/// its number of links.
+/// The maximum number of lines between groups that get a descriptive label. With more lines, each
+/// is labeled only with its number of links.
 const MAX_WORDY_LINES: usize = 6;
 
 /// The minimum picture height for drawing many slanted lines on a stage. In a lower one, they merge
@@ -319,7 +319,7 @@ fn draw_solid(ctx: &mut RenderContext<'_>, line: &Line) {
     }
 }
 
-/// Returns the group that all links of a bundle were dialed to, provided that nodes behind NAT
+/// Returns the group that accepted all of a bundle's connections, provided that nodes behind NAT
 /// dialed all of them.
 fn dialed_from_behind_routers(
     snapshot: &Snapshot,
@@ -398,8 +398,8 @@ fn draw_box(ctx: &mut RenderContext<'_>, group: &Group) {
     ctx.line(borders).put(&title, style.bold());
 }
 
-/// Writes into the lower border of a group's box how many links its nodes have among themselves.
-/// Except on a stage, this is omitted if their lines are drawn.
+/// Writes the number of links within a group into the bottom border of its box. The number is
+/// omitted if those links are drawn as lines, except on a stage (the presentation screen).
 fn draw_links_within(ctx: &mut RenderContext<'_>, group: &Group, within: Option<&Bundle>) {
     let borders = layout::inset(group.frame);
     let has_random_ports = is_true_of_all(ctx, group, |known| {

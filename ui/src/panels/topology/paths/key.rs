@@ -20,8 +20,9 @@ const ROOM_FOR_ONE: u16 = 4;
 /// The name of a group, and the style of its nodes.
 type Group<'a> = (&'a str, Style);
 
-/// Returns the network's groups with their colors, or nothing if there are too many for a color
-/// each. A stage gets none, because it has no room to name them.
+/// Returns the network's groups with their colors for the legend, or an empty list if there are
+/// more groups than colors. The list is also empty on a stage (the presentation screen), which has
+/// no room for their names.
 pub(super) fn groups<'a>(ctx: &RenderContext<'a>) -> Vec<Group<'a>> {
     let mut groups: Vec<Group<'a>> = Vec::new();
     for node in ctx.snapshot.nodes.iter().filter(|node| node.adversary.is_none()) {

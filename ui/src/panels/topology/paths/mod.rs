@@ -139,8 +139,8 @@ impl<'a> Mark<'a> {
     }
 }
 
-/// Draws the links over which the block has come, for as many rings as hold `most` nodes. Returns
-/// their number.
+/// Draws the links over which a block has spread, limited to the innermost rings that together hold
+/// at most `most` nodes. Returns the number of links drawn.
 fn draw_paths(
     ctx: &RenderContext<'_>,
     dots: &mut Dots,
@@ -163,8 +163,8 @@ fn draw_paths(
     count
 }
 
-/// Draws a node's links to its peers if the story's note counts them, or else the selected link.
-/// Returns the nodes at the far ends.
+/// Draws a node's links to its peers if the story's note mentions how many peers it has, or else
+/// the selected link. Returns the nodes at the far ends.
 fn draw_chosen_links(
     ctx: &RenderContext<'_>,
     dots: &mut Dots,
@@ -182,8 +182,8 @@ fn draw_chosen_links(
     peers
 }
 
-/// Adds the nodes to the paths in `dots` and paints both. Then draws the nodes' symbols over their
-/// dots, as far as there is room.
+/// Adds a dot for each node to the canvas `dots`, which already holds the propagation paths, and
+/// paints it. Then draws the nodes' symbols over their dots where there is room.
 fn draw_marks(ctx: &mut RenderContext<'_>, area: Rect, mut dots: Dots, marks: &[Mark<'_>]) {
     let theme = ctx.theme;
 
