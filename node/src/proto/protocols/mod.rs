@@ -241,7 +241,7 @@ impl Protocols {
         reader: Reader,
     ) {
         self.relay.add_neighbor(cx, peers, connection);
-        self.relay.offer_rumors(cx, peers, connection, reader);
+        self.relay.offer_own_chat(cx, peers, connection, reader);
         self.call(cx, peers, ledger, Recipients::All, |protocol, cx| {
             protocol.on_peer_connected(cx, reader.id)
         });

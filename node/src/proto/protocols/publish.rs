@@ -3,6 +3,10 @@
 //! A small message spreads as `gossip` describes. A large one is only announced, but at once, so
 //! that each node downloads a single copy. The same goes for small ones while they take much of a
 //! limited uplink.
+//!
+//! To *push* a message is to send it in full, unasked. To *announce* it is to send its id, which a
+//! peer that lacks it then requests. Each node ranks the peers that push to it (`Gossip::pushers`)
+//! by who delivers first, and asks those that mostly send duplicates to stop.
 
 use super::own_chat::{OwnChat, Reader};
 use crate::chain::{Hash256, NodeId};
@@ -25,8 +29,8 @@ use std::time::Duration;
 const MESSAGES: Rate =
     Rate { burst: PROTOCOL_BURST, count: PROTOCOL_RATE, per: Duration::from_secs(1) };
 
-/// Until a node has relayed this many messages, [`Relay::mesh`](crate::proto::Relay) limits even
-/// who gets its own ones in full.
+/// How many messages a node must have relayed before it pushes its own to all peers. Until then, it
+/// pushes them to at most [`Relay::mesh`](crate::proto::Relay) peers, like those of other nodes.
 const INITIAL_MESSAGES: usize = 8;
 
 /// The spare capacity needed to push other nodes' messages in full: the uplink must be able to send
@@ -40,16 +44,38 @@ const LOAD_BURST: Duration = Duration::from_secs(1);
 /// because a few duplicates saturate a slow one.
 const CHEAP_PUSH: usize = 8 << 10;
 
+/// How a node passes a new published message on to its peers.
+#[derive(Clone, Copy)]
+enum Strategy {
+    /// Send the message in full to this audience, and its id to the other peers.
+    Push(Audience),
+    /// Send only the message's id.
+    Announce,
+}
+
+impl Strategy {
+    fn route(self, peer: &Peer, now: Time) -> Route {
+        match self {
+            Self::Push(audience) => Feed::Published.route(peer, audience, now),
+            // An older peer would take seconds to fetch the message, so it is pushed anyway.
+            Self::Announce if is_older(peer) => Feed::Published.route(peer, Audience::Willing, now),
+            Self::Announce => Route::Id,
+        }
+    }
+}
+
+/// A node's state for spreading the published messages of custom protocols.
 pub(super) struct PublishRelay {
     /// The peers that support custom protocols, each with the rate limiter for its protocol
     /// messages.
     neighbors: SmallMap<ConnectionId, TokenBucket>,
-    /// A cache of recent published messages, which peers can request by id.
+    /// A cache of recent published messages, which peers can request by id. Only newer messages
+    /// evict older ones, so its length also tells whether the node has relayed any.
     recent: RecentMap<Hash256, Message>,
     own_chat: OwnChat,
     pub(super) gossip: Gossip,
-    /// The recent load of published messages, as the time at which an uplink [`PUSH_HEADROOM`]
-    /// times slower would have sent each of them once.
+    /// A leaky bucket that measures how busy the uplink is. Each message adds [`PUSH_HEADROOM`]
+    /// times its upload time, and the value is the moment at which the bucket will be empty.
     load: Time,
 }
 
@@ -107,9 +133,9 @@ impl PublishRelay {
         self.neighbors(peers).find(|(_, id)| id == peer).map(|(connection, _)| connection)
     }
 
-    /// Registers a peer that supports custom protocols. If there are more than
-    /// [`Relay::mesh`](crate::proto::Relay), a random selection of them gets published messages in
-    /// full.
+    /// Registers a peer that supports custom protocols. At most
+    /// [`Relay::mesh`](crate::proto::Relay) peers start out getting published messages in full, so
+    /// beyond that, one is left with only their ids.
     pub(super) fn add_neighbor(
         &mut self,
         cx: &mut Context,
@@ -120,10 +146,15 @@ impl PublishRelay {
         in_full.retain(|other| peers.get(other).is_some_and(|peer| !peer.published.announce_only));
 
         if in_full.len() >= cx.config.relay.mesh {
+            // Once messages flow, the new peer is left out, because the others rely on what they
+            // get.
             let mut left_out = connection;
-            // Before any message has been relayed, a random peer is left out. Afterwards it is
-            // always the new one, because the others rely on what they get.
-            if self.recent.len() == 0 && !in_full.is_empty() {
+
+            // Until then, reservoir sampling keeps a uniformly random subset of all neighbors: the
+            // new peer draws a place among them, and displaces the peer there if that is one of
+            // `in_full`.
+            let has_relayed = self.recent.len() > 0;
+            if !has_relayed && !in_full.is_empty() {
                 let place = cx.rng.random_range(0..=self.neighbors.len());
                 left_out = in_full.get(place).copied().unwrap_or(connection);
             }
@@ -133,7 +164,7 @@ impl PublishRelay {
     }
 
     /// Announces this node's recent chat messages to a new peer, which fetches those that it lacks.
-    pub(super) fn offer_rumors(
+    pub(super) fn offer_own_chat(
         &self,
         cx: &mut Context,
         peers: &mut Peers,
@@ -257,28 +288,44 @@ impl PublishRelay {
         self.gossip.note_arrival(&id, from, cx.now);
         self.report_new(cx, id, &message, from);
 
-        // A small message is pushed in full, unless its duplicates would burden a congested link
-        // or, for another node's message, a busy uplink.
         let item = Item { id, bytes: encoded_len(&message), is_own: from.is_none() };
-        let is_busy = self.add_load(cx, item.bytes);
-        let is_too_costly =
-            item.bytes > CHEAP_PUSH && peers.values().any(|peer| peer.is_congested(cx.now));
-        let is_pushed = is_small(&message) && !is_too_costly && (item.is_own || !is_busy);
-        let is_for_all = item.is_own && is_pushed && self.recent.len() >= INITIAL_MESSAGES;
-        let audience = if is_for_all { Audience::All } else { Audience::Willing };
+        let strategy = self.strategy(cx, peers, &message, &item);
+        self.add_load(cx, item.bytes);
 
         let now = cx.now;
-        let route = |peer: &Peer| {
-            if is_pushed || is_older(peer) {
-                Feed::Published.route(peer, audience, now)
-            } else {
-                Route::Id
-            }
-        };
+        let route = |peer: &Peer| strategy.route(peer, now);
         let mut deliveries = Deliveries::default();
         self.gossip.spread(cx, peers, item, route, &mut deliveries);
         self.recent.insert(id, message);
         self.deliver(cx, peers, deliveries);
+    }
+
+    /// Decides whether a new message is pushed in full, and to whom, or only announced.
+    fn strategy(&self, cx: &Context, peers: &Peers, message: &Message, item: &Item) -> Strategy {
+        if !is_small(message) {
+            return Strategy::Announce;
+        }
+
+        // Pushing causes duplicates, and those of a sizable message would burden a congested link.
+        if item.bytes > CHEAP_PUSH && peers.values().any(|peer| peer.is_congested(cx.now)) {
+            return Strategy::Announce;
+        }
+
+        if !item.is_own {
+            let is_uplink_busy = self.load.since(cx.now) > LOAD_BURST;
+            return if is_uplink_busy {
+                Strategy::Announce
+            } else {
+                Strategy::Push(Audience::Willing)
+            };
+        }
+
+        // No peer has the node's own message yet, so even those that have declined pushes get it.
+        if self.recent.len() >= INITIAL_MESSAGES {
+            Strategy::Push(Audience::All)
+        } else {
+            Strategy::Push(Audience::Willing)
+        }
     }
 
     /// Emits the events for a new published message, and keeps it for later peers if it is the
@@ -306,13 +353,13 @@ impl PublishRelay {
         }
     }
 
-    /// Adds a new published message to the uplink's load. Returns whether the load was already too
-    /// high for pushing messages in full.
-    fn add_load(&mut self, cx: &Context, bytes: usize) -> bool {
-        let is_busy = self.load.since(cx.now) > LOAD_BURST;
+    /// Adds a new published message to the uplink's load.
+    fn add_load(&mut self, cx: &Context, bytes: usize) {
         let load = self.load.max(cx.now) + cx.config.upload_time(bytes) * PUSH_HEADROOM;
+
+        // With this cap, the uplink counts as busy for at most one `LOAD_BURST` after the last
+        // message.
         self.load = load.min(cx.now + LOAD_BURST * 2);
-        is_busy
     }
 
     /// Sends the messages and ids that gossip has chosen.
