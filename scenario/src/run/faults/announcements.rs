@@ -16,8 +16,8 @@ impl FaultScheduler {
         self.news.push(RunEvent::action(node, sentence));
     }
 
-    pub(super) fn announce_beginning(&mut self, fault: &Fault, is_users: bool) {
-        let actor = if is_users { "You" } else { "The preset" };
+    pub(super) fn announce_beginning(&mut self, fault: &Fault, is_manual: bool) {
+        let actor = if is_manual { "You" } else { "The preset" };
         self.announce(
             self.only_target(fault),
             format!("{actor} {}", self.describe_beginning(fault)),

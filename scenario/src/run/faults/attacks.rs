@@ -162,12 +162,12 @@ impl FaultScheduler {
     }
 
     /// Has a node begin a double spend, which is in force until it is decided.
-    pub(super) fn begin_race(
+    pub(super) fn begin_double_spend(
         &mut self,
         at: Duration,
         attacker: u32,
         attempt: DoubleSpend,
-        is_users: bool,
+        is_manual: bool,
     ) -> CommandEffect {
         self.actions.push(Action::DoubleSpend(attacker, attempt));
 
@@ -178,7 +178,7 @@ impl FaultScheduler {
 
         let text = Fault::DoubleSpend { attacker, attempt }.named(&self.names);
         let entry = self.in_force.add(at, Effect::DoubleSpend { attacker, loan: None }, text);
-        entry.is_users = is_users;
+        entry.is_manual = is_manual;
         entry.ending = Ending::Race { has_begun: false };
         CommandEffect::DoubleSpend { fault: None, attacker, attempt, since: at }
     }

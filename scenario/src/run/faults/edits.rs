@@ -1,11 +1,20 @@
-//! Faults that change a run for good: added and removed nodes and links, and the speed of miners.
-//! Single payments, blocks on request and double spends begin here too.
+//! Edits: the faults that act once and have no duration. They add or remove nodes and links, change
+//! the speed of miners, make single payments, mine blocks on request and begin double spends.
+//!
+//! An edit by the preset is permanent. An edit by the user (a *manual* one) can be undone if it
+//! leaves an *undo entry* in the scheduler's `in_force` list:
+//!
+//! | Manual edit | Its undo entry | Made by |
+//! |---|---|---|
+//! | `Add` | `Effect::Added` | `apply_edit` |
+//! | `HashPower` | `Effect::Mining` | `apply_edit` |
+//! | `Connect`, `Unlink` | `Effect::Link` | `begin` in `commands.rs`, before the edit |
 //!
 //! The links themselves are kept by the scheduler's `LinkTable`. A command that has gone straight
 //! to a node, from a key or by RPC, is recorded there afterwards.
 
 use super::FaultScheduler;
-use super::in_force::{Effect, Ending, MinerSetting};
+use super::in_force::{Effect, Ending, Entry, MinerSetting};
 use crate::limits::MAX_SIMULATED_NODES;
 use crate::preset::{Fault, Payment, Plan, TimedFault, TimelineEntry};
 use crate::run::backend::{Action, NodeAction};
@@ -143,42 +152,50 @@ impl FaultScheduler {
         self.manual.push(TimelineEntry { at, fault: TimedFault { kind, duration: None } });
     }
 
-    /// Applies a one-time edit, such as adding a node or removing a link, and returns its effect
-    /// for the receipt. `is_users` says whether the user asked for it, rather than the preset; only
-    /// then can it be undone.
-    pub(super) fn edit(&mut self, at: Duration, fault: &Fault, is_users: bool) -> CommandEffect {
-        let effect = self.apply_edit(at, fault, is_users);
+    /// Applies an edit, and returns its effect for the receipt. `is_manual` says whether the user
+    /// asked for it, rather than the preset.
+    pub(super) fn edit(&mut self, at: Duration, fault: &Fault, is_manual: bool) -> CommandEffect {
+        let effect = self.apply_edit(at, fault, is_manual);
 
-        let new_links = fault.new_links(self.count);
         // The links of an added node can be undone only together with the node.
-        let can_undo_links = is_users && !matches!(fault, Fault::Add { .. });
-        for &(from, to) in &new_links {
-            self.links.open(from, to);
-            if !can_undo_links {
-                self.drop_link_changes(from, to);
-            }
+        let can_undo_links = is_manual && !matches!(fault, Fault::Add { .. });
+        if !can_undo_links {
+            self.drop_overridden_link_changes(fault);
         }
 
-        self.update_network(fault.changes_links());
+        self.update_network_after(fault);
+        effect
+    }
 
-        // Dialing works only now that a new node has started and a removed link is no longer cut.
+    /// Makes the links that an edit creates, and queues the actions that bring the nodes up to
+    /// date.
+    fn update_network_after(&mut self, edit: &Fault) {
+        // A new link must first let traffic through, because it may have been removed before.
+        let new_links = edit.new_links(self.count);
+        for &(from, to) in &new_links {
+            self.links.open(from, to);
+        }
+        self.update_network(edit.changes_links());
+
+        // Only now, with the link open and a new node started, can one end dial the other. The dial
+        // is remembered, so that it is repeated after a restart.
         for (from, to) in new_links {
             self.actions.push(Action::Connect(from, to));
             self.links.add_dial(from, to);
         }
-        if let Fault::Remove(nodes) = fault {
+
+        if let Fault::Remove(nodes) = edit {
             self.actions.extend(nodes.iter(self.count).map(Action::Removed));
         }
-        effect
     }
 
-    /// Applies the part of a one-time edit that depends on its kind, which is everything but making
-    /// its new links.
-    fn apply_edit(&mut self, at: Duration, fault: &Fault, is_users: bool) -> CommandEffect {
+    /// Applies the part of an edit that depends on its kind, which is everything but making its new
+    /// links.
+    fn apply_edit(&mut self, at: Duration, fault: &Fault, is_manual: bool) -> CommandEffect {
         match *fault {
             Fault::Add { node, .. } => {
                 self.admit_node(at, node);
-                if is_users {
+                if is_manual {
                     self.add_change(at, Effect::Added(node), fault.named(&self.names));
                 }
                 CommandEffect::Newcomer(node)
@@ -193,9 +210,6 @@ impl FaultScheduler {
             Fault::Unlink { from, to } => {
                 self.actions.extend([Action::Disconnect(from, to), Action::Disconnect(to, from)]);
                 self.links.remove(from, to);
-                if !is_users {
-                    self.drop_link_changes(from, to);
-                }
                 CommandEffect::Nothing
             }
             Fault::Mine { blocks, node } => {
@@ -205,11 +219,11 @@ impl FaultScheduler {
             }
             Fault::HashPower { share, node } => {
                 let rate = self.rate_for_share(node, share);
-                if is_users {
+                if is_manual {
                     let effect = Effect::Mining(vec![(node, MinerSetting::Rate(rate))]);
                     self.add_change(at, effect, fault.named(&self.names));
                 } else {
-                    self.settle_hash_rate(node, rate);
+                    self.set_permanent_hash_rate(node, rate);
                 }
                 self.apply_hash_rate(node);
                 CommandEffect::Mining(vec![(node, rate)])
@@ -220,7 +234,7 @@ impl FaultScheduler {
                 CommandEffect::Nothing
             }
             Fault::DoubleSpend { attacker, attempt } => {
-                self.begin_race(at, attacker, attempt, is_users)
+                self.begin_double_spend(at, attacker, attempt, is_manual)
             }
             _ => CommandEffect::Nothing,
         }
@@ -233,36 +247,51 @@ impl FaultScheduler {
             // A new node mines only if it is given hash power.
             self.miners.start_with(new, 0);
         }
-        self.grow(node + 1);
-        self.release(at, &node.into());
+        self.grow_to(node + 1);
+        self.let_run(at, &node.into());
     }
 
-    /// Drops the undoable entries that are moot once these nodes are removed: their addition, their
-    /// throttled links and their bans.
+    /// Drops the undo entries that are moot once these nodes are removed.
     fn drop_entries_of_removed(&mut self, at: Duration, removed: &Selection) {
-        // Undoing the addition of the only node that is left would leave the run without any.
-        let is_last = self.should_run.len() == 1;
-        let ended = self.in_force.remove(&mut |entry| match (&entry.effect, entry.ending) {
-            (&Effect::Added(node), _) => is_last || removed.contains(node),
-            (&Effect::Ban { node, .. }, _) | (_, Ending::CatchUp(node)) => removed.contains(node),
-            _ => false,
-        });
+        let is_one_node_left = self.should_run.len() == 1;
+        let ended = self.in_force.remove(&mut |entry| is_moot(entry, removed, is_one_node_left));
 
         for entry in &ended {
             self.record_end(at, entry);
             self.record_manual_duration(at, entry);
         }
-        if ended.iter().any(|entry| entry.fault().is_some()) {
-            self.update_network(true);
+
+        // Of these entries, only a throttle is a fault, and ending it changes the links.
+        let changes_links = ended.iter().any(|entry| entry.fault().is_some());
+        if changes_links {
+            self.update_network(changes_links);
         }
     }
 
-    /// Drops the user's undoable changes to the link between two nodes, because an edit that can't
-    /// be undone has overridden them.
-    fn drop_link_changes(&mut self, a: u32, b: u32) {
+    /// Drops the undo entries of the links that `edit` makes or removes. The edit can't be undone,
+    /// so it overrides what the user has done to these links.
+    fn drop_overridden_link_changes(&mut self, edit: &Fault) {
+        let links = match *edit {
+            Fault::Unlink { from, to } => vec![(from, to)],
+            _ => edit.new_links(self.count),
+        };
+
         self.in_force.remove(&mut |entry| match entry.effect {
-            Effect::Link { from, to, .. } => (from, to) == (a, b) || (from, to) == (b, a),
+            Effect::Link { from, to, .. } => {
+                links.contains(&(from, to)) || links.contains(&(to, from))
+            }
             _ => false,
         });
+    }
+}
+
+/// Returns whether an undo entry has lost its point because the nodes in `removed` are gone.
+fn is_moot(entry: &Entry, removed: &Selection, is_one_node_left: bool) -> bool {
+    match entry.effect {
+        // Undoing the addition of the only node that is left would leave the run without any.
+        Effect::Added(node) => is_one_node_left || removed.contains(node),
+        Effect::Ban { node, .. } => removed.contains(node),
+        // A throttle on a node's links that was to last until the node has caught up.
+        _ => matches!(entry.ending, Ending::CatchUp(node) if removed.contains(node)),
     }
 }

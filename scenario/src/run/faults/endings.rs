@@ -48,7 +48,7 @@ impl FaultScheduler {
     pub(super) fn undo_on_request(&mut self, at: Duration, target: UndoTarget) -> Answer {
         let ended = self.in_force.undo(target, &self.names)?;
         self.end_entries(at, &ended);
-        for entry in ended.iter().filter(|entry| !entry.is_users) {
+        for entry in ended.iter().filter(|entry| !entry.is_manual) {
             self.note_undone_by_user(at, entry);
         }
 

@@ -144,7 +144,7 @@ impl FaultScheduler {
     /// Permanently gives a node another hash rate, on behalf of the preset. The new rate overrides
     /// any mining change or loan of hash power in force, so undoing those no longer affects this
     /// node.
-    pub(super) fn settle_hash_rate(&mut self, node: u32, rate: u64) {
+    pub(super) fn set_permanent_hash_rate(&mut self, node: u32, rate: u64) {
         self.miners.settle(node, MinerSetting::Rate(rate));
         self.in_force.remove(&mut |entry| match &mut entry.effect {
             Effect::Mining(settings) => {

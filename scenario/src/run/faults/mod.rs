@@ -160,13 +160,13 @@ impl FaultScheduler {
     /// may make.
     pub fn add_nodes(&mut self, count: u32) {
         if count > self.count {
-            self.grow(count);
+            self.grow_to(count);
             self.update_network(true);
         }
     }
 
     /// Raises the number of nodes to `count`, and marks the new ones as nodes that should run.
-    fn grow(&mut self, count: u32) {
+    fn grow_to(&mut self, count: u32) {
         for new in self.count..count {
             self.links.add_node(new);
             self.should_run.insert(new);
@@ -289,7 +289,7 @@ impl FaultScheduler {
 
     /// Returns whether any fault is active that isn't the user's.
     pub(super) fn has_scripted_faults(&self) -> bool {
-        self.in_force.faults().any(|fault| !fault.is_users)
+        self.in_force.faults().any(|fault| !fault.is_manual)
     }
 
     pub(super) fn undone_faults(&self) -> &[TimelineEntry] {
@@ -425,7 +425,7 @@ impl FaultScheduler {
 
     /// Applies the immediate effect of a fault. Returns that effect if the fault is then complete,
     /// or `None` if the fault has to stay in force.
-    fn act_once(&mut self, entry: &TimelineEntry, is_users: bool) -> Option<CommandEffect> {
+    fn act_once(&mut self, entry: &TimelineEntry, is_manual: bool) -> Option<CommandEffect> {
         match &entry.fault.kind {
             Fault::Restart(nodes) => {
                 for node in nodes.iter(self.count) {
@@ -434,15 +434,15 @@ impl FaultScheduler {
                         self.applied.set_killed(node);
                     }
                 }
-                self.release(entry.at, nodes);
+                self.let_run(entry.at, nodes);
                 let first = nodes.iter(self.count).next();
                 Some(first.map_or(CommandEffect::Nothing, CommandEffect::Restart))
             }
             Fault::Join(nodes) => {
-                self.release(entry.at, nodes);
+                self.let_run(entry.at, nodes);
                 entry.fault.duration.is_none().then_some(CommandEffect::Nothing)
             }
-            edit if edit.is_edit() => Some(self.edit(entry.at, edit, is_users)),
+            edit if edit.is_edit() => Some(self.edit(entry.at, edit, is_manual)),
             _ => None,
         }
     }
@@ -474,23 +474,17 @@ impl FaultScheduler {
         duration: Option<Duration>,
         effect: Effect,
         text: String,
-        is_users: bool,
+        is_manual: bool,
     ) -> &mut Entry {
         let entry = self.in_force.add_fault(at, duration, effect, text.clone());
-        entry.is_users = is_users;
-        self.history.push(PastFault {
-            number: entry.number,
-            text,
-            at,
-            end: None,
-            is_manual: is_users,
-        });
+        entry.is_manual = is_manual;
+        self.history.push(PastFault { number: entry.number, text, at, end: None, is_manual });
         entry
     }
 
     /// Lets these nodes run from now on, overriding any fault that has kept them down. A fault ends
     /// once all of its nodes have been released in this way.
-    fn release(&mut self, at: Duration, nodes: &Selection) {
+    fn let_run(&mut self, at: Duration, nodes: &Selection) {
         let count = self.count;
         self.should_run.extend(nodes.iter(count));
         let ended = self.in_force.remove(&mut |entry| {

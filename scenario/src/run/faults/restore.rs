@@ -40,7 +40,7 @@ impl FaultScheduler {
 
         let count = network.nodes.len() as u32;
         self.actions.extend((self.count..count).map(|_| Action::AddNode));
-        self.grow(count);
+        self.grow_to(count);
 
         self.should_run.clear();
         for (index, node) in (0..).zip(&network.nodes) {

@@ -70,7 +70,7 @@ impl FaultScheduler {
             |entry| matches!(entry.fault(), Some(Fault::Kill(nodes)) if nodes.contains(node)),
         );
         match kill {
-            Some(Entry { number: Some(number), is_users: true, .. }) => {
+            Some(Entry { number: Some(number), is_manual: true, .. }) => {
                 format!("killed manually (fault #{number})")
             }
             Some(Entry { number: Some(number), .. }) => {

@@ -92,7 +92,7 @@ pub(super) struct Entry {
     pub effect: Effect,
     /// The description of the fault or change for the user, such as `kill n3` or `n3 stops mining`.
     pub text: String,
-    pub is_users: bool,
+    pub is_manual: bool,
     pub since: Duration,
     pub until: Option<Duration>,
     pub ending: Ending,
@@ -183,7 +183,7 @@ impl InForce {
             id: EntryId(self.last_id),
             effect,
             text,
-            is_users: true,
+            is_manual: true,
             since,
             until: None,
             ending: Ending::Nothing,

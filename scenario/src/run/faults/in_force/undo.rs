@@ -14,7 +14,7 @@ impl InForce {
     /// together with the node.
     pub(in crate::run::faults) fn next_undo(&self) -> Option<&Entry> {
         self.iter()
-            .rfind(|entry| (entry.is_users || entry.number.is_some()) && !entry.is_slow_start())
+            .rfind(|entry| (entry.is_manual || entry.number.is_some()) && !entry.is_slow_start())
     }
 
     /// Removes what the user wants to undo, and returns it.
@@ -39,7 +39,7 @@ impl InForce {
             UndoTarget::Pause(node) => self.find_pause(node, &names.of(node))?,
             UndoTarget::Misbehavior(node) => {
                 let attack =
-                    self.iter().find(|entry| entry.is_users && entry.culprit() == Some(node));
+                    self.iter().find(|entry| entry.is_manual && entry.culprit() == Some(node));
                 attack
                     .ok_or_else(|| {
                         needless(format!("you haven't made {} misbehave", names.of(node)))
@@ -87,8 +87,8 @@ impl InForce {
         );
 
         // A manual pause can be ended even while the scenario pauses the node, too.
-        match pauses.max_by_key(|entry| entry.is_users) {
-            Some(pause) if pause.is_users => Ok(pause.id),
+        match pauses.max_by_key(|entry| entry.is_manual) {
+            Some(pause) if pause.is_manual => Ok(pause.id),
             Some(pause) if let Some(number) = pause.number => {
                 Err(format!("{name} is paused by fault #{number} of the scenario: undo that one")
                     .into())
