@@ -1,4 +1,7 @@
-//! Draws the columns of the diagram, and its arrows and marks.
+//! Draws the lifelines of the sequence diagram, and its arrows and marks.
+//!
+//! An arrow's label has a *title*, which begins with the kind of message, and then the message's
+//! *data*.
 
 use crate::canvas::line_writer::width;
 use crate::state::RenderContext;
@@ -13,9 +16,11 @@ const MIN_LANE: u16 = 12;
 /// The maximum margin outside the diagram's outermost lifelines, in columns: half the width of a
 /// typical annotation on a lifeline.
 const MARGIN: u16 = 11;
-/// The number of columns that an arrow needs besides its label: the line at both ends, the head,
-/// and spaces.
-const AROUND_LABEL: u16 = 6;
+/// The number of columns between a lifeline and the label of an arrow, which the arrow's line and
+/// head take.
+const ARROW_END: u16 = 2;
+/// The number of columns that a label needs besides its text: a space on either side.
+const LABEL_PADDING: u16 = 2;
 /// The length in columns of an arrow to or from a node that is not shown.
 const STUB: u16 = 4;
 /// The margin outside the two lifelines of a link's diagram, in columns. It is small because the
@@ -106,17 +111,12 @@ impl<'a> Lanes<'a> {
         let whole = span(row, self.left, self.right);
         let (label, data) = entry.label();
         match entry {
-            SequenceEntry::Message(message) if message.frames.len() > 1 => {
-                let times = ctx.glyphs.set.choose("×", "x");
-                let label =
-                    format!("{label} {times}{}", format::exact(message.frames.len() as u64));
-                self.draw_arrow(ctx, row, message, (&label, &data), false);
-            }
             SequenceEntry::Message(message) => {
-                self.draw_arrow(ctx, row, message, (&label, &data), false)
+                let kind = with_frame_count(ctx, label, message);
+                self.draw_arrow(ctx, row, message, &kind, &data, Stroke::Solid);
             }
             SequenceEntry::Arrival(message) => {
-                self.draw_arrow(ctx, row, message, (&label, &data), true)
+                self.draw_arrow(ctx, row, message, &label, &data, Stroke::Dashed);
             }
             SequenceEntry::Mark { node, mark } => self.draw_mark(ctx, row, node, mark, &label),
             SequenceEntry::Fault(_) | SequenceEntry::Gap(_) => {
@@ -173,21 +173,25 @@ impl<'a> Lanes<'a> {
             .put(&text, if has_background { style.patch(theme.selection) } else { style });
     }
 
-    /// Draws a message as an arrow from its sender to each recipient, with a label. The line is
-    /// dashed if `is_late`, which is for the arrival of a message from an earlier row.
+    /// Draws a message as an arrow from its sender to each recipient, labeled with its `kind` and
+    /// `data`.
     fn draw_arrow(
         &self,
         ctx: &mut RenderContext<'_>,
         row: Rect,
         message: &SequenceMessage,
-        (kind, data): (&str, &str),
-        is_late: bool,
+        kind: &str,
+        data: &str,
+        stroke: Stroke,
     ) {
         let Some(arrow) = self.arrow(ctx, message, kind) else { return };
         let set = ctx.glyphs.set;
         let color = ctx.name_style(&message.from);
 
-        let line = if is_late { set.choose("╌", "~") } else { set.choose("─", "-") };
+        let line = match stroke {
+            Stroke::Solid => set.choose("─", "-"),
+            Stroke::Dashed => set.choose("╌", "~"),
+        };
         fill(ctx, span(row, arrow.left() + 1, arrow.right()), line, color);
         self.draw_label(ctx, row, message, &arrow, data);
 
@@ -262,48 +266,85 @@ impl<'a> Lanes<'a> {
         arrow: &Arrow,
         data: &str,
     ) {
-        let theme = ctx.theme;
-        let head = arrow.labeled_head();
-        let inside = span(row, arrow.tail.min(head) + 3, arrow.tail.max(head).saturating_sub(2));
-        let room_inside = arrow.tail.abs_diff(head).saturating_sub(AROUND_LABEL + 1);
-        let left_side = span(row, self.left, arrow.left());
-        let right_side = span(row, arrow.right() + 1, self.right);
-        let outside = if right_side.width >= left_side.width { right_side } else { left_side };
-
-        let whole = format!("{} {data}", arrow.title);
-        let whole = whole.trim_end();
-        let (inside_text, outside_text) = match room_inside.checked_sub(columns(&arrow.title)) {
-            None if outside.width > room_inside => ("", whole),
-            Some(room_for_data)
-                if columns(whole) > room_inside && outside.width > room_for_data =>
-            {
-                (arrow.title.as_str(), data)
-            }
-            _ => (whole, ""),
-        };
+        let inside = arrow.label_area(row);
+        let outside = self.wider_side(row, arrow);
+        let placement = Placement::choose(&arrow.title, data, inside, outside);
 
         let is_lost = message.loss.is_some()
             && message.deliveries().all(|(_, delivery)| delivery == Delivery::Lost);
-        let style = if is_lost { theme.label } else { theme.text };
-        let title = (!message.frames.is_empty()).then_some(arrow.title.as_str());
-        // The text inside stays near the tail, and the text outside stays near the arrow.
-        let parts = [
-            LabelPart {
-                area: inside,
-                text: inside_text,
-                is_right_aligned: head < arrow.tail,
-                style,
-            },
-            LabelPart {
-                area: outside,
-                text: outside_text,
-                is_right_aligned: outside.x < arrow.left(),
-                style: if inside_text.is_empty() { style } else { theme.label },
-            },
-        ];
-        for part in parts {
-            part.draw(ctx, title);
+        let style = if is_lost { ctx.theme.label } else { ctx.theme.text };
+
+        // A text stays near the arrow's tail if it is on the arrow, and near the arrow otherwise.
+        let on_arrow =
+            LabelArea { area: inside, is_right_aligned: arrow.labeled_head() < arrow.tail };
+        let beside_arrow = LabelArea { area: outside, is_right_aligned: outside.x < arrow.left() };
+
+        // The title of a message that was captured on the wire is emphasized.
+        let emphasized_title = (!message.frames.is_empty()).then_some(arrow.title.as_str());
+        let whole = whole_label(&arrow.title, data);
+        match placement {
+            Placement::OnArrow => on_arrow.draw(ctx, &whole, style, emphasized_title),
+            Placement::Beside => beside_arrow.draw(ctx, &whole, style, emphasized_title),
+            Placement::Split => {
+                let data_style = if arrow.title.is_empty() { style } else { ctx.theme.label };
+                on_arrow.draw(ctx, &arrow.title, style, emphasized_title);
+                beside_arrow.draw(ctx, data, data_style, emphasized_title);
+            }
         }
+    }
+
+    /// Returns the free part of a row to the left or to the right of an arrow, whichever is wider.
+    fn wider_side(&self, row: Rect, arrow: &Arrow) -> Rect {
+        let left = span(row, self.left, arrow.left());
+        let right = span(row, arrow.right() + 1, self.right);
+        if right.width >= left.width { right } else { left }
+    }
+}
+
+/// Appends the number of frames to the kind of a message that has several, as in `ping ×3`.
+fn with_frame_count(ctx: &RenderContext<'_>, kind: String, message: &SequenceMessage) -> String {
+    if message.frames.len() <= 1 {
+        return kind;
+    }
+    let times = ctx.glyphs.set.choose("×", "x");
+    format!("{kind} {times}{}", format::exact(message.frames.len() as u64))
+}
+
+fn whole_label(title: &str, data: &str) -> String {
+    format!("{title} {data}").trim_end().to_owned()
+}
+
+/// The line of an arrow.
+#[derive(Clone, Copy)]
+enum Stroke {
+    /// The arrow shows a message being sent.
+    Solid,
+    /// The arrow shows the late arrival of a message that was sent in an earlier row.
+    Dashed,
+}
+
+/// Where the label of an arrow is drawn.
+enum Placement {
+    /// The whole label is on the arrow, cut short if necessary.
+    OnArrow,
+    /// The whole label is beside the arrow.
+    Beside,
+    /// The label's title is on the arrow, and its data beside the arrow.
+    Split,
+}
+
+impl Placement {
+    /// Keeps a label `inside` its arrow, unless it doesn't fit there and has more room `outside`.
+    fn choose(title: &str, data: &str, inside: Rect, outside: Rect) -> Self {
+        let room = inside.width.saturating_sub(LABEL_PADDING);
+
+        if columns(title) > room {
+            return if outside.width > room { Self::Beside } else { Self::OnArrow };
+        }
+
+        let room_for_data = room - columns(title);
+        let is_data_cut = columns(&whole_label(title, data)) > room;
+        if is_data_cut && outside.width > room_for_data { Self::Split } else { Self::OnArrow }
     }
 }
 
@@ -339,21 +380,36 @@ impl Arrow {
         let heads = self.heads.iter().map(|head| head.x);
         heads.min_by_key(|x| (*x < self.tail, x.abs_diff(self.tail))).unwrap_or(self.tail)
     }
+
+    /// Returns the cells of the arrow that its label may cover.
+    fn label_area(&self, row: Rect) -> Rect {
+        let head = self.labeled_head();
+        let after_left_lifeline = self.tail.min(head) + 1;
+        let right_lifeline = self.tail.max(head);
+        span(row, after_left_lifeline + ARROW_END, right_lifeline.saturating_sub(ARROW_END))
+    }
 }
 
-/// The part of a message's label that is on its arrow, or the part that is beside it.
-struct LabelPart<'a> {
+/// A place for the text of an arrow's label: on the arrow, or beside it.
+struct LabelArea {
     area: Rect,
-    text: &'a str,
     is_right_aligned: bool,
-    style: Style,
 }
 
-impl LabelPart<'_> {
-    /// Draws this part of an arrow's label with a space on either side. For a message that consists
-    /// of captured frames, `wire_title` is the arrow's title, which is emphasized.
-    fn draw(&self, ctx: &mut RenderContext<'_>, wire_title: Option<&str>) {
-        let length = usize::from(self.area.width).saturating_sub(2).min(width(self.text));
+impl LabelArea {
+    /// Draws as much of a label's `text` as fits, with a space on either side.
+    ///
+    /// With an `emphasized_title`, the text gets the style of a title instead of `style`, except
+    /// for any data that follows that title.
+    fn draw(
+        &self,
+        ctx: &mut RenderContext<'_>,
+        text: &str,
+        style: Style,
+        emphasized_title: Option<&str>,
+    ) {
+        let room = self.area.width.saturating_sub(LABEL_PADDING);
+        let length = width(text).min(room.into());
         if length == 0 {
             return;
         }
@@ -361,18 +417,20 @@ impl LabelPart<'_> {
         let theme = ctx.theme;
         let mut writer = ctx.line(self.area);
         if self.is_right_aligned {
-            writer.end_at(length + 2);
+            writer.end_at(length + usize::from(LABEL_PADDING));
         }
-        writer.put(" ", self.style);
-        if let Some(title) = wire_title
-            && let Some(summary) = self.text.strip_prefix(title)
+
+        writer.put(" ", style);
+        if let Some(title) = emphasized_title
+            && let Some(data) = text.strip_prefix(title)
             && title.len() < length
         {
-            writer.put(title, theme.title).left(length - width(title), summary, theme.label);
+            writer.put(title, theme.title).left(length - width(title), data, theme.label);
+        } else if emphasized_title.is_some() {
+            writer.left(length, text, theme.title);
         } else {
-            let style = if wire_title.is_some() { theme.title } else { self.style };
-            writer.left(length, self.text, style);
+            writer.left(length, text, style);
         }
-        writer.put(" ", self.style);
+        writer.put(" ", style);
     }
 }
