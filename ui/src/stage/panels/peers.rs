@@ -26,6 +26,8 @@ const MIN_RATE_SCALE: u64 = 10_000;
 const MIN_REPUTATION_SCALE: f64 = 25.0;
 /// The most rows from one peer's line in the table to the next.
 const MAX_STEP: u16 = 5;
+/// The width in columns that the name column needs besides the name: the symbol, and the gaps.
+const AROUND_NAME: u16 = 4;
 const TITLE: &str = "Peers of ";
 const REPUTATION: &str = "reputation";
 
@@ -51,45 +53,57 @@ struct TableLayout {
 }
 
 impl TableLayout {
-    fn new(area: Rect, rows: usize, longest_name: usize) -> Self {
+    /// Spreads the rows of this many peers over an area. Each peer gets a bar with an empty row
+    /// below it, or a single row if there is no room for that.
+    fn new(area: Rect, peers: usize, longest_name: usize) -> Self {
         let (head, list) = layout::top(area, 1);
-        let step = ((usize::from(list.height) + 1) / rows.max(1)).clamp(1, MAX_STEP.into()) as u16;
-        let lead = u16::from(step > 1 && rows * usize::from(step) <= list.height.into());
 
-        let (names, rest) =
-            layout::left(list, longest_name.min(usize::from(list.width / 3)) as u16 + 4);
+        // The last peer needs no empty row below it, which is as good as one more row.
+        let usable_rows = usize::from(list.height) + 1;
+        let step = (usable_rows / peers.max(1)).clamp(1, MAX_STEP.into()) as u16;
+        let thickness = (step - 1).max(1);
+
+        // If the last peer's empty row fits after all, it goes above the first peer.
+        let has_spare_row = step > 1 && peers * usize::from(step) <= list.height.into();
+        let lead = if has_spare_row { 1 } else { 0 };
+
+        let name_width = longest_name.min(usize::from(list.width / 3)) as u16;
+        let (names, rest) = layout::left(list, name_width + AROUND_NAME);
         let (roles, rest) = layout::left(rest, ROLE);
-        let (reputations, rest) = layout::left(
-            rest,
-            rest.width.saturating_sub(NUMBER + format::RATE_WIDTH as u16 + 1) / 2,
-        );
+
+        // The two kinds of bars share what their numbers leave.
+        let rate_number = format::RATE_WIDTH as u16 + 1;
+        let bar_width = rest.width.saturating_sub(NUMBER + rate_number) / 2;
+        let (reputations, rest) = layout::left(rest, bar_width);
         let (numbers, rates) = layout::left(rest, NUMBER);
-        Self {
-            head,
-            names,
-            roles,
-            reputations,
-            numbers,
-            rates,
-            step,
-            thickness: (step - 1).max(1),
-            lead,
-        }
+
+        Self { head, names, roles, reputations, numbers, rates, step, thickness, lead }
     }
 
+    /// Returns how many peers fit into the table.
     fn capacity(&self) -> usize {
-        ((self.names.height + self.step - self.thickness - self.lead) / self.step).into()
+        // The gap below the last peer may lie outside the table.
+        let gap = self.step - self.thickness;
+        let usable_rows = self.names.height + gap - self.lead;
+        (usable_rows / self.step).into()
     }
 
     /// Returns the area of a peer's bar within a column of the table.
     fn bar(&self, column: Rect, position: usize) -> Rect {
-        let above = self.lead + position as u16 * self.step;
-        layout::top(layout::top(column, above).1, self.thickness).0
+        let rows_above = self.lead + position as u16 * self.step;
+        let (_, from_bar) = layout::top(column, rows_above);
+        let (bar, _) = layout::top(from_bar, self.thickness);
+        bar
+    }
+
+    /// Returns the row of a bar, counted from its top, that the peer's text is aligned with.
+    const fn middle_row(&self) -> u16 {
+        (self.thickness - 1) / 2
     }
 
     /// Returns the row for a peer's text within a column of the table.
     fn text(&self, column: Rect, position: usize) -> Rect {
-        layout::row(self.bar(column, position), usize::from((self.thickness - 1) / 2))
+        layout::row(self.bar(column, position), self.middle_row().into())
     }
 }
 
@@ -146,18 +160,38 @@ impl<'a> Row<'a> {
         }
     }
 
-    /// Returns the sort key of a row. Peers that the slide's note mentions come first, so that they
-    /// are never cut off. Bans follow, and then attackers or honest peers, whichever are fewer.
-    fn rank(&self, ctx: &RenderContext<'_>, are_most_hostile: bool) -> (u8, Option<u32>) {
+    /// Returns the sort key of a row: its group, and then its node's index.
+    fn rank(&self, ctx: &RenderContext<'_>, are_most_hostile: bool) -> (Group, Option<u32>) {
         let node = self.node(ctx);
-        let rank = match node {
-            Some(node) if ctx.spotlight.names(&Subject::Node(node.index)) => 0,
-            _ if matches!(self, Self::Ban(_)) => 1,
-            Some(node) if node.adversary.is_some() != are_most_hostile => 2,
-            _ => 3,
+        let is_in_minority = |node: &Node| {
+            if are_most_hostile { node.adversary.is_none() } else { node.adversary.is_some() }
         };
-        (rank, node.map(|node| node.index))
+
+        let group = match node {
+            Some(node) if ctx.spotlight.names(&Subject::Node(node.index)) => Group::Mentioned,
+            _ if matches!(self, Self::Ban(_)) => Group::Banned,
+            Some(node) if is_in_minority(node) => Group::Minority,
+            _ => Group::Other,
+        };
+        (group, node.map(|node| node.index))
     }
+}
+
+/// The groups of rows in the table of peers, from top to bottom. Those at the bottom are the first
+/// to be cut off.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+enum Group {
+    /// Peers that the slide's note mentions.
+    Mentioned,
+    Banned,
+    /// Attackers or honest peers, whichever are fewer.
+    Minority,
+    Other,
+}
+
+/// Returns the offset of the axis at which the reputation is zero, within the reputation column.
+const fn zero_axis(column: Rect) -> u16 {
+    column.width / 2
 }
 
 pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage, selected: &Node) {
@@ -197,26 +231,31 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage, selec
     }
 }
 
+/// Draws the panel's border with the node's name and its number of peers, and returns the area
+/// inside.
 fn draw_frame(ctx: &mut RenderContext<'_>, area: Rect, node: &Node, peers: usize) -> Rect {
-    let counted = format::plural(peers as u64, "peer", "peers");
-    let note = match ctx.snapshot.adversary_peers(node) {
-        0 => counted.clone(),
+    let peer_count = format::plural(peers as u64, "peer", "peers");
+    let caption = match ctx.snapshot.adversary_peers(node) {
+        0 => peer_count.clone(),
         hostile => format!("attackers: {hostile} of {}", node.peers.len()),
     };
-    let inside = frame(ctx, area, &format!("{TITLE}{}", node.name), &note);
+    let inside = frame(ctx, area, &format!("{TITLE}{}", node.name), &caption);
 
-    let name = layout::left(layout::inset(ctx.last_frame.title), TITLE.len() as u16).1;
-    if usize::from(name.width) == width(&node.name) {
+    // The name and the caption are drawn again where the border has put them, so that they are
+    // highlighted if the slide's note mentions them.
+    let (_, name_area) = layout::left(layout::inset(ctx.last_frame.title), TITLE.len() as u16);
+    let is_name_whole = usize::from(name_area.width) == width(&node.name);
+    if is_name_whole {
         let style = ctx.spot(&Subject::Node(node.index), ctx.theme.title);
-        ctx.line(name).put(&node.name, style);
+        ctx.line(name_area).put(&node.name, style);
     }
 
-    let count = layout::inset(ctx.last_frame.note);
-    if !count.is_empty()
-        && counts::node_with_named_peers(ctx).is_some_and(|counted| counted.index == node.index)
+    let caption_area = layout::inset(ctx.last_frame.note);
+    if !caption_area.is_empty()
+        && counts::node_with_named_peers(ctx).is_some_and(|named| named.index == node.index)
     {
-        let style = ctx.spot_value(&counted, ctx.theme.accent);
-        ctx.line(count).put(&note, style);
+        let style = ctx.spot_value(&peer_count, ctx.theme.accent);
+        ctx.line(caption_area).put(&caption, style);
     }
     inside
 }
@@ -226,8 +265,8 @@ fn draw_frame(ctx: &mut RenderContext<'_>, area: Rect, node: &Node, peers: usize
 fn draw_axes(ctx: &mut RenderContext<'_>, table: &TableLayout, scale: &Scale, rows: usize) {
     let theme = ctx.theme;
     let [zero, limit] = ctx.glyphs.set.choose(["│", "┊"], ["|", ":"]);
-    let column = layout::top(table.reputations, rows as u16 * table.step).0;
-    let middle = column.width / 2;
+    let (column, _) = layout::top(table.reputations, rows as u16 * table.step);
+    let middle = zero_axis(column);
     let to_limit = middle - scale.cells(DISCONNECT_REPUTATION, column);
     for row in column.rows() {
         ctx.line(row).skip(to_limit.into()).put(limit, theme.bad.not_bold());
@@ -273,7 +312,7 @@ fn draw_ban(ctx: &mut RenderContext<'_>, table: &TableLayout, position: usize, b
     ctx.clear(area);
 
     let text = format!("banned for {left} more: {}", format::offense(&ban.reason));
-    let rows = layout::top(area, (table.thickness - 1) / 2).1;
+    let (_, rows) = layout::top(area, table.middle_row());
     let lines = if rows.height > 1 { wrap(&text, rows.width.into()) } else { vec![text.as_str()] };
     for (row, line) in rows.rows().zip(lines) {
         ctx.line(row).put(line, style);
@@ -297,14 +336,21 @@ fn draw_reputation(
     let style = reputation_style(ctx.theme, reputation);
     let area = table.bar(table.reputations, position);
     let cells = scale.cells(reputation, area);
-    let start = if reputation < 0.0 { area.width / 2 - cells } else { area.width / 2 + 1 };
-    let bar = bars::filled(ctx, cells.into(), cells.into(), cells.into());
-    draw_bar(ctx, layout::left(area, start).1, &bar, style);
+
+    // A negative reputation extends to the left of the axis, and a positive one to the right.
+    let after_axis = zero_axis(area) + 1;
+    let start = if reputation < 0.0 { zero_axis(area) - cells } else { after_axis };
+    let (_, from_start) = layout::left(area, start);
+
+    // The length is already scaled, so the bar is drawn completely full.
+    let full = u64::from(cells);
+    let bar = bars::filled(ctx, full, full, cells.into());
+    draw_bar(ctx, from_start, &bar, style);
 
     let number = (reputation as i64).to_string();
     let style = ctx.spot_value(&number, style);
     let row = table.text(table.reputations.union(table.numbers), position);
-    let end = (start + cells).max(area.width / 2 + 1);
+    let end = (start + cells).max(after_axis);
     ctx.line(row).skip(usize::from(end) + 1).put(&number, style);
 }
 
