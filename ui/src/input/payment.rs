@@ -24,34 +24,53 @@ struct Receiver {
     needs_confirmation: bool,
 }
 
-/// Reads the arguments of `:pay`, in which an amount can come before or after the receiver.
+/// Reads the arguments of `:pay [PAYER] RECEIVER AMOUNT [FEE]`, in which the numbers may also come
+/// before the names.
+///
+/// The first number is the amount, and the second the fee. Of the remaining words, the last is the
+/// receiver, and one before it the payer, which defaults to the selected node.
+///
+/// A port can name a receiver, but looks like an amount. With a peer on port 8333:
+///
+/// | Words | Receiver | Amount |
+/// |---|---|---|
+/// | `8333 5` | the peer | 5 |
+/// | `bob 8333` | bob | 8333 |
 pub(super) fn parse(arguments: &mut Arguments<'_>) -> Result<Outcome, String> {
     let ui = arguments.ui;
 
-    // A port looks like an amount too. Leave it for the receiver if no other word can be that.
+    // A port is left for the receiver if no other word can be that.
     let has_name = arguments.words.iter().any(|word| is_name(word, ui));
     let parse_number = if has_name { parse_amount } else { parse_amount_unless_port };
     let amount = arguments.take(Kind::Coins, parse_number);
     let fee = arguments.take(Kind::Coins, parse_number).unwrap_or(DEFAULT_FEE);
 
-    // A number after the receiver is a mistyped fee. If it is the only word left, it is taken as
-    // the receiver instead, because it may be an unknown port or id.
-    let has_wrong_fee = match arguments.words[..] {
-        [_, .., last] => is_numeric(last) && find_receiver(last, ui).is_none(),
-        _ => false,
-    };
-
-    match amount {
-        Some(amount) if !has_wrong_fee => {
-            let receiver = arguments.words.pop().unwrap_or_default();
-            pay(ui, arguments.node(), receiver, amount, fee)
-        }
-        _ => {
-            // Remove the valid names, so that none of them is reported as the mistyped word.
-            arguments.words.retain(|word| find_receiver(word, ui).is_none());
-            Err("pay needs an amount, as in pay n3 12.50".to_owned())
-        }
+    let Some(amount) = amount else { return Err(wrong_number(arguments)) };
+    if ends_with_mistyped_fee(&arguments.words, ui) {
+        return Err(wrong_number(arguments));
     }
+
+    let receiver = arguments.words.pop().unwrap_or_default();
+    let payer = arguments.node();
+    pay(ui, payer, receiver, amount, fee)
+}
+
+/// Returns whether the words that are left after the amount end with an invalid number, as in
+/// `bob 0.001`. A single word doesn't count: it is the receiver, which may be an unknown port or
+/// id.
+fn ends_with_mistyped_fee(words: &[&str], ui: &UiState) -> bool {
+    let [_, .., last] = words else { return false };
+    is_numeric(last) && find_receiver(last, ui).is_none()
+}
+
+/// Returns the error for a `:pay` whose amount or fee is missing or invalid.
+///
+/// The command line prefers to point at a leftover word (see [`Arguments::mistake`]), so the valid
+/// names are removed first, so that none of them is blamed.
+fn wrong_number(arguments: &mut Arguments<'_>) -> String {
+    let ui = arguments.ui;
+    arguments.words.retain(|word| find_receiver(word, ui).is_none());
+    "pay needs an amount, as in pay n3 12.50".to_owned()
 }
 
 /// Returns whether a word can only be meant as a payer or a receiver, and not as an amount.
@@ -68,6 +87,7 @@ fn parse_amount(word: &str, ui: &UiState) -> Option<u64> {
     parse_coins(word)
 }
 
+/// Parses an amount like [`parse_amount`], but also rejects the port of a known node or peer.
 fn parse_amount_unless_port(word: &str, ui: &UiState) -> Option<u64> {
     if find_by_port(word, ui).is_some() {
         return None;
@@ -235,7 +255,10 @@ pub(crate) fn cancel(snapshot: &Snapshot, payment: &Payment) -> Result<Outcome, 
     );
     let command =
         HostCommand::Node(node, NodeRequest::Replace { transfer: transfer.cancellation() });
-    Ok(ask(title, command, warnings(snapshot, node, 0, None)))
+
+    // The amount only matters for judging a fee that the user has chosen.
+    let amount = 0;
+    Ok(ask(title, command, warnings(snapshot, node, amount, None)))
 }
 
 /// Describes a payment in a few words, as in `4ab6c1d0 of 12.50 to bob`.
@@ -278,14 +301,19 @@ fn replacement(
     }
     let current = open_version(snapshot, payment)
         .ok_or_else(|| format!("it is too late: {id} is no longer pending"))?;
-    let old = &payment.transfer;
-    let new = &current.transfer;
-    if !(old.pays_the_same(new) || old.is_cancellation() || new.is_cancellation()) {
+
+    // The pending version may be a bump or a cancellation of this payment, but not an unrelated
+    // payment with the same nonce.
+    let is_bump = payment.transfer.pays_the_same(&current.transfer);
+    let involves_cancellation =
+        payment.transfer.is_cancellation() || current.transfer.is_cancellation();
+    if !is_bump && !involves_cancellation {
         return Err(format!(
             "a different payment has taken its place: {}",
             describe(snapshot, current)
         ));
     }
+
     let payer = payment.transfer.from.to_string();
     let node = snapshot.nodes.iter().find(|node| node.id == payer);
     let node = node.ok_or_else(|| {
