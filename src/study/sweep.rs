@@ -45,7 +45,7 @@ pub(crate) struct Sweep<'a> {
     pub command_line: &'a [String],
 }
 
-/// How a sweep ended.
+/// The outcome of a parameter sweep: whether it finished, and whether any of its runs failed.
 pub(crate) struct SweepEnd {
     /// Whether all runs of the shard have a row.
     pub is_complete: bool,

@@ -79,7 +79,8 @@ impl Lanes {
         (0..self.0.len()).filter(move |lane| self.0[*lane].is_some_and(|edge| edge.parent == item))
     }
 
-    /// Chooses the lane of `item`, and adds lanes if that one doesn't exist yet.
+    /// Chooses the column (lane) of the graph in which the tree's node `item` is drawn, and adds
+    /// lanes if that one doesn't exist yet.
     fn claim(&mut self, item: usize, preferred: usize) -> usize {
         let leftmost_child = self.leading_to(item).next();
         let lane = match leftmost_child {
