@@ -179,7 +179,7 @@ const ARRIVALS: &str = "--arrivals";
 
 impl ReportFormat {
     /// Returns the report format for a file's extension, or `None` for an unknown one. Without an
-    /// extension it is JSON, also for names such as `latency-0.5`.
+    /// extension it is JSON, even for names such as `latency-0.5`.
     fn named_by(path: &Path) -> Option<Self> {
         match &*path.extension().unwrap_or_default().to_string_lossy().to_lowercase() {
             "json" => Some(Self::Json),

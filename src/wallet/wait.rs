@@ -1,4 +1,4 @@
-//! Waits until the chain has decided between a payment and its rivals, also while its node
+//! Waits until the chain has decided between a payment and its rivals, even while its node
 //! restarts.
 //!
 //! A *rival* is another transaction of the same account with the same nonce, such as a fee bump or

@@ -336,7 +336,7 @@ pub enum Event {
     },
     /// A transaction submitted to this node was rejected.
     TransactionRejected {
-        /// The rejected transaction.
+        /// The id of the rejected transaction.
         id: TxId,
         /// Why the transaction was rejected.
         reason: SubmitError,

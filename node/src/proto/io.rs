@@ -255,7 +255,7 @@ pub enum Input {
         /// The size of the message's frame in bytes.
         bytes: usize,
     },
-    /// A connection ended. Comes exactly once for each `Connected`, also after [`Output::Close`].
+    /// A connection ended. Comes exactly once for each `Connected`, even after [`Output::Close`].
     Disconnected {
         /// The connection that ended.
         connection: ConnectionId,

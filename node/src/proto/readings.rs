@@ -146,7 +146,7 @@ pub enum Reachability {
         /// The address at which a peer reached the node.
         address: SocketAddr,
     },
-    /// Peers have failed to dial the node, and see it at another address than its own.
+    /// Peers have failed to dial the node, and see it at an address other than its own.
     BehindRouter {
         /// Where a peer sees the node's connection come from.
         address: SocketAddr,

@@ -86,8 +86,8 @@ impl AddressFile {
     /// Replaces the saved address book atomically.
     ///
     /// # Errors
-    /// [`StoreError::Full`], or [`StoreError::NotWritable`], also if the last [`AddressFile::load`]
-    /// could not read the file.
+    /// [`StoreError::Full`], or [`StoreError::NotWritable`], which is also the error if the last
+    /// [`AddressFile::load`] could not read the file.
     pub fn save(&self, saved: &SavedAddresses) -> Result<(), StoreError> {
         if self.disk.is_full() {
             return Err(StoreError::Full { path: PathBuf::from(ADDRESSES_FILE) });

@@ -1,6 +1,6 @@
 //! Finds the directory that the arguments of `rumormill store` name.
 //!
-//! A reset must never hit another store than the one that was meant, even if it is repeated. So a
+//! A reset must never hit any store but the intended one, even if it is repeated. So a
 //! path that exists is never a port, and a port must lead to a single directory.
 
 use super::{StoreArguments, explain, has_store};

@@ -127,7 +127,7 @@ impl Binding {
         can_move
     }
 
-    /// Binds a listener on another port than that of `listener`, and publishes the new address.
+    /// Binds a listener on a different port from `listener`, and publishes the new address.
     pub(super) async fn move_from(&self, listener: &TcpListener) -> io::Result<TcpListener> {
         let listen = ListenAddress { address: listener.local_addr()?, any_port: true };
         // This yields another port, because the current one is still in use.

@@ -134,9 +134,9 @@ impl DialRound<'_> {
 
     /// Fills the free slots with random addresses from the address book.
     ///
-    /// They are chosen from different network groups, because an attacker with many addresses has
-    /// them in few networks. Only a node with too few peers dials a second address in a group, and
-    /// only if there is none in another.
+    /// The addresses are chosen from different network groups, because an attacker with many
+    /// addresses has them in few networks. Only a node with too few peers dials a second address in
+    /// a group, and only if there is none in another.
     fn dial_from_book(&mut self, cx: &mut Context, peers: &Peers) {
         let permanent = peers.values().filter(|peer| peer.is_permanent()).count();
         let has_fixed_topology = self.filter.neighbors.is_some();

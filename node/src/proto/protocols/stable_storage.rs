@@ -57,7 +57,7 @@ pub(super) struct StableStorage {
 }
 
 impl ProtocolContext<'_> {
-    /// Stores a value that survives a restart of the node, also after a crash. Each protocol has
+    /// Stores a value that survives a restart or a crash of the node. Each protocol has
     /// its own keys.
     ///
     /// What a method of the protocol stores is written atomically, and is durable before any of its

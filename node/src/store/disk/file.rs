@@ -1,4 +1,4 @@
-//! Opens the file of the database, also on a file system that lacks the full sync which redb asks
+//! Opens the database file, even on a file system that lacks the full sync which redb asks
 //! for on macOS.
 
 use crate::store::directory::{is_unsupported, sync_file};

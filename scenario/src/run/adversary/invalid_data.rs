@@ -80,8 +80,8 @@ impl Attack for InvalidTransactions {
 
 /// An attack that tries to get honest peers penalized.
 ///
-/// It claims work that it does not have, announces invalid blocks, and gives each block's body to
-/// only one peer. The other nodes then request the bodies from peers that never had them.
+/// The attacker claims work that it does not have, announces invalid blocks, and gives each block's
+/// body to only one peer. The other nodes then request the bodies from peers that never had them.
 #[derive(Default)]
 pub(super) struct BanBaiting {
     /// Invalid blocks that no peer has requested yet.

@@ -40,9 +40,9 @@ pub(crate) fn wrapper(keys: KeyPair, seed: u64) -> BehaviorWrapper {
 /// Returns the wrapper for a single node that is honest until it gets an [`order`] to misbehave,
 /// and then keeps reconnecting until it is banned.
 ///
-/// It takes several connections to get banned. Unlike in a cluster, the node's peers may never dial
-/// it. If it waited for the usual back-off, its blocks would earn it reputation almost as fast as
-/// it loses it.
+/// A node is banned only after misbehaving on several connections. Unlike in a cluster, the node's
+/// peers may never dial it. If it waited for the usual back-off, its blocks would earn it
+/// reputation almost as fast as it loses it.
 pub(crate) fn persistent_wrapper(keys: KeyPair, seed: u64) -> BehaviorWrapper {
     switchable(keys, seed, Redial::AtOnce)
 }

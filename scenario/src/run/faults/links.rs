@@ -14,7 +14,8 @@ pub(super) type Pair = (u32, u32);
 
 /// Which nodes are linked, and under what conditions, before any fault is applied.
 pub(super) struct LinkTable {
-    /// Link conditions without faults, also for pairs that aren't linked but may connect later.
+    /// The conditions of each link without faults, including those of pairs that aren't linked but
+    /// may connect later.
     base_conditions: BTreeMap<Pair, LinkConditions>,
     /// The pairs of nodes that are linked, by the plan, by an edit or because they have connected
     /// by themselves. None of them is in `removed`.

@@ -418,7 +418,7 @@ fn messages_are_counted_by_kind_across_nodes_and_restarts() {
     assert_eq!(counts(&mut run, 9_000), [line("block", 1, 0), line("ping", 12, 1)]);
     run.event(9_100, 0, Event::Stopped);
     assert_eq!(counts(&mut run, 9_200), [line("block", 1, 0), line("ping", 12, 0)]);
-    // A node's counters start at 0 again after each start, also after a crash.
+    // A node's counters start at 0 again after each start, even after a crash.
     run.started(10_000, 0, 0);
     count_messages(&mut run, 11_000, 0, 5, 0);
     run.started(12_000, 0, 0);

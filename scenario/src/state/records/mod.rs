@@ -157,7 +157,7 @@ pub enum RunEvent {
     PeerNames { names: Vec<(NodeId, String)> },
     /// A node has ended without reporting it.
     Down { node: u32, reason: String },
-    /// A node joined the run, or has another name than before.
+    /// A node joined the run, or has changed its name.
     Named { node: u32, name: String },
     /// A node is no longer a part of the run, until it starts again.
     Removed { node: u32 },

@@ -19,7 +19,7 @@ const ESTIMATE_ERROR: f64 = 0.5;
 /// The seconds by which the time left may be rounded, even near the end.
 const ESTIMATE_ROUNDING: f64 = 5.0;
 /// The share by which a smoothed speed may differ from the mean, because the first batch has
-/// another size than the rest.
+/// a different size from the rest.
 const SMOOTHING_ERROR: f64 = 0.1;
 
 pub(super) fn check(exam: &mut Examination<'_>, subject: Subject<'_>) {
@@ -76,7 +76,7 @@ fn traffic(exam: &mut Examination<'_>, claim: Claim, index: u32, shown: &Node) {
     }
 }
 
-/// A limited download arrives in batches. Its speed is the mean over whole batches, also in the
+/// A limited download arrives in batches. Its speed is the mean over whole batches, even in the
 /// pauses between them.
 fn steady_speed(exam: &mut Examination<'_>, Subject { index, shown, .. }: Subject<'_>) {
     let truth = exam.truth;
