@@ -89,8 +89,7 @@ impl RunState {
         Arc::make_mut(&mut self.host).update(report);
     }
 
-    /// Sets [`HostStatus::unreachable`]. This is a separate method because [`HostReport`], which is
-    /// part of the released API, has no variant for it.
+    /// Sets [`HostStatus::unreachable`], for which [`HostReport`] has no variant.
     #[doc(hidden)]
     pub fn set_unreachable(&mut self, sentences: Vec<String>) {
         Arc::make_mut(&mut self.host).unreachable = sentences;
