@@ -262,10 +262,10 @@ pub(crate) fn pages() -> Vec<(PathBuf, String)> {
         "",
         "docs",
         "docs/guide",
-        "docs/lessons",
         "docs/reference",
         "docs/internals",
         "presets/lessons",
+        "presets/lessons/assignment",
     ];
     let files =
         directories.into_iter().flat_map(|directory| fs::read_dir(path(directory)).unwrap());

@@ -1,4 +1,4 @@
-//! Runs every example in the README and in `docs/`:
+//! Runs every example in the README, the manual and the course assignment:
 //!
 //! - A TOML block with keys of a preset is completed to a whole preset and run in simulation; its
 //!   expectations must be met.
@@ -39,6 +39,8 @@ topology = { kind = "small-world", degree = 4 }
 "#,
 ];
 
+const ASSIGNMENT: &str = "presets/lessons/assignment";
+
 struct Page {
     name: String,
     /// TOML blocks with their line numbers.
@@ -50,8 +52,8 @@ fn pages() -> Vec<Page> {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
     let mut pages = crate::documentation::pages();
     // The lessons have their own tests.
-    pages
-        .retain(|(path, _)| path.starts_with(root.join("docs")) || *path == root.join("README.md"));
+    let places = ["README.md", "docs", ASSIGNMENT].map(|place| root.join(place));
+    pages.retain(|(path, _)| places.iter().any(|place| path.starts_with(place)));
     pages.sort();
     pages
         .iter()
@@ -130,8 +132,7 @@ fn toml_examples_work() {
 
 #[test]
 fn files_of_the_assignment_are_valid_presets() {
-    let files =
-        fs::read_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/assignment")).unwrap();
+    let files = fs::read_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join(ASSIGNMENT)).unwrap();
     let presets: Vec<_> = files
         .map(|file| file.unwrap().path())
         .filter(|path| path.extension().is_some_and(|it| it == "toml"))

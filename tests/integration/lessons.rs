@@ -70,8 +70,8 @@ macro_rules! lessons {
         fn every_lesson_is_checked() {
             let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/presets/lessons");
             let files = std::fs::read_dir(folder).unwrap();
-            // The other one is the introduction.
-            assert_eq!(files.count() - 1, [$($file),*].len());
+            // The other two are the introduction and the assignment.
+            assert_eq!(files.count() - 2, [$($file),*].len());
         }
     };
 }
