@@ -32,7 +32,10 @@ Examples:
     rumormill web --listen 0.0.0.0:8000
 
 In a checkout, run scripts/web first to build the page. It simulates its network in the browser; \
-this command only serves the files.";
+this command only serves the files.
+
+Any other web server will do, if it serves .wasm files as application/wasm. It should also \
+compress them. Opening the page straight from disk doesn't work.";
 
 fn address(text: &str) -> Result<SocketAddr, &'static str> {
     text.parse().map_err(|_| {
