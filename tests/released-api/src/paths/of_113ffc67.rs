@@ -1,5 +1,5 @@
-//! The public paths of `rumormill` and `rumormill-ui` in `113ffc67`, except those that the
-//! changelog names as removed.
+//! The public paths of `rumormill` and `rumormill-ui` in `113ffc67`, except those that
+//! `4b1b7f4a` removed.
 
 mod rumormill_cli {
     use rumormill::cli::{Arguments, configuration_table, main, main_with};
