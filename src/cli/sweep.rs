@@ -31,6 +31,9 @@ pub(super) struct SweepArguments {
     preset: String,
     /// Values of a key of the preset: a list such as links.latency=50ms,200ms, or a range such as
     /// links.latency=50ms..200ms/4 for four values. Repeat it for more keys: all combinations run
+    ///
+    /// A range without a count, such as relay.fan_out=0..8, takes every step. Quote values that
+    /// contain commas: 'nodes.mining.nodes="n0, n4","n2"'
     #[arg(long, value_name = "KEY=VALUES")]
     vary: Vec<Vary>,
     /// Run each setting once for each seed, such as 1..20 or 1,5,9 [default: the preset's seed]
@@ -43,10 +46,25 @@ pub(super) struct SweepArguments {
     programs: ProgramArguments,
 
     /// File for the results, with one row per run. Runs that it already contains are skipped
+    ///
+    /// Each row has the varied values, followed by the fields and figures of the run's report. An
+    /// empty cell wasn't measured, and the verdict "crashed" means that Rumormill itself failed. To
+    /// repeat a run, give `rumormill cluster` the row's seed, and a separate --set for each
+    /// assignment in the row's "set" column.
+    ///
+    /// With --protocol, the last columns are the protocol's own figures. A value that the protocol
+    /// sets gets columns only if the first run sets it or an expectation names it.
+    ///
+    /// Text that a spreadsheet would take for a formula gets a leading apostrophe. If you save the
+    /// file from a spreadsheet, avoid thousands separators, because 1,000 can be ambiguous
     #[arg(long, value_name = "FILE", default_value = "runs.csv")]
     out: PathBuf,
     /// Write an HTML report that says what the varied keys changed, with a chart for each figure
     /// that moved
+    ///
+    /// Settings are compared seed by seed, with a paired t-test and Bonferroni's correction, so a
+    /// key with no effect is credited with one in at most about 5% of sweeps. Once a key has a
+    /// clear effect, the other figures are tested less strictly, so a few charts may show chance
     #[arg(long, value_name = "FILE")]
     report: Option<PathBuf>,
     #[command(flatten)]
@@ -59,6 +77,10 @@ pub(super) struct SweepArguments {
     #[arg(long, value_name = "N", value_parser = values::jobs)]
     jobs: Option<NonZeroUsize>,
     /// Print the manifests of a Job that runs the sweep, instead of running it
+    ///
+    /// The Job carries only the preset, its network file and a protocol's scripts, so install
+    /// anything else in the image. On a single machine, you can change the access mode of the Job's
+    /// volume to ReadWriteOnce
     #[cfg(feature = "export")]
     #[arg(
         long,

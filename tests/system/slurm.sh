@@ -64,7 +64,7 @@ export PATH=$work/bin:$PATH
 # Prints the nth block of commands in the manual's section, with 12 short runs in place of 2,000.
 recipe() {
     awk -v wanted="$1" '/^#+ [A-Z]/ { is_in = $0 == "### Slurm" } is_in && /^```/ { fences++; next } is_in && fences == 2 * wanted - 1' \
-        "$root/docs/reference/sweeps.md" | sed 's/--seeds 1\.\.1000 /--seeds 1..6 --set duration=10s /'
+        "$root/docs/guide/experiments.md" | sed 's/--seeds 1\.\.1000 /--seeds 1..6 --set duration=10s /'
 }
 rows() { cat "$@" | grep -c ',chaos,' || true; }
 cd "$work/study"
