@@ -6,6 +6,9 @@
 //! content. For a proof of work, the miner draws the number of tries from their geometric
 //! distribution. The search has no memory, so that number stays valid when the transactions change.
 //! The proof itself is real: the miner whose time has come searches for it, in no virtual time.
+//!
+//! That search takes about as many hashes as all miners together try in one block time. Fewer tries
+//! per second make a run faster, but too few make the difficulty adjust in coarse steps.
 
 use crate::chain::{Block, MiningJob, Planner, SealKind, seal};
 use crate::proto::Time;

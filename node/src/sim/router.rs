@@ -3,6 +3,9 @@
 //! Each router has one node behind it, and others know that node by the router's address. Its
 //! filtering is address and port-dependent: a packet comes in only from where the node has sent one
 //! to. Other packets are dropped without an answer.
+//!
+//! Mappings never expire, and hairpinning isn't modeled. `tests/system/routers.sh` runs real nodes
+//! behind routers in network namespaces.
 
 use super::world::PORT;
 use std::ops::Range;
