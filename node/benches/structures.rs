@@ -1,5 +1,8 @@
 //! The data structures that every message passes, next to what the standard library offers:
 //! `cargo bench --bench structures`
+//!
+//! A node reads the clock once for a whole batch of inputs, so the rate limiter and the bandwidth
+//! check are measured without reading it.
 
 #![allow(
     clippy::disallowed_methods,

@@ -2,8 +2,30 @@
 //! `cargo bench --profile dev --bench scorecard`
 //!
 //! Times are virtual, so the table is the same on every machine. `docs/reference/performance.md`
-//! has the method and the approved table. Without arguments, the benchmark fails if its result
-//! differs from that table.
+//! has the approved table, and explains its columns. Without arguments, the benchmark fails if its
+//! result differs from that table, and `UPDATE_DOCS=1` approves the result instead.
+//!
+//! After `--`, `--seed NUMBER` draws other graphs and traffic, and a word selects the rows with
+//! that word in their name. With either argument, nothing is compared or written. The `dev` profile
+//! lets the benchmark reuse the build of `cargo test`.
+//!
+//! # Method
+//!
+//! Payments and messages come from random senders at random times, as in a preset. Most rows warm
+//! up for 20 s and then measure for 70 s, or longer if their items are rare. The traffic then
+//! stops, and so do the miners in the rows that time blocks. The network may drain for up to 5
+//! minutes, and a download may take 20. An item that misses any node, or that its own node refuses
+//! to send, is infinitely late. Penalties count from the start of the run to its end.
+//!
+//! A payment has reached a node once it's in the node's mempool or main chain. A block has reached
+//! a node once its body has arrived, and stale blocks don't count. A download is a single item,
+//! which has arrived when the last newcomer has the whole chain.
+//!
+//! Delays are one way, and the bandwidth in a row's name is each node's uplink unless the name says
+//! otherwise. A peer that never delivers is left out of the floor and of the nodes to reach, but
+//! penalties against it count.
+//!
+//! # Files
 //!
 //! | File | Topic |
 //! |---|---|

@@ -3,6 +3,12 @@
 //! Each figure is followed by its baseline from the same run. With `-- lines`, it only prints the
 //! table for peers that share the node's downlink, which is in virtual time, and so the same on
 //! every machine. With `-- newcomers`, it only prints the table for new nodes with a single source.
+//!
+//! "Validation alone" checks one block at a time on a single thread. A syncing node can beat that
+//! time, because it verifies signatures on all cores.
+//!
+//! The simulation has no TCP. To join real peers over a slow line, run `BLOCKS=1800 WARM_UP=120
+//! tests/system/slow_line.sh`.
 
 #![allow(clippy::disallowed_methods, reason = "benchmarks use the real clock")]
 

@@ -1,4 +1,8 @@
 //! Newcomers with a single source: how long they take, and what a block costs them.
+//!
+//! With a distant source, the download of tiny blocks is limited by the largest window of requests.
+//! Newcomers get their headers from the source, so they gain less from each other if the blocks are
+//! empty.
 
 use super::{Chain, chain, join_in_own_process, reach, seconds, start_peers, stop, store};
 use rumormill_node::Node;
