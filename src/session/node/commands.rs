@@ -182,6 +182,8 @@ impl<'a> NodeHost<'a> {
         }
 
         if has_changed_faults {
+            // These are only defaults, so in a class the teacher's fault on a link takes
+            // precedence.
             self.node.set_other_links(self.faults.conditions());
             for order in self.faults.orders() {
                 self.node.order(order);

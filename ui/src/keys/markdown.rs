@@ -1,4 +1,5 @@
-//! The tables of `docs/reference/keys.md`: the keys that users can rebind, grouped by view.
+//! The key tables of `docs/reference/dashboard.md`: the actions that users can rebind, grouped by
+//! view.
 
 use super::bindings::KEY_BINDINGS;
 use super::{Action, KeyBinding, Requires, Scope, view_names};
@@ -9,8 +10,6 @@ use std::fmt::Write as _;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Section {
-    /// The section for navigation keys. Their actions' names say what they do, so they get a list
-    /// instead of a table.
     Navigation,
     Everywhere,
     Time,
@@ -18,7 +17,7 @@ enum Section {
     Stage,
 }
 
-/// The sections of the key reference, in order. A binding is listed once, in the first section that
+/// The sections of the key reference, in order. An action is listed once, in the first section that
 /// it belongs in.
 const SECTIONS: &[Section] = &[
     Section::Navigation,
@@ -27,7 +26,6 @@ const SECTIONS: &[Section] = &[
     Section::Views(&[ViewId::Cluster, ViewId::Node, ViewId::Peers]),
     Section::Views(&[ViewId::Messages, ViewId::Sync, ViewId::Chain, ViewId::Logs]),
     Section::Views(&[ViewId::Cluster]),
-    Section::Views(&[ViewId::Node]),
     Section::Views(&[ViewId::Peers]),
     Section::Views(&[ViewId::Messages]),
     Section::Views(&[ViewId::Faults]),
@@ -37,18 +35,27 @@ const SECTIONS: &[Section] = &[
 ];
 
 impl Section {
-    /// Returns the section of the key reference that lists a binding, or `None` for the fixed keys
+    /// Returns the section of the key reference that lists an action, or `None` for the fixed keys
     /// of text inputs and pop-ups.
-    fn of(binding: &KeyBinding) -> Option<Self> {
-        SECTIONS.iter().copied().find(|section| section.fits(binding))
+    fn of(action: Action) -> Option<Self> {
+        SECTIONS.iter().copied().find(|section| section.fits(action))
     }
 
-    fn fits(self, binding: &KeyBinding) -> bool {
+    fn fits(self, action: Action) -> bool {
+        match self {
+            // An action can have a separate binding in each of the section's views.
+            Self::Views(views) => views.iter().all(|view| works_in(action, *view)),
+            _ => bindings_of(action).any(|binding| self.lists(binding)),
+        }
+    }
+
+    /// Returns whether a binding's keys work in the places that this section covers.
+    fn lists(self, binding: &KeyBinding) -> bool {
         match (self, binding.scope) {
             (Self::Navigation, Scope::Everywhere) => is_navigation(binding.action),
             (Self::Everywhere, Scope::Everywhere) => !controls_time(binding.requires),
             (Self::Time, Scope::Everywhere) | (Self::Stage, Scope::Stage) => true,
-            (Self::Views(own), Scope::Views(views)) => own.iter().all(|view| views.contains(view)),
+            (Self::Views(own), Scope::Views(views)) => own.iter().any(|view| views.contains(view)),
             _ => false,
         }
     }
@@ -63,21 +70,15 @@ impl Section {
             Self::Stage => "The stage".to_owned(),
         }
     }
+}
 
-    /// Returns a suffix such as ` (also in Node)` that names the other views in which a binding
-    /// works, besides those in this section's heading.
-    fn other_views(self, binding: &KeyBinding) -> String {
-        let (Self::Views(own), Scope::Views(views)) = (self, binding.scope) else {
-            return String::new();
-        };
-        let mut others = views.to_vec();
-        others.retain(|view| !own.contains(view));
-        if others.is_empty() {
-            String::new()
-        } else {
-            format!(" (also in {})", view_names(&others))
-        }
-    }
+fn bindings_of(action: Action) -> impl Iterator<Item = &'static KeyBinding> {
+    KEY_BINDINGS.iter().filter(move |binding| binding.action == action)
+}
+
+fn works_in(action: Action, view: ViewId) -> bool {
+    bindings_of(action)
+        .any(|binding| matches!(binding.scope, Scope::Views(views) if views.contains(&view)))
 }
 
 fn is_navigation(action: Action) -> bool {
@@ -108,38 +109,49 @@ fn controls_time(requires: Requires) -> bool {
     )
 }
 
-fn keys_as_code(binding: &KeyBinding) -> String {
-    if binding.keys.is_empty() {
-        return "In the menu".to_owned();
-    }
-
-    let labels = binding.key_labels(GlyphSet::Unicode);
-    // In a table, a vertical bar needs a backslash even as code.
-    format!("`{}`", labels.replace(' ', "` `").replace('|', "\\|"))
+/// Returns whether an action's name alone doesn't say what the action does.
+fn needs_summary(action: Action) -> bool {
+    use Action::*;
+    matches!(action, Publish | Traffic | Describe | Topology | Metric | Bump)
 }
 
-/// Returns the Markdown tables of key bindings for `docs/reference/keys.md`.
+fn row(action: Action, section: Section) -> String {
+    let mut labels = Vec::new();
+    for binding in bindings_of(action).filter(|binding| section.lists(binding)) {
+        for key in binding.keys {
+            // In a table, a vertical bar needs a backslash even as code.
+            let label = format!("`{}`", key.label(GlyphSet::Unicode).replace('|', "\\|"));
+            if !labels.contains(&label) {
+                labels.push(label);
+            }
+        }
+    }
+
+    let keys = if labels.is_empty() { "Menu".to_owned() } else { labels.join(" ") };
+    let name = action.name();
+    match bindings_of(action).find_map(KeyBinding::summary) {
+        Some(summary) if needs_summary(action) => format!("| {keys} | {name} ({summary}) |"),
+        _ => format!("| {keys} | {name} |"),
+    }
+}
+
+/// Returns the Markdown tables of key bindings for `docs/reference/dashboard.md`.
 pub fn key_table_markdown() -> String {
+    let mut actions = Vec::new();
+    for binding in KEY_BINDINGS.iter() {
+        if !actions.contains(&binding.action) {
+            actions.push(binding.action);
+        }
+    }
+
     // Writing into a string cannot fail.
     let mut text = String::new();
     for &section in SECTIONS {
-        let _ = writeln!(text, "## {}\n", section.heading());
-        if section != Section::Navigation {
-            text.push_str("| Keys | Action | Effect |\n|---|---|---|\n");
-        }
-
-        for binding in KEY_BINDINGS.iter().filter(|binding| Section::of(binding) == Some(section)) {
-            let keys = keys_as_code(binding);
-            let action = binding.action.name();
-            let _ = match section {
-                Section::Navigation => writeln!(text, "- {keys}: {action}"),
-                _ => writeln!(
-                    text,
-                    "| {keys} | {action} | {}{} |",
-                    binding.help,
-                    section.other_views(binding)
-                ),
-            };
+        let _ = writeln!(text, "### {}\n\n| Keys | Action |\n|---|---|", section.heading());
+        for &action in &actions {
+            if Section::of(action) == Some(section) {
+                let _ = writeln!(text, "{}", row(action, section));
+            }
         }
         text.push('\n');
     }

@@ -1,4 +1,4 @@
-//! Key bindings. Dispatch, the footer, the menu, the help page and `docs/reference/keys.md` derive
+//! Key bindings. Dispatch, the footer, the menu, the help page and the manual's key tables derive
 //! from one table, of which users can change the keys.
 
 mod bindings;

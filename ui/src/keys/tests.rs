@@ -145,12 +145,15 @@ fn key_table_matches_snapshot() {
 }
 
 #[test]
-fn key_table_lists_every_binding_that_users_can_change() {
+fn key_table_lists_every_action_that_users_can_rebind_once() {
     let table = key_table_markdown();
-    let rows = table
+    let mut listed: Vec<String> = table
         .lines()
-        .filter(|line| ["| `", "- `", "| In the menu"].iter().any(|start| line.starts_with(start)));
-    assert_eq!(rows.count(), KeyMap::default().changeable().count());
+        .filter(|line| line.starts_with("| `") || line.starts_with("| Menu"))
+        .map(|row| row.split(" | ").nth(1).unwrap().split(' ').next().unwrap().to_owned())
+        .collect();
+    listed.sort_unstable();
+    assert_eq!(listed, KeyMap::actions().into_iter().collect::<Vec<_>>());
 }
 
 #[test]

@@ -6,6 +6,8 @@
 //!
 //! A run also reads the counters between the seconds, as before a fault. Such a reading adds to the
 //! second that the next one completes.
+//!
+//! On a compressed connection, the rates count received bytes before they're decompressed.
 
 use super::rates::{Losses, Packets, RecentCounts, sum_traffic};
 use super::totals::TrafficTotals;
