@@ -42,6 +42,8 @@ pub(super) struct AccountArguments {
 #[derive(Debug, clap::Args)]
 pub(super) struct HistoryArguments {
     /// Also list payments that aren't in a block: pending, replaced and reversed ones
+    ///
+    /// Without this option, notes on such payments go to standard error.
     #[arg(long)]
     all: bool,
     #[command(flatten)]

@@ -26,6 +26,9 @@ Examples:
     rumormill wallet --plain")]
 pub(super) struct WalletArguments {
     /// Store the new key without encryption
+    ///
+    /// Otherwise, the key is encrypted with ChaCha20-Poly1305 and Argon2id. Either way, the wallet
+    /// works on every network, with a separate balance on each.
     #[arg(long)]
     plain: bool,
     #[command(flatten)]
@@ -131,6 +134,9 @@ pub(super) struct ReplaceArguments {
 struct WaitArgument {
     /// Wait until the payment is in a block; with N, until it has that many confirmations, its own
     /// block included
+    ///
+    /// The exit code is 1 if a different payment is mined instead, if the payer runs out of coins,
+    /// or if the node stays down for ten minutes.
     #[arg(
         long = "wait",
         value_name = "N",
