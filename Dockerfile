@@ -6,6 +6,10 @@
 #
 #     docker build --tag rumormill:0.1.7-python --build-arg BASE=python:3.13-slim .
 #
+# To cross-build from source, Buildah 1.28 also needs `--build-arg BUILDPLATFORM=linux/amd64`.
+# Docker's legacy builder can cross-build only from dist/, with `--build-arg PROCESSOR=aarch64`.
+# Without git, pass the commit that `--version` should print as `--build-arg RUMORMILL_COMMIT=...`.
+#
 # scripts/dist copies this file to dist/ without the stage `build`, so that `docker build dist` compiles nothing.
 
 ARG BASE=scratch

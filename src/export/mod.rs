@@ -2,6 +2,9 @@
 //!
 //! The nodes connect along the preset's topology. Link conditions, traffic, faults, adversaries and
 //! expectations are not part of the files: on real machines, other tools provide them.
+//!
+//! With the `public` profile, nodes ignore the private addresses that they hear about, so the
+//! containers connect only along the topology even if the preset uses discovery.
 
 mod capacity;
 mod kubernetes;

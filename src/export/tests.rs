@@ -54,6 +54,16 @@ fn commands_cover_all_nodes_and_quote_the_directory() {
     assert!(steps.ends_with("token.env') rumormill watch 127.0.0.1:{9080..9087}"), "{steps}");
 }
 
+/// `kubectl port-forward` fails for a pod that isn't running yet.
+#[test]
+fn commands_wait_for_the_pods_before_they_forward_a_port() {
+    let preset = Preset::find("ring-8").unwrap();
+    let steps = next_steps(&preset, Target::Kubernetes, Path::new("manifests")).unwrap();
+    let wait = steps.find("kubectl rollout status statefulset/rumormill-ring-8\n").unwrap();
+    let forward = steps.find("kubectl port-forward rumormill-ring-8-0 9080").unwrap();
+    assert!(wait < forward, "{steps}");
+}
+
 #[test]
 fn pods_find_each_other_by_stable_names() {
     let files = exported("hello", Target::Kubernetes);

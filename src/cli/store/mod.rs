@@ -61,6 +61,9 @@ Examples:
 pub(super) struct StoreArguments {
     /// A node's port, or the data directory of a node, of a cluster, or of one of its nodes
     /// [default: the one for --port]
+    ///
+    /// A port stands for the node that last ran on it. If a directory is called 8080, that name
+    /// means the directory, and :8080 means the port.
     #[arg(value_name = "PORT|DIR")]
     directory: Option<PathBuf>,
     /// Use this port's default data directory

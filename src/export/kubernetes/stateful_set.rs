@@ -101,13 +101,15 @@ pub(super) fn stateful_set(
         // replaced only if their template changes.
         "rumormill/token-hash": format!("sha256-{}", short_hash(token)),
     });
+    // Kubernetes refuses changes to an existing StatefulSet's volume template. To apply an export
+    // with another size, users must delete the set with `--cascade=orphan`, and expand each claim.
     let claim = volume_claim("ReadWriteOnce", &format!("{}Gi", capacity.disk_gib));
     let claim = object("v1", "PersistentVolumeClaim", "data", name, ("spec", claim));
 
     json!({
         "serviceName": name,
         "replicas": replicas,
-        // All pods start at once, since nodes retry until their peers answer.
+        // All pods start at once, because after a full outage a node needs a peer to become ready.
         "podManagementPolicy": "Parallel",
         "selector": { "matchLabels": labels(name) },
         "template": {
