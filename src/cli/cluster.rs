@@ -116,7 +116,8 @@ pub(super) struct ClusterArguments {
     )]
     rpc: Option<u16>,
     /// Address of the JSON-RPC server, on port 9080 unless --rpc or --port says otherwise. If other
-    /// machines can reach it, every request needs the token [default: 127.0.0.1]
+    /// machines can reach it, every call needs the token, but /metrics, /health and /ready stay
+    /// open [default: 127.0.0.1]
     #[arg(
         long,
         value_name = "ADDR",
@@ -179,7 +180,16 @@ More examples:
     rumormill cluster mesh-16 --seeds 1..5 --report runs.json
     rumormill cluster mine.toml --seed 7 --report run.json --junit run.xml
   Search for a bug in a protocol:
-    rumormill cluster chaos --protocol \"node app.js\" --seeds 1..200 --shrink";
+    rumormill cluster chaos --protocol \"node app.js\" --seeds 1..200 --shrink
+
+Without a dashboard, the run ends when its preset says so, unless you pass --duration. A run that \
+you change from the dashboard gets no verdict, unless you pass --duration or --junit.
+
+A report replaces an existing file only once it has been written in full. You can also write a \
+report to a pipe or a device, such as /dev/stdout.
+
+Press O on the dashboard to switch to another preset. The new run keeps only the display options, \
+--readonly and --no-rpc, and it decides the exit code.";
 
 fn engine(text: &str) -> Result<EngineKind, String> {
     text.parse().map_err(|_| "choose simulation or sockets".to_owned())

@@ -8,6 +8,9 @@
 //!    releases don't, and fingerprints from another machine can't be compared.
 //! 2. The user's list of running servers, which has the address and the directory of each.
 //! 3. The lock of the directory, which nobody holds after a kill or in a copy.
+//!
+//! A directory that is shared with a virtual machine looks like a copy, so such a node has to be
+//! named by its address, with `--token-file`.
 
 use super::{Query, find, servers_at};
 use crate::rpc::client::ConnectError;

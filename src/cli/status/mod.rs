@@ -39,6 +39,9 @@ pub(super) struct StatusArguments {
     json: bool,
     /// Wait up to this long for the node, or all of a cluster's running nodes, to answer and catch
     /// up [default: 1m]
+    ///
+    /// A node has caught up once it has the blocks that it lacked at first. A node without peers
+    /// gets two seconds to find one. In a cluster, adversaries don't have to catch up.
     #[arg(
         long,
         value_name = "TIME",
