@@ -126,23 +126,31 @@ fn to_toml(value: &Value) -> String {
 }
 
 /// Generates the Markdown tables of all keys for `docs/reference/configuration.md`: a node's own
-/// keys and, after an empty line, those that presets have too.
+/// keys and, after an empty line, those that presets have too. A row shows the first sentence of
+/// the key's help and its usual default, and leaves the exceptions to `--help`.
 pub fn configuration_table() -> String {
+    const PUBLIC: &str = " with the public profile";
     let mut own = "| Key | Default | Description |\n|---|---|---|\n".to_owned();
     let mut shared = "| Key | Default | Public | Description |\n|---|---|---|---|\n".to_owned();
     for key in Key::all() {
-        let (description, default) = key.help();
+        let (help, default) = key.help();
+        let description = before(&help, ". ");
+        let has_public_default = default.ends_with(PUBLIC);
+        let default = if has_public_default { default.as_str() } else { before(&default, ", ") };
         // Writing to a string cannot fail.
         let _ = match key.shared {
             None => writeln!(own, "| `{}` | {default} | {description} |", key.name()),
             Some(SharedKey { table, key, .. }) => {
-                let both = default
-                    .strip_suffix(" with the public profile")
-                    .and_then(|both| both.split_once(", or "));
-                let (lab, public) = both.unwrap_or((&default, ""));
+                let both = default.strip_suffix(PUBLIC).and_then(|both| both.split_once(", or "));
+                let (lab, public) = both.unwrap_or((default, ""));
                 writeln!(shared, "| `{table}.{key}` | {lab} | {public} | {description} |")
             }
         };
     }
     format!("{own}\n{shared}")
+}
+
+/// Returns the text before the first `separator`, or the whole text if there is none.
+fn before<'a>(text: &'a str, separator: &str) -> &'a str {
+    text.split_once(separator).map_or(text, |(start, _)| start)
 }

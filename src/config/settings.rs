@@ -20,8 +20,8 @@ use std::net::{IpAddr, SocketAddr};
 /// A number of peer connections, up to 10,000. Each connection takes about 100 kB and an open file.
 type Peers = Number<0, 10_000>;
 
-// The doc comments are the help of the arguments and the text in docs/reference/configuration.md.
-// Of a switch and its opposite, `--help` shows the one that changes the default.
+// The doc comments are the help of the arguments, and docs/reference/configuration.md shows their
+// first sentences. Of a switch and its opposite, `--help` shows the one that changes the default.
 #[derive(Debug, Args, Deserialize, Serialize)]
 #[serde(default)]
 pub(crate) struct Settings {
@@ -183,8 +183,8 @@ pub(crate) struct Settings {
     #[arg(long, value_name = "PORT", value_parser = values::port, allow_negative_numbers = true)]
     pub rpc_port: Option<u16>,
 
-    /// Address of the JSON-RPC server. If other machines can reach it, every request needs the
-    /// token
+    /// Address of the JSON-RPC server. If other machines can reach it, every call needs the token,
+    /// but /metrics, /health and /ready stay open
     #[arg(
         long,
         value_name = "ADDR",
