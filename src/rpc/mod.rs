@@ -51,7 +51,7 @@ pub(crate) use methods::{
     overview::{MissingPeer, Overview},
     parameter_names,
     readiness::Readiness,
-    similar_method, works_on,
+    similar_method, summary, works_on,
 };
 #[cfg(feature = "rpc")]
 pub use server::{Access, Caller, RpcServer, answer, request_move};

@@ -6,7 +6,7 @@ use super::remote::{RemoteArguments, with_client};
 use crate::error::CliError;
 use crate::output::{align, write_stdout};
 use crate::rpc::client::CallError;
-use crate::rpc::{RpcError, SUBSCRIBE, document, parameter_names};
+use crate::rpc::{RpcError, SUBSCRIBE, document, parameter_names, summary};
 use rumormill_node::shared_sort::SharedSort;
 use rumormill_node::util::sanitize;
 use rumormill_scenario::values::shell;
@@ -160,9 +160,7 @@ fn example(method: &Value) -> String {
 /// Lists the RPC methods, one per line, each with the first sentence of its description.
 fn list(methods: &[Value]) -> String {
     let row = |method: &Value| {
-        let description = method["description"].as_str().unwrap_or_default();
-        let sentence = description.split(". ").next().unwrap_or_default().trim_end_matches('.');
-        vec![method["name"].as_str().unwrap_or_default().to_owned(), sentence.to_owned()]
+        vec![method["name"].as_str().unwrap_or_default().to_owned(), summary(method).to_owned()]
     };
     let mut rows: Vec<_> = methods.iter().map(row).collect();
     rows.shared_sort();

@@ -20,7 +20,10 @@ use tokio::sync::oneshot;
 const FAULT: &str = "\
 Injects any fault that a preset's timeline supports. It also changes the network: `add=n3 to=n1` \
                      adds a node, `remove=n0` removes one, `link=n0 to=n2` connects two nodes, \
-                     and `unlink=n0 to=n2` disconnects them.";
+                     and `unlink=n0 to=n2` disconnects them. Where `mining_mine` doesn't work, \
+                     `mine=3 node=n0` still mines blocks.";
+const LINK: &str = "Slows down or cuts a node's links, in both directions. In a JSON array, the \
+                    parameters start with `from`, `to`, `change` and `seconds`.";
 const MISBEHAVE: &str = "\
 Makes an honest node break the rules. This is listed and undone like a fault. When it ends, its \
                          peers lift their bans and reset its reputation.";
@@ -29,7 +32,7 @@ const REORG: &str = "Replaces a node's last blocks with a longer branch of empty
 
 pub(super) fn add(methods: &mut Registry) {
     methods.add("lab_faults", Read, "Lists a cluster's active faults.", faults);
-    methods.add("lab_link", Write, "Slows down or cuts a node's links, in both directions.", link);
+    methods.add("lab_link", Write, LINK, link);
     methods.mark_last(CLUSTER);
     methods.add(
         "lab_partition",

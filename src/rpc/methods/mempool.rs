@@ -68,7 +68,8 @@ struct SignedTransfer {
     /// `from`, `to`, `amount`, `fee` and `nonce` (u64 each). Numbers are little-endian.
     #[schemars(with = "String", extend("examples" = [examples::signature()]))]
     signature: Signature,
-    /// Refuse any other nonce, so the transaction can't replace a pending one.
+    /// Refuse any other nonce, so the transaction can't replace a pending one. To skip this
+    /// parameter in a JSON array, pass `false` rather than `null`.
     #[serde(default)]
     only_next_nonce: bool,
 }

@@ -25,7 +25,7 @@ mod sending;
 mod short_ids;
 
 pub use documentation::documentation;
-pub(crate) use documentation::works_on;
+pub(crate) use documentation::{summary, works_on};
 pub(crate) use error::RpcError;
 pub(crate) use events::SUBSCRIBE;
 pub(super) use events::{Feed, UNSUBSCRIBE};

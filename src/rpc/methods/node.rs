@@ -126,7 +126,11 @@ pub struct NodeStatus {
     pub punched_peers: usize,
     /// `starting`, `ok`, `syncing`, `lagging` or `down`.
     pub state: String,
-    /// Whether nothing is wrong with the node or the network around it.
+    /// Whether nothing is wrong with the node or the network around it. A node is unhealthy while
+    /// one of its parts is failing, it keeps crashing, it can't connect to any peer, a link keeps
+    /// dropping, or the next block is long overdue. A ban, a peer's recent loss of reputation and a
+    /// recently reversed payment count too. Reorgs, invalid blocks and rejected transactions don't,
+    /// and neither do problems with `rpc-port`, `open-files` or `configuration`.
     pub healthy: bool,
     /// The health in words.
     pub health: String,
@@ -160,7 +164,8 @@ pub struct NodeStatus {
     /// The hash rate, if the node mines. On a chain without proof of work: the entries of its plot,
     /// or its weight.
     pub mining: Option<u64>,
-    /// What's wrong, worst first.
+    /// What's wrong, worst first. Warnings stay listed for five minutes, because a script may look
+    /// only now and then.
     pub problems: Vec<String>,
     /// Height of the last block that a custom protocol has made final, if there is one.
     #[serde(default)]
@@ -180,7 +185,8 @@ pub struct SyncStatus {
     pub height: u64,
     /// Height of the best known header.
     pub headers: u64,
-    /// Height to reach.
+    /// Height to reach. Until a new node first catches up, this is the lowest height that its peers
+    /// report.
     pub target: u64,
     pub percent: u64,
     /// The speed of the sync, or 0 if it's unknown: before two batches of blocks have arrived, and
@@ -202,7 +208,10 @@ pub struct SyncStatus {
     /// Blocks that the node is known to lack.
     #[serde(default)]
     pub missing: Option<u64>,
-    /// Why the node can't follow its peers: `clock` or `final-block`.
+    /// Why the node can't follow its peers: `clock` or `final-block`. With `clock`, their blocks
+    /// are over two minutes ahead of the node's clock, so correct whichever clock is wrong. With
+    /// `final-block`, their chain lacks a block that the node has made final. If the peers are
+    /// right, stop the node and run `rumormill store clear-finality`.
     #[serde(default)]
     pub cause: Option<String>,
 }

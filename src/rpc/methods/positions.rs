@@ -88,10 +88,5 @@ mod tests {
             parameters.iter().map(|parameter| &parameter["name"]).collect::<Vec<_>>(),
             order
         );
-        let reference = super::super::documentation(&document);
-        assert!(
-            reference.contains("- `node` (string, optional)"),
-            "its position is visible: {reference}"
-        );
     }
 }

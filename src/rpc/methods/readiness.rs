@@ -20,7 +20,10 @@ pub(super) fn add(methods: &mut Registry) {
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 pub(crate) struct Readiness {
     pub name: String,
-    /// `in-sync`, `first`, `alone`, `sync-paused`, `incomplete` or `not-running`.
+    /// `in-sync`, `first` (a network's first node, still without peers), `alone` (no peers),
+    /// `sync-paused`, `incomplete` (it lacks blocks, or can't get new ones) or `not-running`.
+    /// `/ready` accepts only `in-sync` and `first`. `rumormill status --wait` also accepts `alone`
+    /// and `sync-paused`, which mean that the node lacks no block that it knows of.
     #[schemars(with = "String")]
     pub catch_up: CatchUp,
     /// The node's sync status in words, or its state if it isn't running.

@@ -2,6 +2,8 @@
 //!
 //! Labels have a limited number of values: the nodes, the protocol's own kinds of messages, and
 //! reasons. Names that peers choose are counted together.
+//!
+//! The counts of reconnections and learned addresses can lag, because nodes report them every 10 s.
 
 use crate::live_run::LiveRun;
 use crate::rpc::disk_use;
