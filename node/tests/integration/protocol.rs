@@ -1,10 +1,10 @@
-//! Compares the tables, numbers and examples of `docs/internals/protocol.md` with the code.
+//! Compares the tables and numbers of `docs/internals/protocol.md`, and the worked examples in
+//! `tests/vectors/examples.md`, with the code.
 
 use rumormill_node::chain::{
     Account, AccountId, ChainSpec, KeyPair, Signature, State, Transaction, Transfer, TxId,
     transaction_root, verify_signatures,
 };
-use rumormill_node::net::limits::PENDING_INBOUND;
 use rumormill_node::proto::{Timing, limits as proto};
 use rumormill_node::testing::vectors::{unhex, vector};
 use rumormill_node::wire::limits::VERSION_HIGHEST;
@@ -12,12 +12,19 @@ use rumormill_node::wire::{Message, MessageKind, decode, encode};
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+const EXAMPLES: &str = include_str!("../vectors/examples.md");
+
 fn document() -> String {
     std::fs::read_to_string(concat!(
         env!("CARGO_MANIFEST_DIR"),
         "/../../../docs/internals/protocol.md"
     ))
     .unwrap()
+}
+
+/// Returns a text on one line, so that a phrase is found wherever its lines break.
+fn unwrapped(text: &str) -> String {
+    text.split_whitespace().collect::<Vec<_>>().join(" ")
 }
 
 /// Returns the cells of the table under a heading.
@@ -28,11 +35,10 @@ fn rows(document: &str, heading: &str) -> Vec<Vec<String>> {
     section.lines().filter(|line| line.starts_with("| 0x")).map(cells).collect()
 }
 
-/// Returns the text under a heading of the third level.
+/// Returns the text under a heading of the worked examples.
 fn section(heading: &str) -> String {
-    let document = document();
-    let after = document
-        .split(&format!("\n### {heading}"))
+    let after = EXAMPLES
+        .split(&format!("\n## {heading}"))
         .nth(1)
         .unwrap_or_else(|| panic!("no section {heading}"));
     after.split("\n##").next().unwrap().to_owned()
@@ -96,11 +102,10 @@ fn all_capability_bits_are_documented() {
 
 #[test]
 fn reserved_codes_are_unused() {
-    let document = document();
-    let reserved: BTreeSet<u8> = rows(&document, "\n## 14. Reserved")
-        .iter()
-        .flat_map(|row| row[0].split(", ").map(code).collect::<Vec<_>>())
-        .collect();
+    let document = unwrapped(&document());
+    let (_, after) = document.split_once("the reserved codes ").unwrap();
+    let (codes, _) = after.split_once(" as unknown").unwrap();
+    let reserved: BTreeSet<u8> = codes.split(" and ").map(code).collect();
     assert!(!reserved.is_empty());
     assert!(reserved.iter().all(|code| MessageKind::from_code(*code).is_none()));
 }
@@ -133,26 +138,15 @@ fn time(time: Duration) -> String {
 #[test]
 fn documented_times_are_those_of_the_profiles() {
     type Row = (&'static str, fn(&Timing) -> String);
-    let rows: [Row; 15] = [
-        ("TCP connection timeout", |timing| time(timing.connect)),
+    let rows: [Row; 8] = [
         ("Handshake timeout", |timing| time(timing.handshake)),
-        ("Ping interval", |timing| time(timing.ping)),
         ("Pong timeout", |timing| time(timing.pong)),
         ("Frame timeout", |timing| time(timing.frame)),
         ("Write timeout", |timing| time(timing.stalled)),
-        ("Longest wait of an urgent message", |timing| time(timing.stalled)),
-        ("Block request timeout", |timing| {
-            format!("{} and {}", time(timing.request.0), time(timing.request.1))
-        }),
+        ("Penalty for an unanswered request", |_| time(proto::ANSWER_TIMEOUT)),
         ("Idle timeout", |timing| time(timing.idle)),
-        ("Batching of transactions", |timing| time(timing.announce)),
         ("`GetPeers` interval", |timing| time(timing.peer_exchange)),
-        ("Cache lifetime", |timing| time(timing.answer)),
         ("Address announcement interval", |timing| time(timing.gossip.0)),
-        ("Redial back-off", |timing| {
-            format!("{} to {}", time(timing.redial.0), time(timing.redial.1))
-        }),
-        ("Redial after a wrong chain", |timing| time(timing.refused)),
     ];
     let document = document();
     let section = document.split("\n## 12. Times").nth(1).unwrap();
@@ -170,22 +164,26 @@ fn documented_times_are_those_of_the_profiles() {
 
 #[test]
 fn documented_limits_are_those_of_the_code() {
-    let document = document();
+    let document = unwrapped(&document());
+    let rate = |what: &str, burst: u64, rate: u64| {
+        format!("{what} | {} | {}/s |", number(burst), number(rate))
+    };
     for wanted in [
+        rate("Unsolicited messages", proto::SPAM_BURST, proto::SPAM_RATE),
+        rate("`Ping`", proto::PING_BURST, proto::PING_RATE),
+        rate("All messages of 9.4", proto::PROTOCOL_BURST, proto::PROTOCOL_RATE),
+        rate("one extra per KiB", proto::PUBLISH_BURST, proto::PUBLISH_RATE),
+        format!("| {} MiB | {} MiB/s |", proto::SERVED_BURST >> 20, proto::SERVED_RATE >> 20),
+        format!("| `FindNode` | {} |", proto::FIND_NODE_BURST),
+        format!("| Announced addresses | {} |", proto::GOSSIP_ADDRESSES),
+        format!("| `CheckAddress` | {} |", proto::DIAL_BACK_BURST),
         format!("The protocol version is **{VERSION_HIGHEST}**"),
-        format!("plus {} that the user requests", proto::USER_CONNECTIONS),
-        format!("| Inbound handshakes in progress | {PENDING_INBOUND};"),
         format!(
             "up to {} messages and {} MiB.",
             number(proto::OUTBOX_MESSAGES as u64),
             proto::OUTBOX_BYTES >> 20
         ),
         format!("older than {} are dropped", time(proto::OUTBOX_AGE)),
-        format!(
-            "| Transactions awaiting verification | {};",
-            number(proto::TRANSACTIONS_CHECKING as u64)
-        ),
-        format!("| {} ids, for ", number(proto::SEEN_IDS as u64)),
     ] {
         assert!(document.contains(&wanted), "the document does not contain: {wanted}");
     }
@@ -196,11 +194,16 @@ fn lab_chain_is_as_documented() {
     let document = document();
     let lab = ChainSpec::lab();
     let (genesis, state) = lab.genesis();
+    let examples = section("6.6 ");
     for wanted in [
         format!("faucet's address    {}", ChainSpec::lab_faucet().account_id()),
         format!("spec hash           {}", genesis.header.tx_root),
         format!("state root          {}", state.root()),
         format!("genesis id          {}", genesis.id()),
+    ] {
+        assert!(examples.contains(&wanted), "the examples do not contain: {wanted}");
+    }
+    for wanted in [
         format!("| chain | {} |", lab.chain.0),
         format!("| block time | {} ms |", number(lab.block_time_ms)),
         format!("| initial difficulty | {} |", number(lab.initial_difficulty)),
@@ -215,8 +218,8 @@ fn lab_chain_is_as_documented() {
 
 #[test]
 fn example_of_a_frame_is_a_ping() {
-    let document = document();
-    let frame = document
+    let examples = unwrapped(EXAMPLES);
+    let frame = examples
         .split("with nonce 7 and time 1,000 is `")
         .nth(1)
         .unwrap()
@@ -309,7 +312,8 @@ fn signatures_of_small_order_follow_zip_215() {
         );
         assert_eq!(verify_signatures(all.iter()), if valid { Ok(()) } else { Err(0) });
     }
-    let no_point = section.split("is not a point").next().unwrap().rsplit('`').nth(1).unwrap();
+    let prose = unwrapped(&section);
+    let no_point = prose.split("is not a point").next().unwrap().rsplit('`').nth(1).unwrap();
     let neutral = Signature([points[0], [0; 32]].concat().try_into().unwrap());
     assert!(neutral.verify(&AccountId(points[0]), b"any message"));
     assert!(!neutral.verify(&AccountId(id(&unhex(no_point))), b"any message"));

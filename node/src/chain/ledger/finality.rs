@@ -1,5 +1,9 @@
 //! Blocks that a custom protocol names: the ledger validates them whatever their work, and makes
 //! them final. `fork_choice` says what follows from that.
+//!
+//! Fork choice obeys a decision at once, and a final block outside the main chain causes an
+//! ordinary reorg. Releases without finality ignore the stored final block and may leave its
+//! branch, to which the node returns after the next upgrade.
 
 use super::branches::Paths;
 use super::fork_choice::may_be_chosen;

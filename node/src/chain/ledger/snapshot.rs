@@ -72,6 +72,9 @@ impl Ledger {
 
     /// Raises the limit of headers while the node looks for a snapshot, which needs the headers of
     /// the whole chain.
+    ///
+    /// The best branch has no limit meanwhile. An attacker who can make up the heaviest headers can
+    /// make their empty blocks too, and the node would keep those as well.
     pub fn set_snapshot_search(&mut self, active: bool) {
         if active {
             self.exempt_height = u64::MAX;

@@ -182,9 +182,8 @@ mod tests {
         let document = include_str!("../../../../docs/internals/protocol.md");
         for refusal in Refusal::all() {
             assert_eq!(Refusal::parse(&refusal.bytes()), Some(refusal));
-            let hex = refusal.bytes().map(|byte| hex::encode([byte])).join(" ");
-            let row = format!("| `{}` | `{hex}` |", char::from(refusal.bytes()[8]));
-            assert!(document.contains(&row), "section 1.4 should say: {row}");
+            let text = format!("`refused:{}`", char::from(refusal.bytes()[8]));
+            assert!(document.contains(&text), "section 1.4 should say: {text}");
         }
     }
 

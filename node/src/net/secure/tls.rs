@@ -3,6 +3,9 @@
 //! There are no resumed sessions, early data or tickets. The server name is the same for all nodes,
 //! and the protocol (ALPN) is `rumormill/1`. The handshake reads one record at a time, so that it
 //! consumes nothing of what follows.
+//!
+//! `close_notify` isn't sent, because frame lengths and `Goodbye` already reveal a truncated
+//! stream.
 
 use super::certificate::{self, Verifier};
 use super::{ByteStream, Channel, SecureError, Secured, Transport, negotiation};

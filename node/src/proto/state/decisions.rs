@@ -2,7 +2,8 @@
 //! are final, and on which one it builds.
 //!
 //! A decision waits until the ledger is ready for its block, which the synchronization fetches
-//! meanwhile. It is looked at again after every input.
+//! meanwhile. It is looked at again after every input. There is no timeout, because a block that no
+//! peer supplies may turn up when a partition heals.
 
 use super::{Miner, State};
 use crate::chain::{BlockId, Connected, Ledger, Readiness, RefusalReason};

@@ -3,7 +3,8 @@
 //!
 //! Their headers aren't stored, so the node keeps a summary for each peer; see `refused`. The first
 //! refused header must pass all other rules, and those after it count only with a valid proof of
-//! work.
+//! work. The node weighs only the first message of a rival's headers, so it may not notice that a
+//! deep fork, or a branch with another kind of proof, has more work than its own chain.
 //!
 //! A peer that leaves such a chain needn't say so, and one with no new blocks has nothing to
 //! announce. So the node asks again: for headers from the future once their time has come, and a
