@@ -1,7 +1,8 @@
 //! An ordered map for few entries.
 //!
-//! Simulations run measurably faster with it than with `BTreeMap`, and each pair of key and value
-//! types compiles to a fraction of the code. `docs/internals/decisions.md` has the figures.
+//! With `BTreeMap` in its place, `node/examples/simulation.rs` executes 10% more instructions
+//! (Cachegrind, dev profile) and needs 4% more peak memory. Each `BTreeMap` type also adds 20 to
+//! 60 kB of code to a debug build.
 
 use crate::shared_sort::SharedSort;
 use serde::de::{MapAccess, Visitor};
