@@ -6,7 +6,18 @@
 //! [`Trial::healing_time`]. In some trials, nodes prune their blocks, or their `disk` fails to read
 //! them. Some end with a `flood` of published messages. In the trials of `load`, the lines are full
 //! and the traffic doesn't stop. Some have large blocks on shared uplinks, and `forks` has the
-//! extremes. A penalty that no fault explains fails a trial.
+//! extremes.
+//!
+//! `docs/internals/invariants.md` states the guarantee and its conditions. The trials also demand:
+//!
+//! - No node penalizes another unless one of them, or their link, has had a fault in the last 90 s.
+//!   That holds even if blocks are large, or a node is on a long, lighter chain.
+//! - A crowd that has fallen behind one miner's large blocks catches up, although the miner's
+//!   uplink couldn't serve them all.
+//! - Within minutes, a network again carries the load that it carried before a fault.
+//!
+//! The individual repairs have their own tests, in `node/tests/integration/simulation/healing.rs`,
+//! `rejoining.rs` beside it, and `node/src/proto/tests`.
 //!
 //! To repeat one seed: `SEEDS=7..8 cargo test --test integration by_hand_many_networks_heal --
 //! --ignored --nocapture`

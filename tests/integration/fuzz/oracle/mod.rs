@@ -5,6 +5,9 @@
 //! against what the links carried. It must share no logic with the state of a run, so it never
 //! reads an event.
 //!
+//! A failing scenario is shrunk and printed as a preset. The oracle also fails if a claim never
+//! comes up, so a new claim needs a situation that provokes it.
+//!
 //! To check more seeds: `SCENARIOS=1000 cargo test --release --test integration oracle -- --ignored
 //! --nocapture`. `FIRST_SEED` says where to begin.
 //!

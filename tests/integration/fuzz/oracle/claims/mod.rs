@@ -1,5 +1,22 @@
-//! The claims of a view, each compared with its ground truth. `docs/internals/invariants.md` gives
-//! an overview.
+//! The claims of a view, each compared with its ground truth.
+//!
+//! | What a view claims | What the oracle compares it with |
+//! |---|---|
+//! | Tips, balances, invalid blocks, forks and agreement | The nodes' ledgers |
+//! | Uptime, restarts and each node's condition | The faults that were applied |
+//! | Peers, bans, partitions and failing links | The open connections and the cut links |
+//! | Pings, traffic, a block's path, and waiting rumors | The messages that each link carried |
+//! | A peer's height, clock and reputation | Its past tips, clock skew, penalties and rewards |
+//! | Sync status, speed and time left | The honest peers' chains, and when blocks arrived |
+//! | Payments and the next block | The mempools and ledgers |
+//! | A node's income, lost rewards and payments | The blocks that joined and left its main chain |
+//! | Listed events | The handshakes, disconnects, crashes and reorgs that took place |
+//! | The outcome of the user's latest action | The nodes' bans, connections and ledgers |
+//! | One event and one problem for an incident | The restart, split or lossy node that was staged |
+//! | Totals, and the time between blocks | The bytes on the links, and the times in the ledgers |
+//!
+//! Every problem needs a cause, and every lasting fault needs a problem. On the dashboard, a
+//! problem must end soon after its cause, and a cluster's own faults aren't problems.
 //!
 //! A claim is exact unless its check names one of the tolerances below. Never widen one to make a
 //! seed pass.
