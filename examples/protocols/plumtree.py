@@ -2,7 +2,10 @@
 
 With the parameter `relay` set to "flood", a node passes each new rumor to all its other peers. With "plumtree" it starts the same
 way, but prunes every link that delivers a duplicate. The remaining links form a tree. Pruned links carry only announcements, and
-a node grafts one back onto the tree if an announced rumor doesn't arrive in time.
+a node grafts one back onto the tree if an announced rumor doesn't arrive in time. So Plumtree sends far fewer bytes, but is
+slower when nodes die. If you saved this example as `tree`, compare the two with:
+
+    rumormill sweep tree.toml --protocol "python3 tree.py" --vary params.relay=flood,plumtree --seeds 1..3 --report tree.html
 """
 
 from typing import Any

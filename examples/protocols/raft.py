@@ -3,6 +3,7 @@ Algorithm" (Ongaro and Ousterhout, 2014). All messages are datagrams. In place o
 state machine is their checksum.
 
 The parameter `bug` plants a mistake: 1, 2 or 3. Try to find it from a failing seed, before you read the lines with `self.bug`.
+Bugs 1 and 3 are rare, so try a few hundred seeds of the preset `chaos`.
 """
 
 from typing import Any
@@ -32,7 +33,7 @@ class Raft(Protocol):
         self.majority = len(self.members) // 2 + 1
         self.batch = self.params.get("batch", 1)  # entries in a message
         self.bug = self.params.get("bug", 0)
-        if self.bug == 1:
+        if self.bug == 1:  # A restart forgets the vote.
             self.store["voted_for"] = None
         self.role = "follower"
         self.show()
@@ -167,7 +168,7 @@ class Raft(Protocol):
             return self.tell(leader, "appended", success=True, index=self.snapshot["index"])
         if self.term_at(index) != term:
             return self.tell(leader, "appended", success=False, index=min(index, self.last_index + 1))
-        if self.bug == 2:
+        if self.bug == 2:  # Without a conflict, a late message then removes an entry that the leader has counted.
             del self.log[self.position(index) + 1 :]
         for entry in entries:
             index += 1
@@ -193,6 +194,7 @@ class Raft(Protocol):
         """Section 5.4.2: that commits only an entry of the leader's own term."""
         self.match_index[self.id] = self.last_index
         replicated = sorted(self.match_index.values())[-self.majority]
+        # Bug 3 commits an earlier term's entry by counting replicas, as in Figure 8 of the paper.
         if self.term_at(replicated) == self.term or self.bug == 3:
             self.commit(replicated)
 

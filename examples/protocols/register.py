@@ -113,7 +113,7 @@ class Register(Protocol):
             stamp = self.store["last_stamp"] = max(newest["stamp"][0], self.store["last_stamp"]) + 1
             value = f"{self.name}-{self.store['requests']}"
             self.begin_phase(operation, {"stamp": [stamp, self.name], "value": value, "written": operation.start})
-        elif self.bug:
+        elif self.bug:  # The read returns before a majority has stored its value, so a later read can see an older one.
             self.complete(operation, newest)
         else:
             self.begin_phase(operation, newest)

@@ -11,6 +11,17 @@ The time since the genesis block is divided into epochs, and the members lead th
 The paper passes signed votes on. These have no signatures: they go directly to each member, and count by their authenticated
 sender. So that nobody is left behind when a liar votes to only some, validators tell each other what is notarized, as in
 Bracha's reliable broadcast. Fewer than a third of the members may lie or be offline. With the parameter `lies`, a node lies.
+
+To run four real validators, give each one the ids of all members. If you saved this example as `chain`, start the first with:
+
+    members=$(for port in 8081 8082 8083 8084; do rumormill node $port --print-id; done | paste -sd, -)
+    rumormill node 8081 --no-mine --members $members --protocol "python3 chain.py"
+
+Repeat both commands in three more terminals, with the first node as a peer: `node 8082 8081` and so on.
+
+All members must be peers of each other. An epoch lasts `epoch_seconds`, which you can't change on an existing chain. A block must
+arrive within its epoch, and the clocks must agree to a small fraction of one. A payment is only safe once its block is final,
+which `rumormill status` shows.
 """
 
 from __future__ import annotations
