@@ -1,4 +1,100 @@
-//! The lines of a recording, as described in `docs/reference/recording.md`.
+//! The format of a recording: a text file with one JSON object per line.
+//! `docs/reference/reports.md` has an example.
+//!
+//! The first line is the header. Every other line is either an event `e` of node `n`, or a control
+//! `c`, at `t` microseconds after the start. Nodes run on different threads, so `t` can step back
+//! by a few milliseconds. An event that predates the recording has a `t` of 0, and its age in
+//! `before`.
+//!
+//! # Header
+//!
+//! - `rumormill`: always `recording`.
+//! - `version`: [`VERSION`], which rises only with incompatible changes.
+//! - `title`, `about`, `preset`, `seed`, `engine`: what ran.
+//! - `start`: Unix time in microseconds.
+//! - `speed`: the target speed in percent, or 4294967295 for no limit.
+//! - `nodes`: the nodes' names, by index.
+//! - `roles`, `layout`, `stage`: groups and adversaries, where to draw the nodes, and the opening
+//!   stage.
+//! - `kind`: `node` or `watch`, and absent for a cluster.
+//! - `transport`, `chain`, `network`: a single node's settings.
+//! - `has_streams`, `is_chainless`: whether the chain has several streams, or no blocks at all.
+//!
+//! # Events
+//!
+//! All events are recorded, including those that are never printed, such as each second's
+//! `traffic-stats`. [`Event`] describes their fields, though a few have shorter names in the file.
+//! Ids are 64 hex digits, amounts and reputations are in hundredths, and durations are
+//! `{"secs":…,"nanos":…}`. The field `event` has one of these names:
+//!
+//! - The node: `started`, `stored-blocks`, `listening`, `stopped`, `warning`, `misbehaving`.
+//! - Connections: `connecting`, `dial-failed`, `connected` (encrypted), `new-peer` (handshake
+//!   done), `disconnected`, `round-trip`.
+//! - Addresses and routers: `addresses-received`, `address-book`, `address-forgotten`,
+//!   `reachability`, `mapped`, `unmapped`, `punched`, `punch-failed`.
+//! - Reputation: `reputation`, `banned`, `unbanned`, `pardoned`, `address-banned`,
+//!   `address-unbanned`.
+//! - Blocks: `block-mined`, `block-received`, `block-invalid`, `block-accepted` (by a peer),
+//!   `tip-changed`, `reorg`, `chain-stalled`.
+//! - Mining: `mining` (a new template), `mining-changed`, `next-block`, `rewards-lost` (in a
+//!   reorg).
+//! - Payments: `transaction-accepted`, `transaction-rejected`, `payment` (a new status),
+//!   `earlier-payment` (from the store or an old block), `transfers` (in a block), `balances`,
+//!   `double-spend`.
+//! - Gossip: `published`, `rumor`, `relayed`, `dropped`, `delivery`.
+//! - Sync: `sync`, `downloads`, `request-sent`, `peer-height` (proved), `peer-tip` (claimed).
+//! - Protocols: `custom`, `value`, `agreed`, `protocol-failed`, `protocol-message`, `finalized`,
+//!   `block-built`, `block-fetched`, `decision-refused`.
+//! - Periodic readings: `traffic-stats`, `peer-messages`, `loss`, `outbox`, `health`,
+//!   `connectivity`, `statistics`.
+//!
+//! # Controls
+//!
+//! Controls are changes that no node reports. The field `control` has one of these names, and
+//! [`RunEvent`] lists all other fields. Each of the first ten controls replaces the previous one of
+//! its kind.
+//!
+//! - `faults`: the active `faults`.
+//! - `cuts`: the `pairs` of nodes whose link is cut.
+//! - `links`: the conditions of all `links`, `there` and `back`. Bandwidth is in bytes per second,
+//!   and shares are in parts per million.
+//! - `timeline`: its `lines`: all of them at the start and the end, and an excerpt in between.
+//! - `expectations`: `lines` with a `verdict`: `Pending`, `Met`, `Missed`, or `Ungraded` after
+//!   manual changes.
+//! - `clock`: the `mode` (`Live`, `Paused` or `Ended`) and `speed_percent`.
+//! - `ranking`: the `places` of a class's members.
+//! - `headline`: the `text` of the preset's headline.
+//! - `stage`: the stage, with its current figures.
+//! - `sample-payments`: whether a single node or a cluster is sending automatic payments.
+//! - `scene`: a step of a demo.
+//! - `captured`: messages on a link that the stage shows.
+//! - `named`: a `node` joined, or changed its `name`.
+//! - `paused`: a `node` was paused or resumed.
+//! - `down`: a `node` ended without saying so.
+//! - `removed`: a `node` left the run.
+//! - `peer-names`: the `names` of other members of a class.
+//! - `silent`: a watched `node` stopped answering.
+//! - `offline`: the journal of a watched `node` that can't be reached.
+//! - `network`: the network that a watched `node` belongs to.
+//! - `incidents`: entries for a node's journal.
+//! - `attached`: the node's events up to its next `history` happened before `watch` connected.
+//! - `history`: the state of a node's dashboard, in a private format. It counts as null if it can't
+//!   be read whole.
+//! - `log`: a log line. With the target `events`, it's a sentence about a fault for the dashboard's
+//!   Events.
+//! - `notice`: the result of a command.
+//! - `failure`: why the run failed.
+//! - `lost`: the `count` of events that are missing here.
+//! - `end`: the last line of a complete recording.
+//!
+//! # Reading
+//!
+//! A recording may be gzipped, or saved as UTF-16. Unknown fields are ignored, and events from a
+//! newer version are skipped with a warning.
+//!
+//! To save memory, a line is also skipped with a warning if it exceeds 4 MiB, or holds hundreds of
+//! thousands of values. The `links` and `cuts` of a large network are exempt, unless another tool
+//! has reformatted them. A line longer than [`MAX_LINE_BYTES`] is an error.
 
 use super::limits::{MAX_LINE_BYTES, VERSION};
 use crate::state::limits::NODES;
@@ -707,6 +803,21 @@ mod tests {
             let mut out = Vec::new();
             notice.write_within(limit, START, &mut out).unwrap();
             assert_eq!(Record::read(START, &out).unwrap().name(), name);
+        }
+    }
+
+    #[test]
+    fn every_event_and_control_is_documented() {
+        let comment: Vec<&str> =
+            include_str!("format.rs").lines().map_while(|line| line.strip_prefix("//!")).collect();
+        let comment = comment.join("\n");
+        let (events, controls) = comment.split_once("# Controls").unwrap();
+
+        for name in Event::NAMES {
+            assert!(events.contains(&format!("`{name}`")), "describe the event {name}");
+        }
+        for name in RunEvent::VARIANTS {
+            assert!(controls.contains(&format!("\n - `{name}`: ")), "describe the control {name}");
         }
     }
 }

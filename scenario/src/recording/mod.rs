@@ -1,5 +1,5 @@
-//! Recordings: runs as files of JSON lines, which can be replayed. `docs/reference/recording.md`
-//! describes the format.
+//! Recordings: runs as files of JSON lines, which can be replayed. The comment at the top of
+//! `format.rs` specifies the format.
 //!
 //! The [`Recorder`] writes on its own thread, so that no node waits for the disk. The [`Player`]
 //! folds the lines into the state of the run again, and seeks from checkpoints of that state.

@@ -1,8 +1,59 @@
 //! The results of a run as plain data. The names and the order of the fields are those of the JSON
-//! report, which `docs/reference/reports.md` describes.
+//! report. This comment specifies its top-level fields, and `docs/reference/reports.md` describes
+//! `figures` and `protocol`. A test compares both with a real report.
 //!
 //! Fields that end with `_us` are in microseconds and those with `_ms` in milliseconds. A field
 //! that a file lacks, for example because an earlier release wrote it, is `None` or empty.
+//!
+//! # Fields of a report
+//!
+//! - `preset`, `title`, `seed`, `engine`, `nodes`: what ran, and on how many nodes.
+//! - `set`, `drawn`: the `--set` changes, and the values that the seed drew.
+//! - `version`, `commit`: the build of Rumormill.
+//! - `preset_file`, `preset_hash`, `trace_hash`: the lines of the whole preset, its hash without
+//!   the seed, and the hash of everything that happened in a simulation.
+//! - `elapsed_us`, `measure_from_us`: the length of the run and of its warm-up.
+//! - `verdict`, `judged`: `met`, `missed` or `pending`, and whether the run lasted long enough to
+//!   be judged.
+//! - `failure`: why the run failed. A protocol's traceback is in `failure_details`.
+//! - `nothing_checked`: whether the run passed only because nothing was checked.
+//! - `expectations`: the `text`, `verdict` and `measured` value of each. After manual changes, a
+//!   missed expectation is `ungraded`.
+//! - `counts`: how many expectations are `met`, `missed` or `pending`, which includes ungraded
+//!   ones.
+//! - `skipped_expectations`: the expectations that didn't fit `--set`.
+//! - `standing`, `heights`: whether the nodes agree, as a sentence, and each node's height.
+//! - `load_limits`: why there was less traffic than the preset asks for.
+//! - `figures`: the measurements of the whole network.
+//! - `protocol`: the measurements of custom protocols.
+//! - `miners`: for each `node`: its `blocks`, how many are `on_main_chain`, its `share` of that
+//!   chain, and its `revenue`.
+//! - `arrivals`: block delays for all `nodes` and for each region: `count`, `mean_us`, `p10_us`,
+//!   `p50_us`, `p90_us`, `p99_us` and `max_us`.
+//! - `messages`: for each `kind`: how many were `sent` and `received`, and the `bytes` received.
+//! - `links`: round trips `from` one node `to` another: `rtt_configured_us`,
+//!   `jitter_configured_us`, and `rtt_measured_us` with the `mean`, `least` and `most` of all
+//!   `samples`.
+//! - `faults`: each fault's `number`, `text`, `at_ms` and `end_ms`, and whether it was `manual`.
+//! - `headings`: the `text` and `at_ms` of each note that the story reached.
+//! - `series`: chart data. `at_ms`, `height`, `tips`, `bytes` and `messages` are parallel arrays.
+//!   `propagation` pairs a percentage of nodes with a median time, and `blocks` and `transactions`
+//!   trace the latest ones.
+//! - `spread`: the block closest to the median: `id`, `height`, `at_ms`, `took_us`, `median_us`,
+//!   `nodes`, and `arrivals` as node, delay and sender.
+//! - `tree`: blocks with their `height`, `id`, `parent`, `miner`, `at_ms` and `place`. In a long
+//!   run, a row with `first` and `last` replaces a range of heights, and counts its `lost` blocks.
+//!
+//! If the nodes have names, `names` lists them, and sentences such as `standing` use them. A class
+//! has a `ranking` and no seed. A failed run may have the last rows of its diagram in `sequence`.
+//!
+//! # Details of the figures
+//!
+//! In `figures.wait`, pending payments count with their wait so far. Its `by_fee` lists each
+//! quarter's `min_fee`, `max_fee`, `confirmed`, `waiting` and `median_us`.
+//!
+//! With routers, `figures.nat` gives the `reachable_share` of nodes, and the `punch_attempts`,
+//! `punch_successes` and `punch_rate` of hole punching.
 
 use crate::measure::{Charts, Spread, TreeRow, ValueTotals};
 use crate::preset::{EngineKind, Figure};
@@ -140,10 +191,13 @@ pub struct Figures {
     pub adversary_share: Option<f64>,
     pub transfers_planned: Option<u64>,
     pub transfers_submitted: Option<u64>,
+    /// The number of payments that reached the main chain. It's capped at `transfers_submitted`,
+    /// since blocks may also confirm payments from the warm-up or from guests.
     pub transfers_on_chain: Option<u64>,
     pub messages_sent: Option<u64>,
     pub bytes_sent: Option<u64>,
-    /// The number of received messages whose content the receiver knew already.
+    /// The number of received messages whose content the receiver knew already. A message with
+    /// several payments or payment ids counts once for each known one.
     pub duplicates: Option<u64>,
     /// The number of received blocks and transactions that were new to their receiver.
     pub deliveries: Option<u64>,
@@ -161,7 +215,8 @@ pub struct Figures {
     /// The values that custom protocols have set on the running nodes, by name.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub values: BTreeMap<String, ValueTotals>,
-    /// The number of events of each kind that occurred.
+    /// The number of events of each kind that occurred. Periodic readings, such as `health`, are
+    /// always 0.
     pub events: BTreeMap<String, u64>,
     /// How soon an adversary was banned, if the run has adversaries.
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -338,8 +338,15 @@ fn fields(value: &serde_json::Value, parent: &str, found: &mut BTreeMap<String, 
 
 #[test]
 fn all_fields_are_documented() {
-    let page =
-        include_str!("../../../docs/reference/reports.md").split("\n## Fields\n").nth(1).unwrap();
+    // The comment of `data.rs` lists the top-level fields, and the manual has tables of the
+    // figures. Give the list the form of a table, and check both as one page.
+    let comment: Vec<&str> =
+        include_str!("data.rs").lines().map_while(|line| line.strip_prefix("//!")).collect();
+    let top_level = comment.join("\n").replace("\n - `", "\n| `").replace("`: ", "` | ");
+    let manual = include_str!("../../../docs/reference/reports.md");
+    let figures = manual.split_once("\n### `").unwrap().1.split("\n## ").next().unwrap();
+    let page = format!("{top_level}\n### `{figures}");
+
     let text =
         SMALL.replace("[[timeline]]\nat = \"5s\"", "[[timeline]]\nat = \"5s\"\nnote = \"Look.\"");
     let text = text.replace("[traffic]", "[traffic]\nmax_fee = 1")
@@ -370,7 +377,7 @@ fn all_fields_are_documented() {
         assert_eq!(
             actual.difference(&documented).collect::<Vec<_>>(),
             [""; 0],
-            "not in the section {name:?} of docs/reference/reports.md"
+            "not in the section {name:?} of docs/reference/reports.md, or in data.rs"
         );
         // A short run leaves out no blocks, and this preset draws nothing and has no adversary.
         let absent = ["first", "last", "lost", "drawn", "bans"];
@@ -382,7 +389,7 @@ fn all_fields_are_documented() {
     for field in found.into_values().flatten() {
         assert!(
             page.contains(&format!("`{field}`")),
-            "docs/reference/reports.md does not describe `{field}`"
+            "neither docs/reference/reports.md nor data.rs describes `{field}`"
         );
     }
 }
