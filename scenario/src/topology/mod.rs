@@ -32,11 +32,13 @@ use std::time::Duration;
 pub enum Topology {
     /// Each node is linked to the next.
     Line,
-    /// A line with linked ends.
+    /// The nodes form a circle.
     Ring,
     /// All nodes are linked to n0.
     Star,
-    /// Each node is linked to all others, or to its nearest neighbors on a circle.
+    /// Each node is linked to all others, or to its nearest neighbors.
+    ///
+    /// The neighbors are those on a circle.
     Mesh {
         /// Links per node. Default: a full mesh.
         #[schemars(range(min = 1, max = MAX_CONNECTIONS))]
@@ -49,19 +51,21 @@ pub enum Topology {
         #[schemars(range(min = 1, max = MAX_CONNECTIONS))]
         arity: u32,
     },
-    /// Each node is linked to its neighbors in a row and a column.
+    /// The nodes form rows and columns.
+    ///
+    /// Each node is linked to its neighbors in its row and its column.
     Grid {
         /// Nodes in a row. Default: as square as possible.
         #[schemars(range(min = 1, max = MAX_SIMULATED_NODES))]
         width: Option<u32>,
     },
-    /// Random links.
+    /// Nodes are linked at random.
     Random {
         /// The most links per node.
         #[schemars(range(min = 1, max = MAX_CONNECTIONS))]
         degree: u32,
     },
-    /// A circle in which some links lead to random nodes (Watts and Strogatz).
+    /// A circle with random shortcuts (Watts and Strogatz).
     SmallWorld {
         /// Links per node before rewiring. Must be even.
         #[schemars(range(min = 1, max = MAX_CONNECTIONS))]
@@ -73,13 +77,17 @@ pub enum Topology {
         #[schemars(schema_with = "share")]
         rewire: u32,
     },
-    /// Nodes with many links are more likely to get another one (Barabási and Albert).
+    /// Well-linked nodes attract more links (Barabási and Albert).
     ScaleFree {
         /// Links that each new node adds.
         #[schemars(range(min = 1, max = MAX_CONNECTIONS))]
         degree: u32,
     },
-    /// Regions of the world, with realistic latencies.
+    /// Nodes are spread over the world.
+    ///
+    /// The built-in regions are us-east (Virginia), us-west (Oregon), south-america (São Paulo),
+    /// europe (Frankfurt), africa (Cape Town), south-asia (Mumbai), south-east-asia (Singapore),
+    /// east-asia (Tokyo) and australia (Sydney).
     Regions {
         /// The regions that the nodes are divided into.
         #[serde(rename = "region")]
@@ -94,6 +102,8 @@ pub enum Topology {
         #[schemars(range(min = 1, max = MAX_CONNECTIONS))]
         bridges: u32,
         /// Adds or replaces latencies between regions.
+        ///
+        /// A region of your own needs a latency to every other region, and to itself.
         #[serde(default)]
         latency: Vec<RegionLatency>,
     },
@@ -102,24 +112,35 @@ pub enum Topology {
         /// The degree distribution, as entries such as `{ degree = 2, share = "75%" }`.
         degrees: Vec<DegreeShare>,
     },
-    /// Only the links that you list. You can omit `kind`.
+    /// Only the links that you list.
+    ///
+    /// You can omit `kind`. If the links leave the network in separate parts, the parts only find
+    /// each other with `peer_exchange` or `kademlia`.
     #[schemars(extend("required" = ["edges"]))]
     Edges {
         /// Pairs of nodes such as ["n0", "n1"].
         #[schemars(schema_with = "edge_list")]
         edges: Vec<(u32, u32)>,
     },
-    /// The network in a file. You can omit `kind`.
+    /// The links come from a network file.
+    ///
+    /// You can omit `kind`.
     #[schemars(extend("required" = ["file"]))]
     File {
         /// The path of a network file, relative to the preset.
+        ///
+        /// The file can be in UTF-8, UTF-16 or Windows-1252, and its content determines the format.
+        /// Column names ignore case, spaces and underscores. Nodes are numbered in file order,
+        /// unless their names differ only by a number. Self-loops are ignored, and of several
+        /// parallel links the fastest counts. In GraphML, `bandwidthup` and `bandwidthdown` are in
+        /// KiB/s, as in Shadow 1.
         #[schemars(with = "String")]
         file: NetworkFile,
         /// The network file's SHA-256, as shown in reports. You get a warning if it doesn't match.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         sha256: Option<String>,
         /// Latency per kilometer, which derives missing latencies from the nodes' coordinates.
-        /// Light in a fiber takes 5us.
+        /// Light in a fiber takes 5us, but cables aren't straight, so choose more.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         #[schemars(schema_with = "duration", extend("maximum" = 0.001))]
         latency_per_km: Option<Duration>,

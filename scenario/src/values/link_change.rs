@@ -13,16 +13,16 @@ use std::time::Duration;
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct LinkChange {
-    /// One-way delay.
+    /// The one-way delay.
     #[schemars(schema_with = "duration", extend("maximum" = MAX_LATENCY.as_secs()))]
     pub latency: Option<Duration>,
-    /// Largest random addition to the delay.
+    /// The largest random addition to the latency.
     #[schemars(schema_with = "duration", extend("maximum" = MAX_LATENCY.as_secs()))]
     pub jitter: Option<Duration>,
-    /// Packets that are lost. On a connection, each one causes a delay.
+    /// Lost packets, which delay a connection.
     #[schemars(schema_with = "share")]
     pub loss: Option<u32>,
-    /// Bytes or bits per second. Default: unlimited.
+    /// The link's capacity. Default: unlimited.
     #[schemars(schema_with = "bandwidth")]
     pub bandwidth: Option<u64>,
     /// Packets that arrive out of order.
@@ -31,10 +31,10 @@ pub struct LinkChange {
     /// Packets that arrive twice.
     #[schemars(schema_with = "share")]
     pub duplicate: Option<u32>,
-    /// Packets with a flipped bit. Each one closes its connection.
+    /// Damaged packets, which close their connection.
     #[schemars(schema_with = "share")]
     pub corrupt: Option<u32>,
-    /// Nothing gets through.
+    /// Blocks all traffic. Only for exceptions and faults.
     pub cut: Option<bool>,
 }
 

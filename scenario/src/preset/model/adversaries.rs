@@ -14,7 +14,9 @@ use strum::IntoStaticStr;
 #[serde(tag = "behavior", rename_all = "kebab-case")]
 #[strum(serialize_all = "kebab-case", const_into_str)]
 pub enum AttackKind {
-    /// Accepts everything and sends nothing after the handshake.
+    /// Sends nothing after the handshake.
+    ///
+    /// The node still accepts everything that it receives.
     Silent,
     /// Answers everything late.
     Slow {
@@ -25,7 +27,9 @@ pub enum AttackKind {
         )]
         delay: Duration,
     },
-    /// Floods its peers with messages. By default, they tolerate 1,000 a second.
+    /// Floods its peers with messages.
+    ///
+    /// By default, peers tolerate 1,000 messages a second.
     Spam {
         /// Messages per second to each peer.
         #[schemars(range(min = 1, max = MAX_SPAM))]
@@ -37,10 +41,13 @@ pub enum AttackKind {
     InvalidTransactions,
     /// Floods its peers with low-work headers.
     HeaderFlood,
-    /// Announces 30 valid headers that outweigh the main chain every 10 s, but never delivers the
-    /// blocks.
+    /// Announces a heavier chain, but never delivers its blocks.
+    ///
+    /// The node announces 30 valid headers every 10 s.
     WithheldBodies,
-    /// Mines in secret and publishes late. Linked nodes form a pool.
+    /// Mines in secret and publishes late.
+    ///
+    /// Linked nodes form a pool.
     SelfishMining {
         /// The share of honest miners that build on the pool's block in a tie. By default, each
         /// picks the block it saw first.
@@ -51,10 +58,25 @@ pub enum AttackKind {
         operator: Option<String>,
         /// The pool's action for each pair of private and public branch lengths. Default: Eyal and
         /// Sirer's strategy.
+        ///
+        /// Each string is the row for one private length, with a cell for each public length, both
+        /// starting at 0: `["* a", "w m w a", "w o w a"]`. The letter `a` adopts a longer public
+        /// branch, `o` overrides a shorter one by publishing one block more, `m` matches the public
+        /// branch after others found the last block, and `w` waits. For `*`, and outside the table,
+        /// the pool follows Eyal and Sirer.
+        ///
+        /// A cell can also have three letters, for when the fork is irrelevant (the pool found the
+        /// last block), relevant (others found it) and active (the pool has matched). The preset
+        /// `optimal-mining` is an example.
         #[serde(default, skip_serializing_if = "Vec::is_empty")]
         strategy: Vec<String>,
     },
     /// Pays a victim, then takes the payment back with a secret branch.
+    ///
+    /// The attacker mines a secret block in which it pays itself, and then pays the victim with the
+    /// same nonce. It publishes its branch once the payment has its `confirmations` and the branch
+    /// outweighs the public one. An attempt succeeds if the victim sees the payment confirmed and
+    /// then loses it.
     DoubleSpend {
         #[serde(flatten)]
         attempt: DoubleSpend,
@@ -66,16 +88,21 @@ pub enum AttackKind {
         #[schemars(schema_with = "duration", extend("default" = "0s"))]
         pause: Duration,
     },
-    /// Mines two blocks on one parent and sends one to each half of its peers.
+    /// Sends competing blocks to different peers.
+    ///
+    /// The node mines two blocks on one parent, and sends each block to half of its peers.
     Equivocation,
     /// Announces blocks and transactions and never delivers them.
     StaleAnnouncer,
     /// Sends its frames one byte at a time.
     SlowLoris,
-    /// Tries to get honest peers banned, by relaying invalid data and claiming work that it can't
-    /// prove.
+    /// Tries to get honest peers banned.
+    ///
+    /// The node relays invalid data, and claims work that it can't prove.
     BanBaiting,
     /// Advertises only other eclipse nodes, and can starve a victim.
+    ///
+    /// Nothing can protect a node that knows no honest peer and isn't known to any.
     Eclipse {
         /// Who runs the nodes. Different operators don't collude.
         operator: Option<String>,
@@ -88,12 +115,16 @@ pub enum AttackKind {
         #[schemars(schema_with = "duration", extend("default" = "0s"))]
         starve_after: Duration,
     },
-    /// Takes every connection slot it can, advertises the other Sybil nodes, and relays nothing.
+    /// Fills its peers' connection slots, and relays nothing.
+    ///
+    /// The node also advertises the other Sybil nodes.
     Sybil {
         /// Who runs the nodes. Different operators don't collude.
         operator: Option<String>,
     },
-    /// Runs a custom protocol that may lie, so its tip and final blocks needn't match the others'.
+    /// Runs a custom protocol that may lie.
+    ///
+    /// The node's tip and final blocks needn't match those of the other nodes.
     Liar,
 }
 

@@ -15,12 +15,16 @@ use std::time::Duration;
 pub enum What {
     /// The running honest nodes have the same tip.
     SameTip,
-    /// The nodes have caught up with their peers, and are within three blocks of every node they
-    /// can reach.
+    /// The nodes have caught up with their peers.
+    ///
+    /// Each node must also be within three blocks of every node that it can reach.
     Synced,
     /// Every submitted payment is on the main chain.
+    ///
+    /// This always covers the whole network. At its end, a run waits up to the settling time for
+    /// the last payments: 20 s, or 6 block times if that's longer.
     TransactionsMined,
-    /// Height of each running node.
+    /// Each running node's height.
     Height,
     /// Each running node's number of peers.
     Connected,
@@ -28,35 +32,51 @@ pub enum What {
     HonestOutbound,
     /// Bans that the selected nodes have imposed.
     Bans,
-    /// Bans of the selected nodes by others.
+    /// Bans that the selected nodes have received.
     BansOf,
-    /// Reputation of the selected nodes with their peers.
+    /// The selected nodes' reputation with their peers.
     Reputation,
-    /// Time for a block to reach 50% of the running nodes.
+    /// A block's median time to reach 50% of the nodes.
+    ///
+    /// This always covers all running nodes. It leaves out adversaries' blocks and blocks that
+    /// competed at their height, because nodes only fetch a competing block if its branch wins.
     #[serde(rename = "block-propagation-p50")]
     BlockPropagationP50,
-    /// Time for a block to reach 95% of the running nodes.
+    /// A block's median time to reach 95% of the nodes.
+    ///
+    /// This always covers all running nodes. It leaves out adversaries' blocks and blocks that
+    /// competed at their height, because nodes only fetch a competing block if its branch wins.
     #[serde(rename = "block-propagation-p95")]
     BlockPropagationP95,
-    /// Time for a transaction to reach 50% of the running nodes.
+    /// A payment's median time to reach 50% of the nodes.
+    ///
+    /// This always covers all running nodes.
     #[serde(rename = "transaction-propagation-p50")]
     TransactionPropagationP50,
-    /// Time for a transaction to reach 95% of the running nodes.
+    /// A payment's median time to reach 95% of the nodes.
+    ///
+    /// This always covers all running nodes.
     #[serde(rename = "transaction-propagation-p95")]
     TransactionPropagationP95,
-    /// Depth of the deepest reorg on any of the nodes.
+    /// The depth of the deepest reorg.
     ReorgDepth,
-    /// Share of the main chain's blocks that the selected nodes mined.
+    /// The share of the main chain that the selected nodes mined.
     MainChainShare,
-    /// Share of all mined blocks that are not on the main chain.
+    /// The share of mined blocks that are stale.
+    ///
+    /// A stale block isn't on the main chain. This always covers the whole network.
     StaleRate,
     /// Successful double spends.
     DoubleSpends,
-    /// Median wait for a block in the top quarter of the fee range. Pending payments count with
-    /// their wait so far.
+    /// The median wait of payments with high fees.
+    ///
+    /// This is the wait for a block in the top quarter of the fee range. Pending payments count
+    /// with their wait so far.
     HighFeeWait,
-    /// Median wait for a block in the lowest quarter of the fee range. Pending payments count with
-    /// their wait so far.
+    /// The median wait of payments with low fees.
+    ///
+    /// This is the wait for a block in the lowest quarter of the fee range. Pending payments count
+    /// with their wait so far.
     LowFeeWait,
     /// Redundant messages for each message with new content.
     DuplicatesPerDelivery,
@@ -64,7 +84,7 @@ pub enum What {
     MessagesPerBlock,
     /// Bytes sent for each block of the main chain.
     BytesPerBlock,
-    /// Resident memory, summed over all processes of the run.
+    /// The resident memory of all the run's processes.
     Memory,
     /// How often an event occurred.
     Events {
@@ -73,13 +93,23 @@ pub enum What {
         kind: String,
     },
     /// A custom protocol has set the same value on every running node.
+    ///
+    /// Nodes never change a value at the same instant, so only use `from` if the value is constant.
     SameValue {
         /// The name of the protocol's value.
+        ///
+        /// The expectation is missed if a running node hasn't set the value. With `from`, a node
+        /// that has just started is skipped until it sets the value, but each node must have set it
+        /// once by that time, or by the end of the run if `from` is 0.
         name: String,
     },
     /// A number that a custom protocol has set on each running node.
     Value {
         /// The name of the protocol's value.
+        ///
+        /// The expectation is missed if a running node hasn't set the value. With `from`, a node
+        /// that has just started is skipped until it sets the value, but each node must have set it
+        /// once by that time, or by the end of the run if `from` is 0.
         name: String,
     },
 }
@@ -195,11 +225,16 @@ pub struct Expectation {
     /// Lower bound.
     pub at_least: Option<f64>,
     /// Upper bound.
+    ///
+    /// If `--duration` lengthens the run, a count of events or bans that exceeds the bound only in
+    /// the extra time is pending rather than missed, unless the bound is 0.
     pub at_most: Option<f64>,
     /// The nodes that are measured.
     #[serde(default)]
     pub nodes: Selection,
     /// Checks once, at this time. Default: at the end of the run.
+    ///
+    /// The check comes just before any timeline entries of the same time.
     #[serde(default)]
     #[schemars(schema_with = "duration", extend("minimum" = 0.001))]
     pub by: Option<Duration>,

@@ -15,23 +15,28 @@ use std::time::Duration;
 pub enum Fault {
     /// The nodes freeze, but their connections stay open.
     Pause(Selection),
-    /// The nodes crash, as with `kill -9`. When the fault ends, they restart with their stored
-    /// chains.
+    /// The nodes crash, and restart when the fault ends.
+    ///
+    /// The crash is like `kill -9`, and the nodes keep their stored chains.
     Kill(Selection),
-    /// The nodes restart with their stored chains. Running ones are killed first.
+    /// The nodes restart with their stored chains.
+    ///
+    /// Running nodes are killed first.
     Restart(Selection),
     /// Starts nodes that haven't run yet.
     Join(Selection),
     /// The nodes disconnect and stop until the fault ends.
     Leave(Selection),
-    /// The nodes cannot store anything.
+    /// The nodes can't store anything.
     DiskFull(Selection),
     /// The nodes leave the cluster for good.
     Remove(Selection),
     /// A new node starts, without coins. Cannot be undone.
     #[serde(untagged)]
     Add {
-        /// Adds a node without coins. Use the next free number, or that of a removed node.
+        /// Adds a node without coins or hash power.
+        ///
+        /// Use the next free number, or the number of a removed node.
         #[serde(rename = "add")]
         #[schemars(schema_with = "node")]
         node: u32,
@@ -41,7 +46,7 @@ pub enum Fault {
     /// Two nodes get a link. Cannot be undone.
     #[serde(untagged)]
     Connect {
-        /// Links this node to another.
+        /// Links two nodes.
         #[serde(rename = "link")]
         #[schemars(schema_with = "node")]
         from: u32,
@@ -52,7 +57,7 @@ pub enum Fault {
     /// The link between two nodes is removed. Cannot be undone.
     #[serde(untagged)]
     Unlink {
-        /// Removes the link between this node and another.
+        /// Removes the link between two nodes.
         #[serde(rename = "unlink")]
         #[schemars(schema_with = "node")]
         from: u32,
@@ -63,8 +68,9 @@ pub enum Fault {
     /// A node mines at another speed. Cannot be undone.
     #[serde(untagged)]
     HashPower {
-        /// Gives `node` this share of all hash power. The others keep their hash rates. Needs proof
-        /// of work.
+        /// Sets a node's share of the hash power.
+        ///
+        /// The other miners keep their hash rates. Needs proof of work.
         #[serde(rename = "hash_power")]
         #[schemars(schema_with = "share", extend("maximum" = f64::from(MAX_HASH_POWER) / 1e6))]
         share: u32,
@@ -75,7 +81,7 @@ pub enum Fault {
     /// A node pays another one.
     #[serde(untagged)]
     Pay {
-        /// A single payment of this amount.
+        /// Makes one payment.
         #[serde(rename = "pay")]
         #[schemars(schema_with = "coins")]
         amount: u64,
@@ -93,14 +99,14 @@ pub enum Fault {
     /// A miner makes one attempt to spend coins twice.
     #[serde(untagged)]
     DoubleSpend {
-        /// This miner attempts one double spend.
+        /// The node attempts one double spend.
         #[serde(rename = "double_spend")]
         #[schemars(schema_with = "node")]
         attacker: u32,
         #[serde(flatten)]
         attempt: DoubleSpend,
     },
-    /// Cuts the links between these groups. Any remaining nodes form one more group.
+    /// Splits the network into groups. Unlisted nodes form one more group.
     #[serde(untagged)]
     Partition {
         #[serde(rename = "partition")]
@@ -117,7 +123,7 @@ pub enum Fault {
     /// The clocks of `nodes` are wrong.
     #[serde(untagged)]
     ClockSkew {
-        /// The clocks of `nodes` are ahead ("5m") or behind ("-5m").
+        /// Sets clocks ahead ("5m") or back ("-5m").
         #[serde(rename = "clock_skew")]
         #[schemars(schema_with = "clock_skew")]
         millis: i64,
@@ -127,7 +133,10 @@ pub enum Fault {
     /// A node mines blocks at once.
     #[serde(untagged)]
     Mine {
-        /// `node` mines this many blocks at once, even if it isn't a miner. Needs proof of work.
+        /// A node mines this many blocks at once.
+        ///
+        /// The node needn't be a miner, but the chain must use proof of work. An adversary mines
+        /// valid blocks too, and adds them to its secret branch if it has one.
         #[serde(rename = "mine")]
         #[schemars(range(min = 1, max = MAX_MINED_BLOCKS))]
         blocks: u32,

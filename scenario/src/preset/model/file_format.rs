@@ -1,6 +1,6 @@
 //! The preset file format. Parsing, writing, the JSON schema and the tables in
 //! `docs/reference/presets.md` derive from these types; the doc comments of fields and variants are
-//! the reference.
+//! the reference. The tables show only the first paragraph of each comment.
 
 use super::expectation::Expectation;
 use super::link_rules::LinkRules;
@@ -48,12 +48,18 @@ pub struct Preset {
     /// A sentence or two to show when the run starts.
     #[schemars(default, skip_serializing_if = "String::is_empty")]
     pub about: String,
-    /// A line that stays on the dashboard. It can include values such as `{stale}`.
+    /// A line that stays on the dashboard.
+    ///
+    /// It can include values such as `{stale}`.
     pub headline: Option<String>,
-    /// How many times faster than real time the dashboard plays a simulation. Default: 1.
+    /// A simulation's playback speed on the dashboard. Default: 1.
+    ///
+    /// At a speed of 10, the run plays ten times faster than real time.
     #[schemars(range(min = 0.01, max = 10_000.0))]
     pub speed: Option<f64>,
-    /// The seed for keys, links, traffic and every other random choice.
+    /// The seed for every random choice.
+    ///
+    /// That includes keys, links and traffic.
     pub seed: u64,
     /// What runs the nodes.
     #[serde(default)]
@@ -65,7 +71,7 @@ pub struct Preset {
     #[serde(default)]
     #[schemars(schema_with = "duration", extend("minimum" = 1))]
     pub duration: Option<Duration>,
-    /// Leaves the warm-up before this time out of the metrics.
+    /// When the warm-up ends and measuring begins.
     #[serde(default)]
     #[schemars(schema_with = "duration")]
     pub measure_from: Option<Duration>,
@@ -125,6 +131,10 @@ pub struct Preset {
     #[serde(default, skip_serializing_if = "Map::is_empty")]
     pub params: Map<String, Value>,
     /// The large panels that the dashboard opens with. Default: its usual first view.
+    ///
+    /// With a custom protocol, or on a screen smaller than 60×15, the dashboard opens on its views
+    /// instead. A run with `--duration` starts in autoplay. Nodes on sockets can't wait for a
+    /// presenter.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 3))]
     pub stage: Vec<super::StagePanel>,
@@ -132,13 +142,17 @@ pub struct Preset {
     /// them no nodes or no time to check.
     #[serde(skip)]
     pub skipped_expectations: Vec<String>,
-    /// The custom protocol that the preset is written for. The preset then won't run without one.
+    /// The custom protocol that the preset is written for.
+    ///
+    /// With this key, the preset won't run without a custom protocol.
     pub needs_protocol: Option<String>,
     /// The random values that the preset's seed has picked from `[draw]`. The other fields already
     /// contain them, so change the seed with [`Self::with_seed`].
     #[serde(skip)]
     pub draws: super::Draws,
-    /// The panel of the stage that a small screen keeps. Default: the last one.
+    /// The stage panel that a small screen keeps.
+    ///
+    /// Default: the last panel. Below 80 columns, the main panel also comes first.
     pub main_panel: Option<super::PanelKind>,
 }
 
@@ -152,7 +166,9 @@ pub struct Nodes {
     pub count: u32,
     /// Which nodes mine, and how. Default: none.
     pub mining: Option<Mining>,
-    /// The nodes that run from the start. The others can join later.
+    /// The nodes that run from the start.
+    ///
+    /// The others can join later.
     #[serde(default)]
     #[schemars(extend("x-empty" = true))]
     pub starts: Selection,
@@ -240,37 +256,61 @@ impl Nodes {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct Settings {
-    /// The limit on inbound connections. Default: 32, or more if the topology needs them.
+    /// The limit on inbound connections. Default: 32.
+    ///
+    /// The default is raised if the topology needs more connections.
     #[schemars(range(max = MAX_CONNECTIONS))]
     pub max_inbound: Option<u32>,
-    /// The limit on outbound connections. Default: 8, or more if the topology needs them.
+    /// The limit on outbound connections. Default: 8.
+    ///
+    /// The default is raised if the topology needs more connections.
     #[schemars(range(max = MAX_CONNECTIONS))]
     pub max_outbound: Option<u32>,
-    /// Nodes exchange addresses and connect to new peers. By default, they stick to the topology.
+    /// Nodes find new peers by exchanging addresses.
+    ///
+    /// By default, nodes stick to the links of the topology.
     pub peer_exchange: Option<bool>,
-    /// Nodes find peers with Kademlia and connect to them. Default: false.
+    /// Nodes find new peers with Kademlia.
+    ///
+    /// By default, nodes stick to the links of the topology.
     pub kademlia: Option<bool>,
-    /// Short intervals and timeouts for experiments (the default), or ones that suit the Internet.
+    /// Whether timeouts suit experiments (the default) or the Internet.
+    ///
+    /// The profile also sets intervals, which are shorter for experiments.
     pub profile: Option<NetworkProfile>,
-    /// How many /16 networks the addresses are spread over. Simulation only. Default: one private
-    /// network.
+    /// How many /16 networks the nodes' addresses span. Simulation only.
+    ///
+    /// Default: one private network. A group with its own `networks` doesn't share them with other
+    /// nodes.
     #[schemars(range(min = 1, max = MAX_NETWORKS))]
     pub networks: Option<u32>,
-    /// How these nodes join a long chain. Default: `sync.mode`.
+    /// How nodes catch up with a long chain.
+    ///
+    /// Default: `sync.mode`.
     pub sync: Option<SyncMode>,
-    /// Each node's total upload rate. Default: `relay.bandwidth`.
+    /// Each node's total upload rate.
+    ///
+    /// Default: `relay.bandwidth`.
     #[schemars(schema_with = "bandwidth_limit", extend("minimum" = MIN_SEND_BANDWIDTH))]
     pub bandwidth: Option<u64>,
-    /// Each node's total download rate. Simulation only. Default: unlimited.
+    /// Each node's total download rate. Simulation only.
+    ///
+    /// Default: unlimited.
     #[schemars(schema_with = "bandwidth_limit", extend("minimum" = MIN_SEND_BANDWIDTH))]
     pub download: Option<u64>,
-    /// Whether a node sends long messages to several peers at once (the default) or in turn.
-    /// Simulation only.
+    /// Whether long uploads run at once or in turn. Simulation only.
+    ///
+    /// Default: "shared". With sequential uploads, the first peers get a large block sooner.
+    /// Messages of up to 16 KiB skip the queue, and a block that waits in the queue for 64 s is
+    /// dropped. Long messages of low priority have a queue of their own.
     pub uploads: Option<Uploads>,
-    /// Puts each node behind a NAT router, which preserves ports ("home") or picks random ones
-    /// ("strict"). Simulation only.
+    /// Puts each node behind a NAT router. Simulation only.
+    ///
+    /// A "home" router preserves ports, and a "strict" router picks random ports.
     pub nat: Option<Nat>,
-    /// Nodes behind routers reach each other by hole punching. Default: true.
+    /// Nodes behind routers try hole punching. Default: true.
+    ///
+    /// Hole punching also connects nodes that the topology doesn't link.
     pub hole_punching: Option<bool>,
 }
 
@@ -328,6 +368,9 @@ pub struct Group {
     /// Whether the group's nodes mine. Default: as `nodes.mining` says.
     pub mining: Option<bool>,
     /// The group's share of all hash power. By default, miners are equally strong.
+    ///
+    /// If every miner has a `hash_power`, rounded shares such as three times 33.3% are scaled to
+    /// 100%.
     #[serde(default)]
     #[schemars(schema_with = "share")]
     pub hash_power: Option<u32>,
@@ -394,23 +437,30 @@ pub struct Chain {
     /// How many blocks exist before the run starts.
     #[schemars(range(max = MAX_PRELOADED_BLOCKS))]
     pub blocks: u32,
-    /// The nodes that start with the preloaded blocks.
+    /// The nodes that start with the preloaded `blocks`.
     pub nodes: Selection,
     /// Keeps the difficulty at its initial value.
     pub constant_difficulty: bool,
-    /// How many transactions fit in a block. Each takes 156 bytes.
+    /// How many transactions fit in a block.
+    ///
+    /// Each transaction takes 156 bytes.
     #[schemars(range(min = 1, max = MAX_BLOCK_TRANSACTIONS))]
     pub max_transactions: u32,
     /// The block reward, in coins.
     #[schemars(range(max = MAX_REWARD))]
     pub reward: u32,
     /// Extra bytes that each block takes on a link. Simulation only.
+    ///
+    /// Use padding to study large blocks without generating their transactions. Above 8 KiB, nodes
+    /// announce a padded block instead of pushing it.
     #[schemars(schema_with = "size", extend("minimum" = 0, "maximum" = MAX_BLOCK_BYTES))]
     pub padding: Option<u64>,
     /// How long a node takes to validate a block. Simulation only.
     #[schemars(schema_with = "duration", extend("maximum" = MAX_LATENCY.as_secs()))]
     pub validation_time: Option<Duration>,
-    /// Up to three more kinds of blocks.
+    /// Up to three more kinds of blocks, each with its own difficulty.
+    ///
+    /// The blocks of all streams form one chain, as the `tristream` demo shows.
     #[serde(rename = "stream")]
     #[schemars(length(max = MAX_STREAMS - 1))]
     pub streams: Vec<Stream>,
@@ -459,13 +509,17 @@ pub struct Links {
     /// Changes to the link conditions of the profile.
     #[serde(flatten)]
     pub change: LinkChange,
-    /// How much latency varies from link to link: the standard deviation ("normal"), largest
-    /// difference ("uniform") or mean addition ("exponential").
+    /// How much latency varies from link to link.
+    ///
+    /// Depending on `distribution`, the spread is the standard deviation ("normal"), the largest
+    /// difference ("uniform") or the mean addition ("exponential").
     #[schemars(schema_with = "duration", extend("maximum" = MAX_LINK_LATENCY.as_secs()))]
     pub spread: Option<Duration>,
     /// The distribution for `spread`.
     pub distribution: Distribution,
     /// Exceptions for some links, applied in order.
+    ///
+    /// An exception changes only the conditions that it sets.
     pub between: Vec<LinkRule>,
 }
 

@@ -87,13 +87,13 @@ impl LinkRule {
 pub enum Profile {
     /// Two machines on one switch: 0.2 ms, 1 Gbit/s.
     Lab,
-    /// A good home connection, at its upload speed: 15 ms ± 5 ms, 0.1% loss, 20 Mbit/s.
+    /// A good home connection, at its upload speed: 15 to 20 ms, 0.1% loss, 20 Mbit/s.
     Home,
-    /// A geostationary satellite: 250 ms ± 30 ms, 0.2% loss, 10 Mbit/s.
+    /// A geostationary satellite: 250 to 280 ms, 0.2% loss, 10 Mbit/s.
     Laggy,
-    /// Slow 3G: 200 ms ± 50 ms, 0.5% loss, 400 kbit/s.
+    /// Slow 3G: 200 to 250 ms, 0.5% loss, 400 kbit/s.
     Constrained,
-    /// Wireless at the edge of its range: 150 ms ± 150 ms, 5% loss, 2% reordered, 1% duplicated, 1
+    /// Wireless at the edge of its range: 150 to 300 ms, 5% loss, 2% reordered, 1% duplicated, 1
     /// Mbit/s.
     Bad,
 }

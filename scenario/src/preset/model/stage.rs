@@ -142,11 +142,20 @@ fn planned_sides(preset: &Preset) -> Vec<Vec<u32>> {
 #[serde(tag = "panel", rename_all = "kebab-case")]
 #[non_exhaustive]
 pub enum StagePanel {
-    /// The nodes and their links. A large network shows the paths that the last block took.
+    /// The nodes and their links.
+    ///
+    /// A large network shows the paths that the last block took. A note with `{selected_peers}`
+    /// highlights the selected node's links, `{latency}` highlights the slowest links, and
+    /// `{propagation}` shows the last block's route from group to group.
     Network,
-    /// The latest blocks as cards, with a row for each branch.
+    /// The latest blocks, with a row for each branch.
+    ///
+    /// Cards show the payments of nodes that the preset has named. "re-mined" counts the payments
+    /// that were in a dropped branch before.
     Chain,
-    /// Figures of the run, shown as large numbers and bars.
+    /// Up to four large numbers or bar charts.
+    ///
+    /// Figures leave out the warm-up before `measure_from`.
     Figures {
         /// The title of the panel.
         #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -155,7 +164,7 @@ pub enum StagePanel {
         #[schemars(length(min = 1, max = 4))]
         show: Vec<StageFigure>,
     },
-    /// A number over time.
+    /// A figure plotted over time.
     Curve {
         /// The figure to plot. It must be a single number.
         figure: StageFigure,
@@ -163,19 +172,25 @@ pub enum StagePanel {
         #[serde(default, skip_serializing_if = "Option::is_none")]
         beside: Option<StageFigure>,
     },
-    /// The pending payments by fee, and where the next block ends.
+    /// The pending payments, by fee.
+    ///
+    /// The panel also shows which payments a miner would put in its next block.
     Mempool,
     /// The selected node's peers and bans.
     Peers,
-    /// The progress of the selected node's download.
+    /// The selected node's sync progress.
     Download,
-    /// The header of the last block, with its hash and its target.
+    /// The last block's header, hash and target.
     Block {
         /// The field of the block header to highlight.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         mark: Option<BlockPart>,
     },
-    /// The messages between two nodes, with the latest one explained. Recordings include them.
+    /// The messages between two nodes.
+    ///
+    /// The panel explains the latest message, and marks the messages since the previous note with
+    /// `+`. On its cards, `□` is a header whose block is still missing. Recordings include the
+    /// messages.
     Conversation {
         /// The node on the left side of the conversation, from whose view it is shown.
         #[schemars(schema_with = "node")]
@@ -184,17 +199,28 @@ pub enum StagePanel {
         #[schemars(schema_with = "node")]
         peer: u32,
     },
-    /// The first hole punch of the run, message by message.
+    /// The run's first hole punch, message by message.
+    ///
+    /// The blocked dial at the start is the public node testing whether the first node can be
+    /// reached. Addresses in 10.0.0.0/8 stand in for the Internet, unless the preset sets
+    /// `networks`.
     Punch {
         /// The last part of the hole punch to show. Default: all parts.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         until: Option<PunchPhase>,
     },
-    /// The latest blocks, with a row for each stream.
+    /// The latest blocks, with a row for each kind of block.
+    ///
+    /// `[[chain.stream]]` defines the kinds.
     Streams,
-    /// A copy of three blocks, in which you can change a payment and mine again.
+    /// A copy of three blocks that you can tamper with.
+    ///
+    /// The copy never reaches the network. `↑` and `↓` select a block, `e` changes its first
+    /// payment, `m` mines it again, and `Esc` restores all three blocks.
     Tamper,
-    /// A text that you can type, and its hash.
+    /// The SHA-256 hash of a text that you type.
+    ///
+    /// `Esc` gives the keys back to the stage, and `Enter` returns to the text.
     Hash {
         /// Appends a space and a nonce to the text, and increments the nonce until the hash starts
         /// with this many zeros.

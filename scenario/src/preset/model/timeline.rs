@@ -46,6 +46,9 @@ pub struct RandomFault {
     pub until: Option<Duration>,
     /// The fault. It hits one of its nodes each time, or that node's links. A partition affects all
     /// nodes.
+    ///
+    /// Nodes that are already down are skipped. If the entry has a note, the note appears once,
+    /// when the faults begin.
     pub fault: TimedFault,
 }
 
@@ -111,12 +114,19 @@ impl TimelineEntry {
 #[serde(default)]
 pub struct Scene {
     /// Text to show until the next note. It can include values such as `{height}`.
+    ///
+    /// The stage highlights the nodes and values that a note names. A value that hasn't been
+    /// measured yet appears as `--`. Notes are also marks in recordings and headings in reports,
+    /// and never change the course of a simulation.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub note: Option<String>,
     /// Pauses a simulation until you press a key.
     #[serde(skip_serializing_if = "is_false")]
     pub pause: bool,
     /// The view to open on the dashboard, such as "chain".
+    ///
+    /// The views are cluster, node, peers, messages, sync, chain, faults, logs and payments.
+    /// Opening a view leaves the stage, and the next entry with `stage` returns to it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub view: Option<String>,
     /// The node to select on the dashboard.
@@ -135,6 +145,9 @@ pub struct Scene {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub main_panel: Option<PanelKind>,
     /// Claims that must hold for the note to appear, such as `["stale > 0"]`.
+    ///
+    /// Names and an event's own values can only be compared with `=` and `!=`. A claim about a
+    /// value that hasn't been measured is false.
     #[serde(rename = "if", skip_serializing_if = "Vec::is_empty")]
     pub claims: Vec<String>,
 }

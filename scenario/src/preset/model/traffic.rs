@@ -14,21 +14,29 @@ use std::time::Duration;
 #[serde(default)]
 pub struct TrafficRate {
     /// Payments between random nodes, across the whole cluster.
+    ///
+    /// Each node pays from its own account, which can have up to 10,000 pending payments.
     #[schemars(range(min = 0.0, max = MAX_TRANSACTIONS_PER_SECOND))]
     pub transactions_per_second: f64,
-    /// The lowest fee. Fees are spread evenly up to `max_fee`.
+    /// The lowest fee.
+    ///
+    /// Fees are spread evenly between `min_fee` and `max_fee`.
     #[schemars(schema_with = "coins")]
     pub min_fee: u64,
-    /// The highest fee. If you change either fee, reports show waiting times by fee.
+    /// The highest fee.
+    ///
+    /// If you change either fee, reports show waiting times by fee.
     #[schemars(schema_with = "coins")]
     pub max_fee: u64,
-    /// Random messages published to every node, across the whole cluster.
+    /// Broadcast messages, across the whole cluster.
+    ///
+    /// Each message has random content, and is published to every node.
     #[schemars(range(min = 0.0, max = PUBLISH_RATE))]
     pub messages_per_second: f64,
-    /// Size of a published message.
+    /// The size of a broadcast message.
     #[schemars(schema_with = "size", extend("minimum" = 1, "maximum" = MAX_DATA))]
     pub message_size: u64,
-    /// Nodes that pay and publish.
+    /// The nodes that pay and broadcast.
     pub nodes: Selection,
 }
 

@@ -15,6 +15,9 @@ pub struct Trigger {
     /// What the entry waits for.
     pub when: When,
     /// The nodes to watch. For tips and heights, "all" leaves out adversaries.
+    ///
+    /// The events "height", "synced" and "agreement" wait until all these nodes are running, though
+    /// "all" skips any node that a fault has stopped.
     #[serde(default)]
     pub nodes: Selection,
     /// Counts only payments from these nodes.
@@ -35,6 +38,10 @@ pub struct Trigger {
     #[serde(default)]
     pub repeat: bool,
     /// Makes the entry begin an alternative storyline, which takes over if these claims hold.
+    ///
+    /// An alternative goes before any step at the same moment, so it can stand in for a note whose
+    /// `if` would fail. While its claims are false, it keeps waiting until the story's last step.
+    /// With `when = "time"`, the claims are checked only once.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub what_if: Vec<String>,
     /// A name for `after` and `before` to refer to.

@@ -370,108 +370,71 @@ fn engine_rejects_too_many_nodes() {
 /// an error lists them.
 const LISTED_NAMES: usize = 6;
 
-/// A row in the reference of a table.
-struct KeyRow {
-    key: &'static str,
-    property: &'static Value,
-    /// What its value can be. That may differ between variants.
-    kinds: Vec<String>,
-    /// The first variant with this key.
-    variant: &'static str,
-}
-
-/// The reference of a table: its variants, if they have names, and its keys. `described` has the
-/// rows of earlier tables, to which this one only refers.
-fn reference(table: &'static Value, described: &mut Vec<String>) -> String {
+/// The reference of a table: its keys if it has only one form, and otherwise its variants.
+fn reference(table: &Value) -> String {
     let variants = Variant::all(table);
-    let rows = key_rows(&variants, std::ptr::eq(table, schema()));
-    let mut lines = Vec::new();
-    for KeyRow { key, property, kinds, variant } in &rows {
-        let is_ambiguous = rows.iter().filter(|other| other.key == *key).count() > 1;
-        let of = match (is_ambiguous, variant.is_empty()) {
-            (false, _) => String::new(),
-            (true, false) => format!(" (`{variant}`)"),
-            (true, true) => companions(&variants, key, property),
-        };
-        let meaning =
-            format!("{} {}", description(property), default_sentence(&variants, key, property));
-        lines.push(format!("| `{key}`{of} | {} | {} |\n", kinds.join(", "), meaning.trim_end()));
+    match variants[0].tag() {
+        _ if variants.len() == 1 => key_table(variants[0], std::ptr::eq(table, schema())),
+        Some((tag, _)) => variant_table(&variants, tag),
+        None => fault_table(&variants),
     }
-
-    // A reference to one or two rows would save little.
-    let refers = lines.iter().filter(|line| described.contains(line)).count() > 2;
-    let mut text = variant_table(&variants) + "| Key | Value | Meaning |\n|---|---|---|\n";
-    let mut repeated = Vec::new();
-    for (row, line) in rows.iter().zip(&lines) {
-        if refers && described.contains(line) {
-            repeated.push(row.key);
-        } else {
-            text.push_str(line);
-        }
-    }
-    if refers {
-        text.push_str(&format!("\nYou can also set `{}`.\n", repeated.join("`, `")));
-    }
-    described.extend(lines);
-    text
-}
-
-/// Says which faults a key belongs to, if others have a different key of the same name. Only faults
-/// on links have no required key.
-fn companions(variants: &[Variant<'static>], key: &str, property: &Value) -> String {
-    let owners = variants.iter().filter(|variant| variant.property(key) == Some(property));
-    let names: Vec<_> = owners
-        .map(|variant| {
-            variant
-                .required()
-                .next()
-                .map_or("link conditions".to_owned(), |name| format!("`{name}`"))
-        })
-        .collect();
-    format!(" (with {})", names.join(" or "))
-}
-
-/// The names of the variants, each with the keys that set it apart from most others. Empty if they
-/// have no names.
-fn variant_table(variants: &[Variant<'static>]) -> String {
-    let Some((tag, _)) = variants[0].tag() else { return String::new() };
-    let mut text = format!("| `{tag}` | Meaning |\n|---|---|\n");
-    for variant in variants {
-        let name = variant.tag().map_or("", |(_, name)| name);
-        let mut own = super::format::schema::keys(&[*variant]);
-        own.retain(|key| {
-            variants.iter().filter(|other| other.property(key).is_some()).count() * 2
-                <= variants.len()
-        });
-        let own =
-            if own.is_empty() { String::new() } else { format!(" Takes `{}`.", own.join("`, `")) };
-        text.push_str(&format!("| `{name}` | {}{own} |\n", description(variant.0)));
-    }
-    text + "\n"
 }
 
 /// The tables at the top level have sections of their own, so they get no rows.
-fn key_rows(variants: &[Variant<'static>], is_top_level: bool) -> Vec<KeyRow> {
-    let mut rows: Vec<KeyRow> = Vec::new();
+fn key_table(table: Variant<'_>, is_top_level: bool) -> String {
+    let mut text = "| Key | Value | Meaning |\n|---|---|---|\n".to_owned();
+    for (key, property) in table.properties() {
+        let kind = kind_of(property);
+        if is_top_level && kind.contains("table") {
+            continue;
+        }
+
+        let default = match property.get("default") {
+            _ if table.required().any(|name| name == key) => " Required.".to_owned(),
+            Some(default) => format!(" Default: `{default}`."),
+            None => String::new(),
+        };
+        text.push_str(&format!("| `{key}` | {kind} | {}{default} |\n", summary(property)));
+    }
+    text
+}
+
+/// The variants that the key `tag` selects by name.
+fn variant_table(variants: &[Variant<'_>], tag: &str) -> String {
+    let mut text = format!("| `{tag}` | Meaning |\n|---|---|\n");
     for variant in variants {
-        for (key, property) in variant.properties() {
-            let kind = kind_of(property);
-            if property.get("const").is_some() || is_top_level && kind.contains("table") {
-                continue;
-            }
-            match rows.iter_mut().find(|row| {
-                row.key == key && row.property["description"] == property["description"]
-            }) {
-                Some(row) if row.kinds.contains(&kind) => {}
-                Some(row) => row.kinds.push(kind),
-                None => {
-                    let variant = variant.tag().map_or("", |(_, name)| name);
-                    rows.push(KeyRow { key, property, kinds: vec![kind], variant });
-                }
-            }
+        let (_, name) = variant.tag().unwrap();
+        let keys = own_keys(*variant, variants, tag);
+        text.push_str(&format!("| `{name}` | {}{keys} |\n", summary(variant.0)));
+    }
+    text
+}
+
+/// Faults have no tag, so each one is listed under its first required key. The fault that changes
+/// link conditions requires no key, and the page explains it in prose.
+fn fault_table(variants: &[Variant<'_>]) -> String {
+    let mut text = "| Fault | Value | Meaning |\n|---|---|---|\n".to_owned();
+    for variant in variants {
+        let Some(name) = variant.required().next() else { continue };
+        let property = variant.property(name).unwrap();
+        let (kind, meaning) = (kind_of(property), summary(property));
+        let keys = own_keys(*variant, variants, name);
+        text.push_str(&format!("| `{name}` | {kind} | {meaning}{keys} |\n"));
+    }
+    text
+}
+
+/// A sentence that names the keys which set a variant apart from most others, apart from the key
+/// that selects the variant. Empty if there are no such keys.
+fn own_keys(variant: Variant<'_>, variants: &[Variant<'_>], selector: &str) -> String {
+    let mut own = Vec::new();
+    for (key, _) in variant.properties() {
+        let owners = variants.iter().filter(|other| other.property(key).is_some()).count();
+        if key != selector && owners * 2 <= variants.len() {
+            own.push(key);
         }
     }
-    rows
+    if own.is_empty() { String::new() } else { format!(" Takes `{}`.", own.join("`, `")) }
 }
 
 /// What a value is, in a word. Its range and an example are left to the schema and to the error for
@@ -497,34 +460,11 @@ fn kind_of(property: &Value) -> String {
     kind.to_owned()
 }
 
-/// The description of a schema in one line, for a row of a table.
-fn description(schema: &Value) -> String {
-    schema["description"]
-        .as_str()
-        .unwrap_or_else(|| panic!("{schema} has no description"))
-        .replace('\n', " ")
-}
-
-/// The default of a key, or when it is required.
-fn default_sentence(variants: &[Variant<'_>], key: &str, property: &Value) -> String {
-    let needs_it = |variant: &&Variant<'_>| {
-        variant.property(key) == Some(property) && variant.required().any(|name| name == key)
-    };
-    // A variant without a tag is chosen by its first required key.
-    let chosen_by = |variant: &Variant<'_>| {
-        variant.tag().map(|(_, name)| name).or(variant.required().next()).map(str::to_owned)
-    };
-    let needing: Vec<_> = variants.iter().filter(needs_it).filter_map(chosen_by).collect();
-    match &needing[..] {
-        [] => property
-            .get("default")
-            .map(|default| format!("Default: `{default}`."))
-            .unwrap_or_default(),
-        all if all.len() == variants.len() => "Required.".to_owned(),
-        [own] if own == key && variants[0].tag().is_none() => String::new(),
-        _ if variants[0].tag().is_some() => "Required.".to_owned(),
-        some => format!("Required with `{}`.", some.join("` and `")),
-    }
+/// The first paragraph of a schema's description. Further paragraphs appear only in the schema.
+fn summary(schema: &Value) -> &str {
+    let description =
+        schema["description"].as_str().unwrap_or_else(|| panic!("{schema} has no description"));
+    description.split("\n\n").next().unwrap()
 }
 
 /// The names that a value can have, and their meaning.
@@ -545,10 +485,8 @@ fn choices(schema: &Value) -> String {
 /// reference_in_documentation`.
 #[test]
 fn reference_in_documentation_is_up_to_date() {
-    // The stage explains the keys of a story, so the other page only names them.
-    let mut described = Vec::new();
-    let page = check_reference("stage.md", 3, &mut described);
-    let presets = check_reference("presets.md", 12, &mut described);
+    let page = check_reference("stage.md", 1);
+    let presets = check_reference("presets.md", 10);
     for (name, _) in BUILT_IN {
         assert!(
             presets.contains(&format!("`{name}`")),
@@ -579,7 +517,7 @@ fn reference_in_documentation_is_up_to_date() {
 }
 
 /// Checks or updates a page with at least so many generated parts, and returns it.
-fn check_reference(name: &str, parts: usize, described: &mut Vec<String>) -> String {
+fn check_reference(name: &str, parts: usize) -> String {
     const MARKER: &str = "<!-- reference: ";
     let path = format!("{}/../docs/reference/{name}", env!("CARGO_MANIFEST_DIR"));
     let page = std::fs::read_to_string(&path).unwrap();
@@ -590,7 +528,7 @@ fn check_reference(name: &str, parts: usize, described: &mut Vec<String>) -> Str
         let (pointer, rest) = section.split_once(" -->\n").unwrap();
         let (_, rest) = rest.split_once("<!-- end -->").unwrap();
         let part = schema().pointer(pointer).unwrap_or_else(|| panic!("{pointer}"));
-        let tables = if names(part).is_some() { choices(part) } else { reference(part, described) };
+        let tables = if names(part).is_some() { choices(part) } else { reference(part) };
         updated.push_str(&format!("{MARKER}{pointer} -->\n{tables}<!-- end -->{rest}"));
         count += 1;
     }
@@ -608,11 +546,10 @@ fn check_reference(name: &str, parts: usize, described: &mut Vec<String>) -> Str
 
 #[test]
 fn examples_in_documentation_are_valid() {
-    let page = std::fs::read_to_string(concat!(
-        env!("CARGO_MANIFEST_DIR"),
-        "/../docs/reference/presets.md"
-    ))
-    .unwrap();
+    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/reference/presets.md");
+    let page = std::fs::read_to_string(path).unwrap();
+    // An example's network file is found relative to the page.
+    let parse = |text: &str| Preset::parse(path, text).unwrap_or_else(|error| panic!("{error}"));
     let mut blocks = 0;
     for block in page.split("```toml\n").skip(1) {
         let text = block.split("```").next().unwrap();
