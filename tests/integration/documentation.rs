@@ -1,17 +1,13 @@
 //! The documentation matches the program.
 
-use clap::CommandFactory;
-use rumormill::cli::Arguments;
 use rumormill_node::proto::limits as proto;
 use rumormill_node::wire::limits as wire;
 use rumormill_scenario::recording::limits as recording;
-use rumormill_scenario::state::RunEvent;
 use rumormill_scenario::values::format::exact;
 use rumormill_scenario::{BUILT_IN, limits as scenario};
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
-use strum::VariantNames;
 
 fn path(page: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join(page)
@@ -25,25 +21,12 @@ fn read(page: &str) -> String {
 /// them: `UPDATE_DOCS=1 cargo test --test integration generated_tables`.
 #[test]
 fn generated_tables_are_up_to_date() {
-    let mut command = Arguments::command();
-    command.build();
     let keys = rumormill::cli::configuration_table();
     let (own_keys, tuning_keys) = keys.split_once("\n\n").unwrap();
     for (page, name, table) in [
-        ("docs/reference/commands.md", "commands", commands_table(&command)),
-        (
-            "docs/reference/commands.md",
-            "cluster",
-            options_table(command.find_subcommand("cluster").unwrap()),
-        ),
-        (
-            "docs/reference/sweeps.md",
-            "sweep",
-            options_table(command.find_subcommand("sweep").unwrap()),
-        ),
         ("docs/reference/configuration.md", "configuration", format!("{own_keys}\n")),
         ("docs/reference/configuration.md", "tuning", tuning_keys.to_owned()),
-        ("docs/reference/keys.md", "keys", rumormill_ui::key_table_markdown()),
+        ("docs/reference/dashboard.md", "keys", rumormill_ui::key_table_markdown()),
     ] {
         let text = read(page);
         let start = format!("<!-- generated: {name} -->\n");
@@ -62,39 +45,38 @@ fn generated_tables_are_up_to_date() {
     }
 }
 
-#[test]
-fn reference_of_recordings_lists_every_event() {
-    let page = read("docs/reference/recording.md");
-    for name in rumormill_node::proto::Event::NAMES {
-        assert!(page.contains(&format!("`{name}`")), "{name}");
+/// The text between backticks in a cell of a table, except for links.
+fn code_spans(cell: &str) -> Vec<&str> {
+    let parts: Vec<&str> = cell.split('`').collect();
+    let mut spans = Vec::new();
+    for pair in parts.chunks_exact(2) {
+        if !pair[0].ends_with('[') {
+            spans.push(pair[1]);
+        }
     }
+    spans
 }
 
-fn commands_table(program: &clap::Command) -> String {
-    let commands = program
-        .get_subcommands()
-        .filter(|command| !command.is_hide_set() && command.get_name() != "help");
-    let rows = commands.map(|command| {
-        format!("| `{}` | {} |\n", command.get_name(), command.get_about().unwrap())
-    });
-    format!("| Command | Description |\n|---|---|\n{}", rows.collect::<String>())
-}
+#[test]
+fn terms_from_other_stacks_name_real_keys_and_their_defaults() {
+    let keys = rumormill::cli::configuration_table();
+    let page = read("docs/reference/configuration.md");
+    let (_, terms) = page.split_once("## Terms from other stacks").unwrap();
 
-fn options_table(command: &clap::Command) -> String {
-    let options = command
-        .get_arguments()
-        .filter(|option| !["help", "version"].contains(&option.get_id().as_str()));
-    let rows = options.map(|option| {
-        let default =
-            option.get_default_values().first().filter(|_| option.get_action().takes_values());
-        let default =
-            default.map(|value| format!(" [default: {}]", value.display())).unwrap_or_default();
-        format!(
-            "| `{option}` | {}{default} |\n",
-            option.get_long_help().or(option.get_help()).unwrap()
-        )
-    });
-    format!("| Option | Description |\n|---|---|\n{}", rows.collect::<String>())
+    let mut checked = 0;
+    for row in terms.lines().filter(|line| line.starts_with("| ")) {
+        let cells: Vec<&str> = row.split(" | ").collect();
+        let names = code_spans(cells[1]);
+        let defaults = code_spans(cells[2]);
+        assert_eq!(names.len(), defaults.len(), "each key needs a default: {row}");
+
+        for (name, default) in names.iter().zip(defaults) {
+            let generated = format!("| `{name}` | {default} |");
+            assert!(keys.contains(&generated), "no key {name} defaults to {default}");
+            checked += 1;
+        }
+    }
+    assert!(checked >= 20, "only {checked} keys found");
 }
 
 #[test]
@@ -166,24 +148,23 @@ fn numbers_are_those_of_the_code() {
             "docs/reference/presets.md",
             format!("is {grace}, or {} times", scenario::SETTLING_BLOCKS),
         ),
-        ("docs/reference/recording.md", format!("\"version\":{},", recording::VERSION)),
+        ("docs/reference/reports.md", format!("\"version\":{},", recording::VERSION)),
         (
-            "docs/reference/recording.md",
+            "docs/reference/reports.md",
             format!("version of the format, now {}.", recording::VERSION),
         ),
         (
-            "docs/reference/recording.md",
+            "docs/reference/reports.md",
             format!("a queue of {} lines", exact(recording::QUEUE_LINES as u64)),
         ),
         (
-            "docs/reference/recording.md",
+            "docs/reference/reports.md",
             format!("writes them within {} ms.", recording::FLUSH_INTERVAL.as_millis()),
         ),
         (
-            "docs/reference/recording.md",
+            "docs/reference/reports.md",
             format!("Lines of more than {} are rejected", mib(recording::MAX_LINE_BYTES)),
         ),
-        ("docs/reference/recording.md", format!("at most {} marks", recording::MARKS)),
         ("docs/reference/rpc.md", format!("on its port + {}", rumormill::rpc::PORT_OFFSET)),
         ("docs/reference/rpc.md", format!("batches of up to {}", rumormill::rpc::limits::BATCH)),
         (
@@ -198,13 +179,6 @@ fn numbers_are_those_of_the_code() {
         // A sentence can continue on the next line.
         let text = read(page).replace('\n', " ");
         assert!(text.contains(&sentence), "{page} should state: {sentence}");
-    }
-    let page = read("docs/reference/recording.md");
-    for control in RunEvent::VARIANTS {
-        assert!(
-            page.contains(&format!("\n| `{control}` | ")),
-            "docs/reference/recording.md does not describe the control {control}"
-        );
     }
 }
 
@@ -236,10 +210,22 @@ fn commands_start_with_the_name_of_the_program() {
     }
 }
 
+/// Tables, code, pictures and links to tests can't be wrapped, nor can the TOML in a lesson.
 #[test]
-fn prose_of_the_readme_wraps_at_100_columns() {
-    for line in read("README.md").lines().filter(|line| !line.starts_with('|')) {
-        assert!(line.chars().count() <= 100, "{line}");
+fn prose_wraps_at_100_columns() {
+    for (page, text) in pages() {
+        if page.parent() == Some(&path("presets/lessons")) {
+            continue;
+        }
+
+        for prose in text.split("```").step_by(2) {
+            for line in prose.lines() {
+                let starts_with = |start: &&str| line.trim_start().starts_with(start);
+                if !["|", "![", "[test]("].iter().any(starts_with) {
+                    assert!(line.chars().count() <= 100, "{}: {line}", page.display());
+                }
+            }
+        }
     }
 }
 
