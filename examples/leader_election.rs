@@ -1,4 +1,4 @@
-// Elects a leader, also on both sides of a partition:
+// Elects a leader. During a partition, each side elects its own:
 //
 //     cargo run --example leader_election -- cluster partition-heal
 //

@@ -20,7 +20,7 @@ pub(super) fn of_node(run: &LiveRun, end: &str) -> Option<String> {
     let node = snapshot.nodes.first()?;
 
     let mut rows = vec![NodeRow {
-        remark: "this node, and below it by peer".to_owned(),
+        remark: "this node, with its total traffic".to_owned(),
         ..node_row(run, &snapshot, node)
     }];
     for peer in node.peers.iter().filter(|peer| peer.is_ready) {

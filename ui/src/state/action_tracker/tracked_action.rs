@@ -237,6 +237,9 @@ fn of_newcomer(snapshot: &Snapshot, node: &Node) -> Progress {
     }
 
     let link = match inbound_limit(snapshot, node.index) {
+        Some(limit) if node.peers.len() > 1 => {
+            format!(" on links slowed to {}", format::rate(limit))
+        }
         Some(limit) => format!(" on a link slowed to {}", format::rate(limit)),
         None => String::new(),
     };

@@ -49,7 +49,7 @@ fn event(
         None if is_single => dropped,
         None => format!("{} {dropped}", last.who(|node| fold.names.node(node))),
         Some(repeats) if is_single => format!("{dropped} ({repeats})"),
-        Some(repeats) => format!("nodes {dropped} ({repeats})"),
+        Some(repeats) => format!("some nodes {dropped} ({repeats})"),
     };
 
     Some(Arc::new(RecentEvent {

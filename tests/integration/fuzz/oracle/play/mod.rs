@@ -124,6 +124,14 @@ fn newcomer_can_be_watched_on_a_chain_of_ten_blocks() {
 }
 
 #[test]
+fn newcomer_with_two_peers_has_slowed_links() {
+    play(3, (80, 24), |table| {
+        table.type_in("vjA");
+        table.await_line(2, "n8 is syncing on links slowed to");
+    });
+}
+
+#[test]
 fn double_spend_is_won_with_the_defaults_and_given_up_without_hash_power() {
     play(4, (80, 24), |table| {
         table.choose("Double-spend");
