@@ -109,12 +109,6 @@ fn controls_time(requires: Requires) -> bool {
     )
 }
 
-/// Returns whether an action's name alone doesn't say what the action does.
-fn needs_summary(action: Action) -> bool {
-    use Action::*;
-    matches!(action, Publish | Traffic | Describe | Topology | Metric | Bump)
-}
-
 fn row(action: Action, section: Section) -> String {
     let mut labels = Vec::new();
     for binding in bindings_of(action).filter(|binding| section.lists(binding)) {
@@ -130,8 +124,11 @@ fn row(action: Action, section: Section) -> String {
     let keys = if labels.is_empty() { "Menu".to_owned() } else { labels.join(" ") };
     let name = action.name();
     match bindings_of(action).find_map(KeyBinding::summary) {
-        Some(summary) if needs_summary(action) => format!("| {keys} | {name} ({summary}) |"),
-        _ => format!("| {keys} | {name} |"),
+        // The names of the navigation keys need no explanation.
+        Some(summary) if section != Section::Navigation && summary != name.replace('-', " ") => {
+            format!("| {keys} | `{name}`: {summary} |")
+        }
+        _ => format!("| {keys} | `{name}` |"),
     }
 }
 
