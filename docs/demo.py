@@ -31,8 +31,11 @@ PROGRAM = "target/debug/rumormill"
 BACKGROUND, FOREGROUND = (24, 24, 32), (214, 218, 230)
 # What the dashboard asks the terminal, and the answers for which it chooses its dark palette.
 ANSWERS = {b"\x1b]10;?": b"\x1b]10;rgb:d6/da/e6\x07", b"\x1b]11;?": b"\x1b]11;rgb:18/18/20\x07", b"\x1b[c": b"\x1b[?62c"}
-# How long the cluster runs before the film begins, so that it has a chain to sync.
-WARM_UP_SECONDS = 90
+# How long the cluster runs before the film begins, so that its bandwidth chart is full.
+WARM_UP_SECONDS = 60
+# With a delay, messages take both ways around the ring. A long chain gives a new node something to share out among its peers, and a low
+# hash rate makes it quick to mine.
+DEMO_SETTINGS = ["links.latency=30ms", "chain.blocks=800", "chain.nodes=n0..n7", "nodes.mining.tries_per_second=20"]
 
 
 def install():
@@ -363,9 +366,9 @@ def record_sequence(painter):
 
 
 def record_demo(painter):
-    """Somebody plays with the default cluster: a rumor, a spammer, a split, and a new node. Waits are sped up."""
+    """Somebody plays with the default cluster: a rumor, a spammer, a split, and a new node with three peers. Waits are sped up."""
     frames = []
-    terminal = Terminal([PROGRAM, "cluster"])
+    terminal = Terminal([PROGRAM, "cluster", *(f"--set={setting}" for setting in DEMO_SETTINGS)])
 
     def film(seconds):
         start = time.monotonic()
@@ -392,7 +395,7 @@ def record_demo(painter):
     terminal.run(WARM_UP_SECONDS)
     film(1)
     terminal.press("Mhello, everyone\r")
-    film(3.5)
+    film(5)
 
     terminal.press("jjjf")
     film(0.4)
@@ -415,11 +418,14 @@ def record_demo(painter):
     film_until("agree", speed=3)
     film(1.2)
 
+    # The new node links to the two marked nodes and the selected one.
+    terminal.press("gjvjjvjjj")
+    film(0.8)
     terminal.press("A")
-    film(1.2)
+    film(2)
     terminal.press("5")
-    film_until("agree", speed=2)
-    film(1.6)
+    film_until("agree")
+    film(2)
     terminal.quit()
     # One palette for all frames, so that unchanged cells are equal.
     cells = list(painter.cells.values())
