@@ -185,6 +185,10 @@ More examples:
 Without a dashboard, the run ends when its preset says so, unless you pass --duration. A run that \
 you change from the dashboard gets no verdict, unless you pass --duration or --junit.
 
+A resumed cluster keeps generating traffic, but has no timeline, notes or expectations. You can \
+change its --port and --processes. Wallet commands and mining_mine don't work with --processes, \
+and lab_snapshot and lab_revert don't work with --data-dir.
+
 A report replaces an existing file only once it has been written in full. You can also write a \
 report to a pipe or a device, such as /dev/stdout.
 

@@ -33,8 +33,8 @@ Examples:
 
 With --seeds, a report contains several runs. The table shows their mean with its 95% confidence \
 interval (Student's t), and the standard deviation in parentheses.
-If the variation between runs could explain a difference, it's marked \"may be chance\". Runs with \
-the same seeds are compared in pairs.";
+If the variation between runs could explain a difference, it's marked \"may be chance\". The test \
+is a paired t-test if the seeds match, and Welch's t-test otherwise, at the 5% level.";
 
 pub fn run(arguments: &CompareArguments) -> Result<ExitCode, CliError> {
     let inputs = Files::default().reads(arguments.reports.iter().map(PathBuf::as_path));

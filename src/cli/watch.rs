@@ -40,6 +40,9 @@ pub(super) struct WatchArguments {
     name: NodeName,
     /// How the members are linked: free (they find their peers themselves), line, ring, star, mesh
     /// or random. `:topology ring` on the dashboard changes it
+    ///
+    /// A line, ring or star follows the order in which members joined. A mesh gives each member up
+    /// to 32 peers, and a random topology about three.
     #[arg(
         long,
         value_name = "NAME",
@@ -53,6 +56,10 @@ pub(super) struct WatchArguments {
     #[arg(long, value_name = "DIRECTORY", requires = "listen")]
     page: Option<PathBuf>,
     /// Let pages from this origin join too, such as `https://class.example.org`; can be repeated
+    ///
+    /// By default, a page can join only if it was loaded from this machine's IP address or from
+    /// localhost. An HTTPS page needs a proxy that terminates TLS for both the page and the node.
+    /// Put the proxy's port for the node at the end of the page's URL, as in `#join=8443`.
     #[arg(long, value_name = "ORIGIN", value_parser = origin, requires = "listen")]
     origin: Vec<String>,
     /// Record all nodes to a new file, for `rumormill replay`

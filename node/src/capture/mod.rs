@@ -5,6 +5,9 @@
 //! connection, in that order and after anything that an adversary has changed, and it cannot affect
 //! what the node does. Frames are never events: a reader asks for them with a [`Query`], and
 //! [`wire::dissect`](crate::wire::dissect) explains them.
+//!
+//! Messages are kept as bytes, so their size is easy to bound, malformed frames can be kept too,
+//! and nothing is decoded until somebody looks.
 
 mod entry;
 pub mod limits;

@@ -33,7 +33,8 @@ pub struct Config {
     pub max_outbound: usize,
     /// The maximum number of inbound connections.
     pub max_inbound: usize,
-    /// The node dials known addresses until it has this many peers.
+    /// Below this many peers, the node tries harder to find some: it asks its seeds, and dials
+    /// several addresses in the same network group. It fills its outbound slots either way.
     pub min_peers: usize,
     /// An allowlist of the nodes that may be peers, besides those at bootstrap addresses, each with
     /// its listening address if it has one. `None` allows any node. [`super::Command::Neighbors`]

@@ -398,7 +398,7 @@ pub enum Output {
         direction: Direction,
     },
     /// Send a message that the conditions of the link may lose, duplicate or reorder, and that a
-    /// cut link drops.
+    /// cut link drops. On the wire it's an ordinary message, so older peers can receive it too.
     SendDatagram {
         /// The connection to send the datagram on.
         to: ConnectionId,

@@ -141,7 +141,8 @@ pub enum Reachability {
     /// No peer has tested whether the node can be dialed.
     #[default]
     Unknown,
-    /// A peer has successfully dialed the node.
+    /// A peer has successfully dialed the node. A router that filters only by IP address can pass
+    /// this test and still block strangers.
     Reachable {
         /// The address at which a peer reached the node.
         address: SocketAddr,

@@ -344,7 +344,8 @@ pub enum PunchError {
     /// two nodes sees a different port than the one that the other node dials from.
     #[error("its router changes the port of each connection")]
     OtherPortChanges,
-    /// The dial failed even though neither node's router changes the port.
+    /// The dial failed even though neither node's router changes the port. A refused connection
+    /// means that a router rejects unexpected packets instead of dropping them.
     #[error("{0}")]
     Dial(DialError),
     /// The peer that introduces the two nodes sees both at the same IP address.

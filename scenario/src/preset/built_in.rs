@@ -1,4 +1,7 @@
 //! The presets in `presets/`, which are a part of the program.
+//!
+//! The presets aren't a separate crate, because scripts that check `presets/*.toml` would mistake
+//! its `Cargo.toml` for a preset.
 
 macro_rules! built_in {
     ($($name:literal: $summary:literal,)*) => {

@@ -35,6 +35,11 @@ pub(super) struct StatusArguments {
     #[arg(long = "node", value_name = "NODE", group = "which")]
     node_option: Option<String>,
     /// Print JSON
+    ///
+    /// This is the result of the RPC method `node_status`, plus `connections`, your crashed nodes
+    /// as `down_nodes`, and frozen nodes and omitted clusters as `other_nodes`. For a stopped node,
+    /// the fields are `name`, `id`, `address`, `state`, `healthy`, `health`, `stopped_at` (Unix
+    /// milliseconds), `stopped_cleanly` and `directory`.
     #[arg(long)]
     json: bool,
     /// Wait up to this long for the node, or all of a cluster's running nodes, to answer and catch

@@ -335,6 +335,7 @@ struct WhichAddresses {
 
 async fn addresses(call: Call<WhichAddresses>) -> Result<Vec<AddressInfo>, RpcError> {
     let mut entries = call.client()?.query(|state| state.address_book(system_time())).await?;
+    // Addresses that were never seen lack the id and the age that older clients expect.
     if call.parameters.all != Some(true) {
         entries.retain(|entry| entry.node.is_some() && entry.last_seen.is_some());
     }

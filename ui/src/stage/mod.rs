@@ -7,6 +7,9 @@
 //! This file has the stage's state, and puts it on the stack of screens. `keys` has what its keys
 //! do, `draw` its parts of a frame, and `panels` its pictures. The audience can experiment with a
 //! `chain_copy` and a `hashed_text`, both of which `search` for a nonce.
+//!
+//! The stage draws its own cards, bars and tables, because they need a color for each part and an
+//! ASCII form.
 
 mod chain_copy;
 mod draw;

@@ -3,6 +3,8 @@
 //!
 //! `stream` gives that stream the behavior of a TCP connection, and `tasks` ends quinn's tasks
 //! together with the node.
+//!
+//! When a node is killed, its peers notice only once a ping times out.
 
 mod stream;
 mod tasks;

@@ -4,6 +4,8 @@
 //! protected by several properties that are hard to have at the same time: a short round-trip time,
 //! first blocks and transactions, reputation, a network of their own, and age. Of the others, the
 //! youngest one in the largest network is evicted, as in Bitcoin Core's `AttemptToEvictConnection`.
+//!
+//! A new peer must complete the encryption handshake before it can evict anyone.
 
 use super::health::UNHEALTHY;
 use crate::proto::limits::{EVICTION_GRACE, PROTECTED_SHARE};

@@ -32,6 +32,9 @@ impl FaultScheduler {
     /// Injects a manual fault, with its values capped at the limits of presets. Returns a
     /// description of what was done, which names the limits that were exceeded.
     ///
+    /// Excessive values aren't refused, because older RPC clients may send them, and `:save` must
+    /// still write a valid preset.
+    ///
     /// # Errors
     /// A message for the user if it would have no effect.
     pub fn inject(

@@ -3,6 +3,9 @@
 //!
 //! A link isn't blamed for what a known cause explains: a node at either end that is down, frozen
 //! or an adversary, a restart of the other end, a ban, or a fault that cuts it.
+//!
+//! A late pong alone isn't reported as a network problem, because a download or a short freeze
+//! delays it just as a bad network does.
 
 use super::LinkTrouble;
 use super::absence::awake_since;

@@ -1,4 +1,8 @@
 //! The input of a Unix terminal, which is a stream of bytes.
+//!
+//! The dashboard decodes keys itself, because crossterm blocks after a sequence that it doesn't
+//! know, and loses the keys after one that never ends. A reading thread would cure only the first
+//! fault, and crossterm's parser is private.
 
 use super::event::Event;
 use super::sequences::{PAUSE, Splitter};

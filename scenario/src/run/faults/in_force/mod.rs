@@ -8,6 +8,9 @@
 //! A *fault* is an entry with a number, which the Faults view and RPC list. A *change*, such as a
 //! new link or a ban, has none. Changes don't count toward the limit of faults, and clearing the
 //! faults leaves them alone.
+//!
+//! Scripts rely on the numbers in `lab_faults`, and on `lab_undo` passing over changes. So a kind
+//! of entry must never gain or lose its number.
 
 mod bans;
 mod undo;
