@@ -20,6 +20,7 @@ pub(crate) struct ClusterPlan<'a> {
     pub run_settings: RunSettings,
     pub session: SessionPlan<'a>,
     /// Whether the user is only playing: the run has a dashboard, and no verdict was asked for.
+    /// A built-in preset's expectations are then hidden, but a miss still fails the run.
     pub is_free_play: bool,
 }
 

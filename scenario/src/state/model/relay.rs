@@ -59,7 +59,8 @@ impl Relay {
     pub const SHORTEST_TIME: Duration = Duration::from_micros(100);
 
     /// Returns whether the message's propagation time from its origin is known and long enough to
-    /// be trusted.
+    /// be trusted. A watcher knows that time only if it also watches the origin, such as a block's
+    /// miner.
     pub fn is_timed(&self) -> bool {
         !self.has_unknown_start && self.took >= Self::SHORTEST_TIME
     }
