@@ -2,6 +2,9 @@
 //!
 //! The node runs in a simulation whose time is real. A second simulated node, the *gateway*, stands
 //! in for the remote one, and passes messages between the simulation and the WebSocket.
+//!
+//! The chain is only in memory, so the node downloads it again after a reload. The page keeps the
+//! node's name and key in the tab's session storage, so its coins last until the tab is closed.
 
 use crate::connection::Connection;
 use rumormill_node::Simulation;

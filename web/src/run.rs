@@ -170,6 +170,8 @@ impl Run {
             return String::new();
         }
         let Some(outcome) = self.simulation.outcome() else { return String::new() };
+        // The hash equals that of `rumormill cluster --engine simulation --headless` with the same
+        // preset and seed, so users can compare the two.
         let hash = outcome.trace_hash.map(|hash| hash.to_string());
         json!({
             "trace_hash": hash,

@@ -91,15 +91,15 @@ macro_rules! entries {
             /// The number of payments that were submitted to honest nodes.
             Payments: Count { noun: "payment" } = |run| Some(run.facts.transactions.created);
 
-            /// The number of pending payments, which wait for a block.
+            /// The number of pending payments, which wait for a block. During a partition, that
+            /// includes payments that only the side with fewer confirmed payments has mined.
             Waiting: Count { noun: "payment", label: "pending payments", needs_readings: true } =
                 |run| Some(run.facts.waiting_payments());
 
-            /// The median time that the quarter of payments with the highest fees waits for a
-            /// block.
+            /// The median wait for a block, for fees in the top quarter of the preset's fee range.
             HighFeeWait: Time = |run| run.facts.fee_waits.of_high_fees();
 
-            /// The median time that the quarter of payments with the lowest fees waits for a block.
+            /// The median wait for a block, for fees in the lowest quarter of the fee range.
             LowFeeWait: Time = |run| run.facts.fee_waits.of_low_fees();
 
             // Traffic of the measured nodes

@@ -1,5 +1,8 @@
 //! The presets in `presets/`, which are a part of the program.
 //!
+//! Scripts address a preset's entries by number, as in `--set timeline.3.at=55s`, so the entries of
+//! a released preset must keep their positions.
+//!
 //! The presets aren't a separate crate, because scripts that check `presets/*.toml` would mistake
 //! its `Cargo.toml` for a preset.
 

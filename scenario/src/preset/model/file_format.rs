@@ -128,6 +128,9 @@ pub struct Preset {
     #[serde(default, rename = "expect")]
     pub expectations: Vec<Expectation>,
     /// Parameters of custom protocols, with any names.
+    ///
+    /// With `--set`, a parameter keeps the type that the preset gives it, so `1.10` stays "1.10" if
+    /// the parameter is a string.
     #[serde(default, skip_serializing_if = "Map::is_empty")]
     pub params: Map<String, Value>,
     /// The large panels that the dashboard opens with. Default: its usual first view.

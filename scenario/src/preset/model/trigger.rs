@@ -13,6 +13,8 @@ use strum::IntoStaticStr;
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Trigger {
     /// What the entry waits for.
+    ///
+    /// A change such as `--set timeline.3.at=55s` gives the entry a fixed time instead.
     pub when: When,
     /// The nodes to watch. For tips and heights, "all" leaves out adversaries.
     ///

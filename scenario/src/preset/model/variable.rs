@@ -32,6 +32,7 @@ pub(crate) enum EventValue {
     Amount,
     Fee,
     Confirmations,
+    /// How long the payment waited for its block.
     Wait,
 }
 

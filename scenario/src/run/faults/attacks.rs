@@ -112,6 +112,8 @@ impl FaultScheduler {
             let hash_power = Fault::HashPower { share, node: attacker };
             power = format!("; {} until it ends", hash_power.named(&self.names));
             loan = Some(self.rate_for_share(attacker, share));
+            // A saved preset lends the hash power for as long as this run did, even if its race
+            // takes longer. So a saved double spend can end differently.
             self.note_manual(at, hash_power);
         }
 
