@@ -4,6 +4,8 @@ state machine is their checksum.
 
 The parameter `bug` plants a mistake: 1, 2 or 3. Try to find it from a failing seed, before you read the lines with `self.bug`.
 Bugs 1 and 3 are rare, so try a few hundred seeds of the preset `chaos`.
+
+The parameter `commands_per_second` sets how often the leader appends an entry, and `batch` how many entries go in a message.
 """
 
 from typing import Any

@@ -81,10 +81,15 @@ impl FromStr for Program {
 pub(crate) struct ProgramArguments {
     /// Run a program as a custom protocol on each node, such as "python3 chat.py" (see
     /// `rumormill protocol --help`); can be repeated
+    ///
+    /// The command is split into words, but no shell runs it. The log level `debug` shows the
+    /// protocol's values and `agree` claims, and `trace` adds every message.
     #[arg(long, value_name = "COMMAND")]
     pub protocol: Vec<Program>,
     /// Let a debugger stop protocol programs, by giving them the terminal and unlimited time for
     /// each event. Use it with --headless
+    ///
+    /// Any processes that a protocol program starts are then left running after the run.
     #[arg(long, requires = "protocol")]
     pub protocol_debug: bool,
 }
