@@ -715,7 +715,7 @@ messages! {
         /// for none.
         receipt: u64,
         /// The name of the custom protocol that receives the message, or empty if the node itself
-        /// only confirms it.
+        /// only confirms it. Releases before 0.1.4 ignore a message with an empty name.
         protocol: String,
         /// Name of the message within its protocol.
         kind: String,
