@@ -17,7 +17,7 @@ from rumormill import Protocol, run
 
 PAUSE = 0.2  # mean seconds between two operations of a client
 RETRY = 0.3
-# A shorter run never reaches the deadline. Check it with the expectation on `completed` from this example's preset.
+# For a run that ends before the deadline, copy the expectation on `completed` from this example's preset.
 DEADLINE = 40  # seconds within which some operation must complete
 INITIAL = {"stamp": [0, ""], "value": "nothing", "written": 0.0}
 
