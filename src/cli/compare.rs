@@ -14,8 +14,7 @@ pub struct CompareArguments {
     /// Reports of runs, as `rumormill cluster --report` writes them
     ///
     /// Each report is compared with the first, and changes are computed before the means are
-    /// rounded. Differences are tested at the 5% level, with a paired t-test if the seeds match,
-    /// and with Welch's t-test otherwise
+    /// rounded
     #[arg(value_name = "REPORT", required = true)]
     reports: Vec<PathBuf>,
     /// Write an HTML report with charts of all runs

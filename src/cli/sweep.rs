@@ -78,9 +78,9 @@ pub(super) struct SweepArguments {
     jobs: Option<NonZeroUsize>,
     /// Print the manifests of a Job that runs the sweep, instead of running it
     ///
-    /// The Job carries only the preset, its network file and a protocol's scripts, so install
-    /// anything else in the image. On a single machine, you can change the access mode of the Job's
-    /// volume to ReadWriteOnce
+    /// The Job carries only the preset, its network file and a protocol's scripts from the current
+    /// directory, up to 1 MB in all, so install anything else in the image. On a single machine,
+    /// you can change the access mode of the Job's volume to ReadWriteOnce
     #[cfg(feature = "export")]
     #[arg(
         long,

@@ -1,8 +1,8 @@
 //! The main comparison: links have a delay, and messages leave on a timer, so that they overlap.
 //!
 //! By default, 50 nodes in one process each connect to four earlier nodes, over TCP with Noise. A
-//! proxy adds a fixed delay to each link, and counts its bytes. The nodes take turns publishing 1
-//! KiB that doesn't compress. Each figure comes from a single run, after a warm-up.
+//! proxy adds a fixed delay to each link, and counts its bytes. The nodes take turns publishing
+//! 1 KiB that doesn't compress. Each figure comes from a single run, after a warm-up.
 
 use crate::deliveries::{Deliveries, message};
 use crate::network::Network;

@@ -7,8 +7,8 @@
 //! "Validation alone" checks one block at a time on a single thread. A syncing node can beat that
 //! time, because it verifies signatures on all cores.
 //!
-//! The simulation has no TCP. To join real peers over a slow line, run `BLOCKS=1800 WARM_UP=120
-//! tests/system/slow_line.sh`.
+//! The simulation has no TCP. To join real peers over a slow line, run
+//! `BLOCKS=1800 WARM_UP=120 tests/system/slow_line.sh`.
 
 #![allow(clippy::disallowed_methods, reason = "benchmarks use the real clock")]
 

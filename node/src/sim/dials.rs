@@ -12,7 +12,7 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 /// The number of one-way trips until the dialer's end is encrypted: a round trip for TCP, and one
-/// for the first two messages of Noise XX.
+/// for the first two messages of Noise XX. The listener can send one trip later, after the third.
 const DIALER_TRIPS: u32 = 4;
 
 /// A dial without an answer yet.

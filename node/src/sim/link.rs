@@ -1,4 +1,7 @@
 //! One direction of a connection: the messages that wait, and how they travel.
+//!
+//! TCP's congestion control isn't modeled. A connection runs at full speed from its first byte, and
+//! packet loss delays messages without lowering that speed.
 
 use crate::link::{DATAGRAM_QUEUE, LinkConditions, Packets, Shaper};
 use crate::proto::{
