@@ -72,7 +72,10 @@ Configuration:
   ...), which override the file given by --config or RUMORMILL_CONFIG, or else
   node.toml in the data directory. --print-config lists the file's keys. A list
   (PEER, --dns-seed) replaces the one that it overrides. Every switch has an
-  opposite, such as --mine or --no-ephemeral, for overriding a file.";
+  opposite, such as --mine or --no-ephemeral, for overriding a file.
+
+  In node.toml, a protocol option such as --relay-fan-out is either relay_fan_out,
+  or fan_out under [relay]. A leading ~ in a path means your home directory.";
 
 /// Lets a PEER on the command line be the name of a running node. Configuration files and
 /// environment variables outlive such nodes, so they accept only addresses.

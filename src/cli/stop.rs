@@ -222,7 +222,8 @@ impl Target {
             Ok(()) => true,
             Err(TryLockError::WouldBlock) => false,
             // On NFS, a file that another machine has removed can't be locked, so check the
-            // directory's lock instead.
+            // directory's lock instead. From such a machine, `stop` can't learn whether the node
+            // saved everything.
             Err(TryLockError::Error(_)) => !is_in_use(&self.directory),
         })?;
         Ok(read_answer(&request))

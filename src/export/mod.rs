@@ -5,6 +5,10 @@
 //!
 //! With the `public` profile, nodes ignore the private addresses that they hear about, so the
 //! containers connect only along the topology even if the preset uses discovery.
+//!
+//! The automated tests start neither Compose nor Kubernetes. One run of `ring-8` on each showed
+//! that the containers agree again after a partition (Compose 5.5), and that the pods become ready
+//! under the `restricted` profile and keep their data when all are deleted (Kubernetes 1.34).
 
 mod capacity;
 mod kubernetes;

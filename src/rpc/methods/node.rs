@@ -200,6 +200,12 @@ pub struct SyncStatus {
     pub stalled: bool,
     /// `in-sync`, `downloading`, `stalled`, `behind`, `alone`, `cannot-follow`, `paused` or
     /// `not-running`.
+    ///
+    /// A new node isn't `in-sync` while all its peers report more work than it has, but it still
+    /// mines, in case they lie. Once it has caught up, only verified headers change the status. A
+    /// download is `stalled` after 10 s without progress. If peers send headers but withhold the
+    /// blocks for 4 s, the node stops waiting, provided that at least as many other peers aren't
+    /// ahead of it.
     #[serde(default)]
     pub status: Option<String>,
     /// The status in words, as in the dashboard's header.

@@ -24,6 +24,10 @@ pub(crate) struct Readiness {
     /// `sync-paused`, `incomplete` (it lacks blocks, or can't get new ones) or `not-running`.
     /// `/ready` accepts only `in-sync` and `first`. `rumormill status --wait` also accepts `alone`
     /// and `sync-paused`, which mean that the node lacks no block that it knows of.
+    ///
+    /// A first node starts without any addresses, and stops being `first` once a peer has joined
+    /// it. A peer has joined if it sends a new header, or if it accepts connections and claims no
+    /// work that it hasn't proved.
     #[schemars(with = "String")]
     pub catch_up: CatchUp,
     /// The node's sync status in words, or its state if it isn't running.
