@@ -110,26 +110,21 @@ fn controls_time(requires: Requires) -> bool {
 }
 
 fn row(action: Action, section: Section) -> String {
-    let mut labels = Vec::new();
-    for binding in bindings_of(action).filter(|binding| section.lists(binding)) {
-        for key in binding.keys {
-            // In a table, a vertical bar needs a backslash even as code.
-            let label = format!("`{}`", key.label(GlyphSet::Unicode).replace('|', "\\|"));
-            if !labels.contains(&label) {
-                labels.push(label);
-            }
-        }
-    }
+    let bindings: Vec<_> = bindings_of(action).filter(|binding| section.lists(binding)).collect();
 
-    let keys = if labels.is_empty() { "Menu".to_owned() } else { labels.join(" ") };
-    let name = action.name();
-    match bindings_of(action).find_map(KeyBinding::summary) {
-        // The names of the navigation keys need no explanation.
-        Some(summary) if section != Section::Navigation && summary != name.replace('-', " ") => {
-            format!("| {keys} | `{name}`: {summary} |")
+    let mut labels = Vec::new();
+    for key in bindings.iter().flat_map(|binding| binding.keys) {
+        // In a table, a vertical bar needs a backslash even as code.
+        let label = format!("`{}`", key.label(GlyphSet::Unicode).replace('|', "\\|"));
+        if !labels.contains(&label) {
+            labels.push(label);
         }
-        _ => format!("| {keys} | `{name}` |"),
     }
+    let keys = if labels.is_empty() { "Menu".to_owned() } else { labels.join(" ") };
+
+    let help = bindings.first().map_or("", |binding| binding.help);
+    let first_sentence = help.split_once(". ").map_or(help, |(first, _)| first);
+    format!("| {keys} | {} | {first_sentence} |", action.name())
 }
 
 /// Returns the Markdown tables of key bindings for `docs/reference/dashboard.md`.
@@ -144,7 +139,11 @@ pub fn key_table_markdown() -> String {
     // Writing into a string cannot fail.
     let mut text = String::new();
     for &section in SECTIONS {
-        let _ = writeln!(text, "### {}\n\n| Keys | Action |\n|---|---|", section.heading());
+        let _ = writeln!(
+            text,
+            "### {}\n\n| Keys | Action | Effect |\n|---|---|---|",
+            section.heading()
+        );
         for &action in &actions {
             if Section::of(action) == Some(section) {
                 let _ = writeln!(text, "{}", row(action, section));

@@ -150,7 +150,7 @@ fn key_table_lists_every_action_that_users_can_rebind_once() {
     let mut listed: Vec<String> = table
         .lines()
         .filter(|line| line.starts_with("| `") || line.starts_with("| Menu"))
-        .map(|row| row.split(" | ").nth(1).unwrap().split(' ').next().unwrap().to_owned())
+        .map(|row| row.split(" | ").nth(1).unwrap().to_owned())
         .collect();
     listed.sort_unstable();
     assert_eq!(listed, KeyMap::actions().into_iter().collect::<Vec<_>>());
