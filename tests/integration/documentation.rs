@@ -220,8 +220,8 @@ fn prose_wraps_at_100_columns() {
 
         for prose in text.split("```").step_by(2) {
             for line in prose.lines() {
-                let starts_with = |start: &&str| line.trim_start().starts_with(start);
-                if !["|", "![", "[test]("].iter().any(starts_with) {
+                let is_table_or_picture = line.starts_with('|') || line.starts_with("![");
+                if !is_table_or_picture && !line.contains("[test](") {
                     assert!(line.chars().count() <= 100, "{}: {line}", page.display());
                 }
             }

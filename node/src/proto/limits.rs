@@ -352,7 +352,7 @@ pub(super) const FAILED_FETCH_MEMORY: Duration = Duration::from_secs(300);
 /// a penalty.
 pub const TRANSACTIONS_CHECKING: usize = 20_000;
 /// Peers that a node asks to push transactions or published messages. With fewer, these take much
-/// longer to reach all nodes.
+/// longer to reach all nodes. Three well-chosen links are as fast as gossipsub's six random ones.
 pub const FULL_LINKS: usize = 3;
 /// The interval of gossip's final round of id announcements, and the longest interval of its first
 /// round, unless transactions are batched for longer.

@@ -109,6 +109,7 @@ impl NodeFactory {
         let ids: Arc<[NodeId]> = keys.iter().map(KeyPair::node_id).collect();
         let mut spec = genesis_spec(preset, &ids);
         let history = Duration::from_millis(spec.block_time_ms).saturating_mul(preset.chain.blocks);
+        // The preloaded chain ends at the launch, so that the difficulty can adjust right away.
         if let Some(start) = start_ms {
             spec.genesis_time =
                 start.saturating_sub(u64::try_from(history.as_millis()).unwrap_or(u64::MAX));

@@ -2,7 +2,8 @@
 //!
 //! A message to a peer has no number on the wire. So an arrival belongs to the oldest message with
 //! the same nodes and content that is still expected. The sender's driver tells which datagrams its
-//! link has lost or duplicated, and the end of a connection loses the rest.
+//! link has lost or duplicated, and the end of a connection loses the rest. The diagram of a single
+//! node has only that node's own end of each message.
 
 use super::{
     Expected, Place, Route, RouteState, SequenceFold, link, message_mut, message_size, position_of,
