@@ -77,7 +77,7 @@ Examples:
 Exit codes:
   0    success
   1    a runtime error, a missed expectation, a cluster whose nodes disagree,
-       or a problem that `status` reports
+       or a node that `status` finds unhealthy
   2    an invalid argument, configuration or preset
   130  a sweep, or a run with --duration or --seeds, that was interrupted before
        its verdict";

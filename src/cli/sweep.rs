@@ -62,9 +62,9 @@ pub(super) struct SweepArguments {
     /// Write an HTML report that says what the varied keys changed, with a chart for each figure
     /// that moved
     ///
-    /// Settings are compared seed by seed, with a paired t-test and Bonferroni's correction, so a
-    /// key with no effect is credited with one in at most about 5% of sweeps. Once a key has a
-    /// clear effect, the other figures are tested less strictly, so a few charts may show chance
+    /// Settings are compared seed by seed, with a paired t-test and Bonferroni's correction. If a
+    /// key changes nothing, about 5% of sweeps at most still report an effect. Once a key has a
+    /// clear effect, the other figures are tested less strictly, so a few charts may show chance.
     #[arg(long, value_name = "FILE")]
     report: Option<PathBuf>,
     #[command(flatten)]

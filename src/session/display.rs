@@ -26,6 +26,8 @@ const CLOSE_TIMEOUT: Duration = Duration::from_secs(1);
 #[command(next_help_heading = "Display")]
 pub(crate) struct DisplayArguments {
     /// Print log lines instead of showing the dashboard. This is the default without a terminal
+    ///
+    /// In a pipe, passing this option also leaves out the closing summary on standard error.
     #[arg(long)]
     headless: bool,
     /// Print every event as a line of JSON instead of showing the dashboard

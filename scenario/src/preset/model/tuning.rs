@@ -31,8 +31,8 @@ pub struct Relay {
     /// How many peers get a new block in full. The rest get its header.
     #[serde(skip_serializing_if = "is_automatic")]
     #[schemars(extend(
-        "x-default" = "3, but all get a tiny block, and they take turns for one that \
-                       fills the uplink"
+        "x-default" = "3, except that a block of up to 1,200 bytes goes to every peer, and a \
+                       block that fills the uplink goes to one peer at a time"
     ))]
     #[schemars(range(max = MAX_CONNECTIONS))]
     pub fan_out: u32,
@@ -152,8 +152,7 @@ pub struct Sync {
     #[schemars(extend("x-default" = "5s"))]
     #[schemars(schema_with = "duration", extend("minimum" = 0.1))]
     pub retry: Option<Duration>,
-    /// A node that is more blocks behind than this leaves transactions for later, until it has
-    /// caught up.
+    /// A node that is more blocks behind than this ignores transactions until it has caught up.
     #[schemars(extend("x-default" = "32"))]
     #[schemars(range(min = 1))]
     pub initial_download: Option<u64>,
@@ -161,8 +160,8 @@ pub struct Sync {
     #[schemars(extend("x-default" = "unlimited"))]
     #[schemars(schema_with = "bandwidth_limit", extend("minimum" = MIN_SEND_BANDWIDTH))]
     pub bandwidth: Option<u64>,
-    /// How many recent blocks to keep. A node also keeps those since its last two snapshots, at
-    /// most 319.
+    /// How many recent blocks to keep. A node may keep up to 319 even if you ask for fewer, because
+    /// it needs the blocks since its last two snapshots.
     #[schemars(extend("x-default" = "all"))]
     #[schemars(range(min = 100))]
     pub keep_blocks: Option<u64>,
