@@ -257,7 +257,7 @@ const KIB: usize = 1024;
 
 messages! {
     /// Opens the conversation: the node that dialed says who it is, which chain it follows, and how
-    /// far it has got.
+    /// long that chain is.
     Handshake {
         /// The sender's identity and the state of its chain.
         hello: Hello,
@@ -269,8 +269,7 @@ messages! {
         request: false,
     }
 
-    /// Accepts a handshake: the node that was dialed says who it is, and how far its own chain has
-    /// got.
+    /// Accepts a handshake: the node that was dialed says who it is, and how long its own chain is.
     HandshakeAck {
         /// The sender's identity and the state of its chain.
         hello: Hello,

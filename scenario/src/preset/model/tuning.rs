@@ -160,7 +160,7 @@ pub struct Sync {
     #[schemars(extend("x-default" = "unlimited"))]
     #[schemars(schema_with = "bandwidth_limit", extend("minimum" = MIN_SEND_BANDWIDTH))]
     pub bandwidth: Option<u64>,
-    /// How many recent blocks to keep. A node may keep up to 319 even if you ask for fewer, because
+    /// How many recent blocks to keep. If you ask for fewer than 319, a node may keep more, because
     /// it needs the blocks since its last two snapshots.
     #[schemars(extend("x-default" = "all"))]
     #[schemars(range(min = 100))]
