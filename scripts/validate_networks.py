@@ -56,12 +56,6 @@ def paths_from(start, peers):
 
 
 def shortest_paths(program, topology):
-    """Compares block delays with the shortest paths, in a single run.
-
-    The Leios project's topology-v2.yaml models Cardano with 750 nodes and 17,851 links. When every
-    node pushes blocks to all its peers, blocks should arrive along the fastest path, plus the 50 µs
-    that the simulation adds per link.
-    """
     # The file is YAML, but also valid JSON.
     topology = json.loads(topology.read_text())["nodes"]
     index = {name: place for place, name in enumerate(topology)}
@@ -119,16 +113,6 @@ def times_by_miner(blocks, needed):
 
 
 def simblock(program, output):
-    """Simulates the network of a SimBlock run, and compares how fast blocks spread.
-
-    Our figures are from https://github.com/dsg-titech/simblock at commit 5fc7f9f7, with
-    NUM_OF_NODES = 600, END_BLOCK_HEIGHT = 1000 and CBR_USAGE_RATE = 0, which turns off compact
-    blocks.
-
-    Rumormill starts its next upload once a block is sent, while SimBlock waits until the block
-    arrives. That explains the gap in the first two rows: with SimBlock changed to start as early,
-    the gap fell below 1%. The last two rows imitate SimBlock's wait with slower links.
-    """
     regions, ends, blocks = {}, set(), defaultdict(list)
     for event in json.loads((output / "output.json").read_text()):
         match event["kind"], event["content"]:
