@@ -9,6 +9,7 @@
 //!   machines and browsers, only the arguments are checked: `tests/system` runs them.
 
 use crate::common::{TestNodes, rumormill, run};
+use clap::error::ErrorKind;
 use clap::{CommandFactory, Parser};
 use rumormill::cli::Arguments;
 use rumormill_scenario::state::model::Verdict;
@@ -256,6 +257,7 @@ fn arguments_are_valid(place: &str, words: &[&str]) {
     });
     if let Err(error) =
         Arguments::try_parse_from(std::iter::once("rumormill".to_owned()).chain(words))
+        && error.kind() != ErrorKind::DisplayHelp
     {
         panic!("{place}: {error}");
     }
