@@ -97,7 +97,7 @@ pub(crate) fn finish() {
 }
 
 /// Starts a thread that calls `accept` at intervals, and triggers the shutdown when that succeeds.
-/// It ends when the user switches to another run.
+/// The thread ends when the user switches to another run.
 fn poll(
     accept: Box<dyn Fn() -> io::Result<()> + Send>,
     shutdown: Shutdown,

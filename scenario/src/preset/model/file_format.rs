@@ -50,7 +50,7 @@ pub struct Preset {
     pub about: String,
     /// A line that stays on the dashboard.
     ///
-    /// It can include values such as `{stale}`.
+    /// The headline can include values such as `{stale}`.
     pub headline: Option<String>,
     /// A simulation's playback speed on the dashboard. Default: 1.
     ///

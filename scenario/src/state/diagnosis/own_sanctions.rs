@@ -55,7 +55,7 @@ impl OwnSanctions {
     }
 
     /// Adds the drops and bans that the user's node has suffered to the assessment of a snapshot.
-    /// They don't affect the health summary that scripts get.
+    /// These sanctions don't affect the health summary that scripts get.
     pub(crate) fn amend(&self, assessment: &mut Assessment, snapshot: &Snapshot) {
         assessment.sanctions.clone_from(&self.sanctions);
 

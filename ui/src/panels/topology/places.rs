@@ -161,8 +161,8 @@ fn slots(snapshot: &Snapshot) -> Vec<usize> {
 }
 
 /// Groups the positions of `count` nodes and external peers by their side of a network partition.
-/// Those on no side, such as a node that is down, join the first group. Returns a single group if
-/// there are no sides, or too many.
+/// Nodes on no side, such as a node that is down, join the first group. Returns a single group
+/// if there are no sides, or too many.
 fn members_of_sides(snapshot: &Snapshot, sides: &[Vec<u32>], count: usize) -> Vec<Vec<usize>> {
     let sides = if sides.len() <= MAX_SIDES { sides } else { &[] };
     let mut members = vec![Vec::new(); sides.len().max(1)];

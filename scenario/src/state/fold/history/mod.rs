@@ -166,8 +166,8 @@ impl Fold {
         self.names.has_streams |= history.has_streams;
         self.rename(ids);
 
-        // Take these over only for a single node. With several, a message is traced from node to
-        // node, which needs their events.
+        // Only a single node's relay and payment history can be restored. With several nodes, a
+        // message is traced from node to node, which needs their events.
         if is_single {
             self.relays = history.relays;
             self.payments.restore(history.payments, index);
