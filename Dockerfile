@@ -1,10 +1,10 @@
 # An image with the program, its browser page and their licenses, built from source:
 #
-#     docker build --tag rumormill:0.1.7 .
+#     docker build --tag rumormill:0.2.0 .
 #
 # Add `--platform linux/arm64` for another processor. Sweeps with a protocol in Python need its interpreter too:
 #
-#     docker build --tag rumormill:0.1.7-python --build-arg BASE=python:3.13-slim .
+#     docker build --tag rumormill:0.2.0-python --build-arg BASE=python:3.13-slim .
 #
 # To cross-build from source, Buildah 1.28 also needs `--build-arg BUILDPLATFORM=linux/amd64`.
 # Docker's legacy builder can cross-build only from dist/, with `--build-arg PROCESSOR=aarch64`.
