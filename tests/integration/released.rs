@@ -608,6 +608,82 @@ fn cluster_with_a_skipped_expectation_resumes_with_and_without_its_command() {
 }
 
 #[test]
+fn store_that_has_jumped_keeps_its_blocks_and_its_payments() {
+    let home = tempfile::tempdir().unwrap();
+    let home = home.path();
+    copy_key(&released("091d053f/wallet-plain"), &home.join("wallet"));
+    assert_eq!(restore(&released("091d053f/jumped"), &home.join("jumped")), 1);
+    let checked = output_of(home, "store check jumped");
+    assert!(checked.contains("272 blocks up to height 400"), "{checked}");
+
+    let _node = start_in(home, "node 0 --data-dir jumped --no-mine");
+    let status = result_when(home, "node_status --node jumped", |status| status["height"] == 400);
+    assert!(status["id"].as_str().unwrap().starts_with("1235c820"), "{status}");
+    assert_eq!(status["tip"], "0003832db87b4a98746aa9cd3fdaaf5b58fa09234fad19c950a58e0806574950");
+    assert_eq!(output_of(home, "balance --wallet wallet --node jumped"), "100.00\n");
+
+    // The node now wants its old blocks, but no peer has them. That is no damage.
+    stop_and_check_journal(home, "091d053f", "jumped");
+    assert_eq!(output_of(home, "store check jumped"), checked);
+
+    let mut store = DiskStore::open(&home.join("jumped"), &ChainSpec::lab()).unwrap();
+    let payments = store.load().unwrap().unwrap().payments.payments;
+    assert!(payments.keys().any(|id| id.to_string().starts_with("3aa9aef3")), "{payments:?}");
+}
+
+#[test]
+fn node_that_was_killed_during_a_reorg_returns_its_payments() {
+    let home = tempfile::tempdir().unwrap();
+    let home = home.path();
+    copy_key(&released("091d053f/wallet-plain"), &home.join("wallet"));
+    assert_eq!(restore(&released("091d053f/reorg"), &home.join("reorg")), 0);
+    assert!(output_of(home, "store check reorg").contains("338 blocks up to height 200"));
+
+    let _node = start_in(home, "node 0 --data-dir reorg --no-mine");
+    let status = result_when(home, "node_status --node reorg", |status| status["mempool"] == 3);
+    assert_eq!(status["tip"], "001262454c785c262eb007d8694ca115adaf4c6495b239ae8e1b9cf6ee1bd595");
+    output_of(home, "rpc mining_mine --node reorg");
+    assert_eq!(output_of(home, "balance --wallet wallet --node reorg"), "84.47\n");
+    stop_and_check_journal(home, "091d053f", "reorg");
+}
+
+#[test]
+fn node_that_had_practice_peers_keeps_its_chain_and_its_recording() {
+    let home = tempfile::tempdir().unwrap();
+    let home = home.path();
+    assert_eq!(restore(&released("091d053f/node"), &home.join("node")), 1);
+
+    let _node = start_in(home, "node 0 --data-dir node --no-mine");
+    let status = result_when(home, "node_status --node node", |status| status["height"] == 5);
+    assert!(status["id"].as_str().unwrap().starts_with("78a5bc0c"), "{status}");
+    assert_eq!(status["tip"], "00051f22ec935da804b65846e0219d589f8a9dfe3968cc9343bf0a9dea301637");
+    stop_and_check_journal(home, "091d053f", "node");
+
+    let events = end_of(&released("091d053f/practice.jsonl.gz")).events;
+    assert!(events.iter().any(|event| event.text.contains("practice peer p1")), "{events:?}");
+}
+
+#[test]
+fn cluster_that_has_stored_its_command_resumes_with_and_without_it() {
+    let home = tempfile::tempdir().unwrap();
+    let home = home.path();
+    copy_key(&released("091d053f/wallet-plain"), &home.join("wallet"));
+    assert_eq!(restore(&released("091d053f/cluster"), &home.join("lab")), 4);
+    forget_ports(&home.join("lab"));
+
+    let command = "ring-8 --set nodes.count=3 --set topology.kind=line --set relay.fan_out=3";
+    let first = up(home, "lab", command);
+    let status = result_when(home, "node_status --node lab/n0", |status| status["height"] == 2);
+    assert!(status["id"].as_str().unwrap().starts_with("ed670639"), "{status}");
+    assert_eq!(status["tip"], "0001e19904ba936f8186dc70608bd0617b158ff3cb4392f7bee2639925c6b78a");
+    drop(first);
+
+    let _second = up(home, "lab", "");
+    output_of(home, "rpc mining_mine --node lab/n0");
+    assert_eq!(output_of(home, "balance --wallet wallet --node lab/n0"), "98.99\n");
+}
+
+#[test]
 fn votes_of_a_validator_are_read() {
     let directory = tempfile::tempdir().unwrap();
     unpack(&released("0836bf16/node/chain.redb.gz"), &directory.path().join("chain.redb"));
@@ -629,6 +705,7 @@ fn wallets_have_the_same_accounts() {
         ("5eca01ca/wallet-plain", "7cb0bad8"),
         ("ada31713/wallet-plain", "233072e5"),
         ("df176b09/wallet-plain", "d7df3f85"),
+        ("091d053f/wallet-plain", "a591be78"),
     ] {
         let wallet = directory.path().join(account);
         copy_key(&released(name), &wallet);
