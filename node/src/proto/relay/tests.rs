@@ -311,3 +311,22 @@ fn best_transactions_are_selected_once_a_second() {
     assert_eq!(relay.best_ids(now, &mut mempool, 10), [transactions[0].id()]);
     assert_eq!(relay.best_ids(now + MEMPOOL_ANSWER, &mut mempool, 10).len(), 2);
 }
+
+#[test]
+fn transaction_whose_check_has_panicked_does_not_lend_its_id_to_the_next() {
+    let (mut fixture, mut relay, _, mut mempool) = fixture(1);
+    let unchecked = pay(0, 0, 5, 1);
+    let checked = pay(1, 0, 5, 1);
+    let Fixture { cx, peers } = &mut fixture;
+    relay.on_transactions(cx, peers, connection(1), &[unchecked, checked]);
+
+    let request = *relay.checks.keys().next().unwrap();
+    let results = vec![(checked, Ok(()))];
+    relay.on_checked(cx, peers, &mut mempool, &mut Payments::default(), request, results);
+    assert_eq!(mempool.entries().collect::<Vec<_>>(), [(checked.id(), &checked)]);
+
+    // The other one is checked when it arrives again.
+    relay.on_transactions(cx, peers, connection(1), &[unchecked]);
+    assert!(check(&mut fixture, &mut relay, &mut mempool));
+    assert!(mempool.contains(&unchecked.id()));
+}

@@ -222,16 +222,8 @@ impl Relay {
             return;
         }
         if self.checking + transactions.len() > TRANSACTIONS_CHECKING {
-            // The checks can't keep up, so these transactions are dropped and forgotten. A later
-            // mempool poll brings them back.
             for id in check.ids {
-                self.gossip.inventory.forget(&Hash256(id.0));
-                reject(
-                    cx,
-                    id,
-                    SubmitError::Overloaded,
-                    check.sender.map(|sender| sender.connection),
-                );
+                self.drop_unchecked(cx, id, check.sender.map(|sender| sender.connection));
             }
             return;
         }
@@ -260,7 +252,7 @@ impl Relay {
         let from = sender.map(|sender| sender.connection);
         let origin = if from.is_some() { Origin::Peer } else { Origin::User };
         let mut accepted = Vec::new();
-        for ((transaction, result), id) in results.into_iter().zip(ids) {
+        for (id, transaction, result) in self.match_results(cx, ids, results, from) {
             if let Err(error) = result {
                 reject(cx, id, error.into(), from);
                 if let Some(sender) = sender {
@@ -289,6 +281,36 @@ impl Relay {
         }
         self.announce(cx, peers, mempool, &accepted, origin);
         !accepted.is_empty()
+    }
+
+    /// Pairs the results of a check with the `ids` that were checked. A driver leaves out a
+    /// transaction whose check has panicked, and that one is dropped like any that can't be checked.
+    fn match_results(
+        &mut self,
+        cx: &mut Context,
+        ids: Vec<TxId>,
+        results: Vec<(Transaction, Result<(), TransactionError>)>,
+        from: Option<ConnectionId>,
+    ) -> Vec<(TxId, Transaction, Result<(), TransactionError>)> {
+        // Hashing is needed only if the positions don't correspond.
+        let is_complete = results.len() == ids.len();
+        let mut results = results.into_iter().peekable();
+
+        let mut matched = Vec::with_capacity(ids.len());
+        for id in ids {
+            match results.next_if(|(transaction, _)| is_complete || transaction.id() == id) {
+                Some((transaction, result)) => matched.push((id, transaction, result)),
+                None => self.drop_unchecked(cx, id, from),
+            }
+        }
+        matched
+    }
+
+    /// Drops a transaction that couldn't be checked, and forgets it, so that a later mempool poll
+    /// brings it back.
+    fn drop_unchecked(&mut self, cx: &mut Context, id: TxId, from: Option<ConnectionId>) {
+        self.gossip.inventory.forget(&Hash256(id.0));
+        reject(cx, id, SubmitError::Overloaded, from);
     }
 
     /// Credits a peer for being the first to deliver a transaction, when ranking pushers. Only
