@@ -457,7 +457,8 @@ pub enum Event {
         /// The percentage of the state snapshot that has been downloaded, in the phase `State`.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         state: Option<u8>,
-        /// The number of blocks still missing before the snapshot that the node started from.
+        /// The number of old blocks that the node lacks, because it has pruned them, skipped them
+        /// for a snapshot, or lost them.
         #[serde(default, skip_serializing_if = "is_zero")]
         history: u64,
     },

@@ -13,7 +13,7 @@ use super::context::Context;
 use super::limits::{COLLECTED_BLOCKS, COLLECTED_BYTES, COLLECTED_TIME, STORE_RETRY};
 use super::timers::Timer;
 use super::{Event, Failure, Output, Time};
-use crate::chain::{Block, BlockId, Ledger, PaymentChanges, Snapshot, Tip};
+use crate::chain::{Block, BlockId, Header, Ledger, PaymentChanges, Snapshot, Tip};
 use crate::store::{Batch, ProtocolChanges};
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -36,10 +36,8 @@ pub(super) struct Storage {
     barrier: Barrier,
     /// Final blocks that are not reported yet, each with the change that makes it durable.
     final_blocks: Vec<(u64, Tip)>,
-    /// Whether the headers that precede the node's starting snapshot still have to be added to a
-    /// batch for the store. Once they are, the driver keeps them until they are stored.
-    has_new_headers: bool,
-    /// Whether the store has yet to confirm the headers before the snapshot.
+    /// Whether the store has yet to confirm the headers before the snapshot. They're sent only once,
+    /// because the driver keeps a batch until it is stored.
     lacks_headers: bool,
     /// Whether the last write to the store failed and [`Timer::StoreRetry`] is set.
     pub(super) waits_for_retry: bool,
@@ -95,18 +93,17 @@ impl Storage {
             cx.failures.insert(Failure::STORE.into(), self.problem(error));
         }
         if !self.waits_for_retry {
-            self.write(cx, ledger, blocks);
+            self.write(cx, ledger, Vec::new(), blocks);
         }
     }
 
     /// Stores the state that the node starts from, with the headers before it.
     pub(super) fn store_snapshot(&mut self, cx: &mut Context, ledger: &Ledger) {
-        self.has_new_headers = true;
         self.lacks_headers = true;
-        // The snapshot is written at once, even while the store fails. If it shared a batch with
-        // the older blocks that follow, it would remove them.
+        // The headers go out at once, even while the store fails, because later blocks build on
+        // them.
         let collected = self.hand_over(cx, ledger, &[]);
-        self.write(cx, ledger, collected);
+        self.write(cx, ledger, ledger.unstored_headers(), collected);
     }
 
     /// Adds changes to the protocols' stored data to the next batch, and holds back their messages
@@ -159,8 +156,7 @@ impl Storage {
             ledger.stored(id);
         }
 
-        // The snapshot's headers are stored now, unless they haven't gone into a batch yet.
-        self.lacks_headers = self.has_new_headers;
+        self.lacks_headers = false;
         self.error = None;
         cx.recover(Failure::STORE, format!("the store works again; blocks stored: {}", ids.len()));
     }
@@ -190,21 +186,24 @@ impl Storage {
     pub(super) fn store_unconfirmed(&mut self, cx: &mut Context, ledger: &Ledger) {
         self.hand_over(cx, ledger, &[]);
         if !self.is_complete() {
-            self.write(cx, ledger, self.unconfirmed.values().cloned().collect());
+            self.write(cx, ledger, Vec::new(), self.unconfirmed.values().cloned().collect());
         }
     }
 
-    /// Sends a batch with `blocks` and all pending changes to the store.
-    fn write(&mut self, cx: &mut Context, ledger: &Ledger, blocks: Vec<Arc<Block>>) {
-        let headers = if self.has_new_headers { ledger.headers_before_first() } else { Vec::new() };
-        self.has_new_headers = false;
-
+    /// Sends a batch with `headers`, `blocks` and all pending changes to the store.
+    fn write(
+        &mut self,
+        cx: &mut Context,
+        ledger: &Ledger,
+        headers: Vec<Header>,
+        blocks: Vec<Arc<Block>>,
+    ) {
         cx.out.push(Output::Store(Batch {
             headers,
             blocks,
             tip: ledger.tip().id,
             state: ledger.state().clone(),
-            first_block: ledger.first_unpruned_block(),
+            first_block: ledger.first_kept_block(),
             snapshot: ledger
                 .snapshot()
                 .map(|(tip, state)| Snapshot { id: tip.id, state: state.clone() }),
@@ -231,7 +230,7 @@ mod tests {
         for block in &chain.blocks[1..] {
             ledger.insert_header(&block.header, u64::MAX).unwrap();
         }
-        assert!(ledger.start_from(&chain.tip(), chain.state.clone()));
+        assert!(ledger.jump_to(&chain.tip(), chain.state.clone()).is_some());
 
         let mut cx = context(Config::default());
         let mut storage = Storage::default();

@@ -5,6 +5,7 @@
 //! | `meta` | a name from the list below | a number or a block id |
 //! | `headers` | height (big-endian, so that parents come first), id | header |
 //! | `blocks` | id | checksum, block |
+//! | `skipped` | as in `headers` | nothing |
 //! | `accounts` | id | balance u64, nonce u64 |
 //! | `snapshot-accounts` | id | balance u64 and nonce u64 after the block `snapshot` |
 //! | `payments` | id, or no bytes for the mempool | checksum, payment or list of transactions |
@@ -13,8 +14,11 @@
 //! In `meta`, `format` and `chain` are u32, `first-block` is u64, and `genesis`, `tip`, `snapshot`
 //! and `final` have 32 bytes. A checksum is the first 8 bytes of the SHA-256 of what follows it.
 //!
-//! Format 1 has no `first-block` and no snapshot. The tables `payments` and `protocols` and the key
-//! `final` are optional in both formats, and versions without them leave them alone. In
+//! A header may lack its block if it is below `first-block`, or in `skipped`. That table lists the
+//! blocks that the node has yet to fetch, so that a check can tell them from lost ones.
+//!
+//! Format 1 has no `first-block` and no snapshot. The tables `skipped`, `payments` and `protocols`
+//! and the key `final` are optional in both formats, and versions without them leave them alone. In
 //! `protocols`, the empty name holds the node's own record of unfinished reorgs.
 //!
 //! Headers and blocks are encoded by bincode, as on the wire. Everything is verified when it is
@@ -31,6 +35,7 @@ use sha2::{Digest, Sha256};
 pub(super) const META: TableDefinition<'_, &str, &[u8]> = TableDefinition::new("meta");
 pub(super) const HEADERS: TableDefinition<'_, &[u8; 40], &[u8]> = TableDefinition::new("headers");
 pub(super) const BLOCKS: TableDefinition<'_, &[u8; 32], &[u8]> = TableDefinition::new("blocks");
+pub(super) const SKIPPED: TableDefinition<'_, &[u8; 40], ()> = TableDefinition::new("skipped");
 pub(super) const ACCOUNTS: TableDefinition<'_, &[u8; 32], &[u8; 16]> =
     TableDefinition::new("accounts");
 
@@ -49,6 +54,11 @@ pub(super) fn header_key(height: u64, id: &BlockId) -> [u8; 40] {
     key[..8].copy_from_slice(&height.to_be_bytes());
     key[8..].copy_from_slice(&id.0);
     key
+}
+
+/// Returns a key that sorts before those of all headers at this height.
+pub(super) fn first_key_at(height: u64) -> [u8; 40] {
+    header_key(height, &BlockId::default())
 }
 
 pub(super) fn encode(value: &impl Encoding) -> Vec<u8> {

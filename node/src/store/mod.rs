@@ -65,8 +65,8 @@ pub struct Batch {
     pub tip: BlockId,
     /// The state after the tip. The store writes the difference to the last batch.
     pub state: State,
-    /// The height from which on the store keeps all blocks of the main chain. If it has risen, the
-    /// store removes the earlier ones.
+    /// The height below which the node prunes blocks. If it has risen, the store removes the earlier
+    /// ones. A store removes no other block.
     pub first_block: u64,
     /// The newest snapshot of the state, or `None` to keep the stored one.
     pub snapshot: Option<Snapshot>,
@@ -114,7 +114,8 @@ pub trait Store: Send {
     /// The blocks from a height on of which the store has only the headers. A node fetches those of
     /// its main chain again.
     ///
-    /// By default there are none, and the node notices a missing block only when it reads it.
+    /// By default there are none, and a restarted node notices that it has skipped or lost a block
+    /// only when it reads it.
     fn missing_blocks(&self, _from_height: u64) -> Result<Vec<BlockId>, StoreError> {
         Ok(Vec::new())
     }

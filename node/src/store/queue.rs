@@ -1,9 +1,8 @@
 //! The write queue: changes that wait for a commit. Both drivers write through it.
 
 use super::{Batch, StoreError};
-use crate::chain::{Block, BlockId};
-use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
+use crate::chain::BlockId;
+use std::collections::BTreeSet;
 
 /// A queue of changes for the store, which merges batches into one and keeps that through a failed
 /// commit. The node sends changes only once, and the blocks that it sends before it learns of the
@@ -11,9 +10,6 @@ use std::sync::Arc;
 #[derive(Default)]
 pub(crate) struct WriteQueue {
     queued: Option<Box<Queued>>,
-    /// The height of the first kept block in the last batch that was committed, or 0 before the
-    /// first.
-    committed_first_block: u64,
 }
 
 struct Queued {
@@ -23,10 +19,6 @@ struct Queued {
     /// The ids of the queued blocks as a set, filled once a second batch is merged. The node sends
     /// unconfirmed blocks again, and each is queued only once.
     known: BTreeSet<BlockId>,
-    /// The queued blocks below the batch's `first_block` that were added since that height last
-    /// rose. A commit that raises the height would remove them too, so they are written again
-    /// afterwards.
-    old_blocks: BTreeMap<BlockId, Arc<Block>>,
 }
 
 impl Queued {
@@ -49,9 +41,6 @@ impl Queued {
         }
         for block in blocks {
             let id = block.id();
-            if block.header.height < self.batch.first_block {
-                self.old_blocks.insert(id, Arc::clone(&block));
-            }
             if self.known.insert(id) {
                 self.ids.push(id);
                 self.batch.blocks.push(block);
@@ -59,9 +48,6 @@ impl Queued {
         }
 
         let batch = &mut self.batch;
-        if first_block > batch.first_block {
-            self.old_blocks.clear();
-        }
         batch.headers.extend(headers);
         batch.tip = tip;
         batch.state = state;
@@ -83,38 +69,17 @@ impl WriteQueue {
             return queued.join(batch);
         }
         let ids = batch.blocks.iter().map(|block| block.id()).collect();
-        self.queued = Some(Box::new(Queued {
-            batch,
-            ids,
-            known: BTreeSet::new(),
-            old_blocks: BTreeMap::new(),
-        }));
+        self.queued = Some(Box::new(Queued { batch, ids, known: BTreeSet::new() }));
     }
 
     /// Commits the queue with `write`, unless it is empty. Returns the ids of its blocks.
     pub(crate) fn commit(
         &mut self,
-        mut write: impl FnMut(&Batch) -> Result<(), StoreError>,
+        write: impl FnOnce(&Batch) -> Result<(), StoreError>,
     ) -> Option<Result<Vec<BlockId>, StoreError>> {
-        let Queued { batch, old_blocks, .. } = self.queued.as_deref()?;
-        let first_block = batch.first_block;
-
-        let mut result = write(batch);
-        // Raising the first block has removed all blocks below it, so write those to keep again.
-        let has_pruned = first_block > self.committed_first_block;
-        if result.is_ok() && has_pruned && !old_blocks.is_empty() {
-            let blocks = old_blocks.values().cloned().collect();
-            result = write(&Batch {
-                first_block,
-                finalized: batch.finalized,
-                ..Batch::new(blocks, batch.tip, batch.state.clone())
-            });
-        }
-        if let Err(error) = result {
+        if let Err(error) = write(&self.queued.as_deref()?.batch) {
             return Some(Err(error));
         }
-
-        self.committed_first_block = first_block;
         self.queued.take().map(|queued| Ok(queued.ids))
     }
 }

@@ -245,7 +245,7 @@ fn draw_idle(ctx: &mut RenderContext<'_>, area: Rect, node: &Node, details: &Syn
     let (symbol, _, style) = ctx.node_state(node);
     let mut state = describe_sync(snapshot, node);
     if node.sync.history > 0 {
-        state += &format!(", without the first {} blocks", exact(node.sync.history));
+        state += &format!(", without {} of its old blocks", exact(node.sync.history));
     }
     let peers = if node.peers.iter().any(|peer| peer.is_ready) {
         format!("; {}", describe_peers(node))

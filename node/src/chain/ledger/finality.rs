@@ -143,8 +143,6 @@ impl Ledger {
 
         let threshold = self.threshold();
         if moved.is_some() {
-            // The new main chain may end below the first kept block of the old one.
-            self.kept_from = self.kept_from.min(self.main.height() + 1);
             // Rebuild the paths, because branches that were lighter than the old tip may be better
             // than the new one.
             self.paths = Paths::default();

@@ -18,13 +18,14 @@ impl Ledger {
             .filter(|height| self.is_unused_at(*height, &account))
             .max()
             .unwrap_or(0);
-        let heights = self.kept_from.max(unused_until + 1)..below.min(self.height() + 1);
+        let heights = self.first_kept_block().max(unused_until + 1)..below.min(self.height() + 1);
 
         let no_transactions = transaction_root(&[]);
         let entries = heights
             .rev()
             .filter_map(|height| self.main.at(height))
-            .map(|index| self.tree.get(index));
+            .map(|index| self.tree.get(index))
+            .filter(|entry| entry.has_body());
         let concerning = entries.filter(move |entry| {
             entry.header.tx_root != no_transactions || entry.header.miner == account
         });

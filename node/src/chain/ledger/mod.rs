@@ -15,6 +15,7 @@
 //! | `rewind` | undoes blocks to find the state at a fork |
 //! | `states` | the cache of recent states, checkpoints and snapshots |
 //! | `snapshot` | offers snapshots to peers, and starts from a downloaded one |
+//! | `missing` | the blocks that the store lacks, and pruning |
 //! | `history` | the blocks that may concern an account |
 //! | `on_demand` | the timestamps of blocks that are mined on demand |
 
@@ -23,6 +24,7 @@ mod branches;
 mod finality;
 mod fork_choice;
 mod history;
+mod missing;
 mod on_demand;
 mod restart;
 mod rewind;
@@ -47,6 +49,7 @@ pub use finality::RefusalReason;
 use bodies::Bodies;
 use branches::Paths;
 use fork_choice::ForkChoice;
+use missing::MissingBlocks;
 use on_demand::BlockTiming;
 pub(crate) use snapshot::Jump;
 use states::States;
@@ -87,7 +90,8 @@ pub struct Stored {
     pub tip: BlockId,
     /// The state after the tip.
     pub state: State,
-    /// The height from which on all blocks are stored. Older ones were pruned or skipped.
+    /// The height below which blocks were pruned. The store may lack later ones too, which
+    /// [`Store::missing_blocks`](crate::store::Store::missing_blocks) lists.
     pub first_block: u64,
     /// The newest stored snapshot of the state, if there is one.
     pub snapshot: Option<Snapshot>,
@@ -203,14 +207,7 @@ pub struct Ledger {
     job: Option<Index>,
     /// The blocks that an earlier job has offered for validation in advance.
     offered: Range<Index>,
-    /// All blocks of the main chain from this height on are in memory or in the store, except for
-    /// `lost` ones.
-    kept_from: u64,
-    /// The value of `kept_from` before a jump to a snapshot, for as long as the store keeps the
-    /// blocks from there on.
-    kept_from_before_jump: Option<u64>,
-    /// Validated blocks that the store should have, but doesn't.
-    lost: BTreeSet<Index>,
+    missing: MissingBlocks,
     /// The maximum number of headers whose blocks are not validated yet.
     header_limit: usize,
     /// The height up to which the best branch's headers don't count against the limit on
@@ -250,9 +247,7 @@ impl Ledger {
             loads: BTreeSet::new(),
             job: None,
             offered: 0..0,
-            kept_from: 1,
-            kept_from_before_jump: None,
-            lost: BTreeSet::new(),
+            missing: MissingBlocks::none_from(1),
             header_limit: UNVALIDATED_HEADERS,
             exempt_height: 0,
             choice: ForkChoice::default(),

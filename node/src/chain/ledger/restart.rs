@@ -6,6 +6,7 @@
 
 use super::branches::Paths;
 use super::fork_choice::ForkChoice;
+use super::missing::MissingBlocks;
 use super::states::States;
 use super::tree::GENESIS;
 use super::{Ledger, Snapshot, Stored};
@@ -18,8 +19,8 @@ impl Ledger {
     /// that unnecessary.
     ///
     /// Checks that the headers form a tree and the states belong to their blocks, but not the rules
-    /// for headers. Only the states of genesis, tip and snapshot are available, so a deeper reorg
-    /// shortly afterwards begins by undoing blocks.
+    /// for headers. Only the states of genesis, tip and newest snapshot are available at first. The
+    /// ledger computes the other snapshots again, and a reorg begins by undoing blocks.
     pub fn restore(spec: Arc<ChainSpec>, stored: Stored) -> Result<Self, RestoreError> {
         Self::new(spec).with_stored(stored)
     }
@@ -124,7 +125,7 @@ impl Ledger {
     fn resume(mut self, stored: &Stored) -> Self {
         self.states.insert(self.main.last(), stored.state.clone(), 0);
         self.state = stored.state.clone();
-        self.kept_from = stored.first_block;
+        self.missing = MissingBlocks::none_from(stored.first_block);
 
         // After a reorg, the store can still have the snapshot of the dropped branch.
         if let Some(Snapshot { id, state }) = &stored.snapshot

@@ -33,6 +33,11 @@ impl Ledger {
         None
     }
 
+    /// Returns whether undoing blocks is the way to the state at which the branch of `last` forks.
+    pub(super) fn should_rewind_for(&self, last: Index) -> bool {
+        self.fork_without_state(last).and_then(|fork| self.start_of_rewind(fork)).is_some()
+    }
+
     /// Returns the height at which the branch of `last` forks off the main chain, or `None` if the
     /// ledger has cached the state of a block between that fork and `last`.
     fn fork_without_state(&self, last: Index) -> Option<u64> {
@@ -49,8 +54,9 @@ impl Ledger {
         let above = self.heights_with_state().filter(|height| *height > fork).min()?;
         let below = self.heights_with_state().filter(|height| *height < fork).max()?;
 
-        let can_rewind = fork + 1 >= self.kept_from && self.main.at(above) != self.irreversible;
-        let can_replay = below + 1 >= self.first_block();
+        let can_rewind =
+            self.missing.has_all(fork + 1..=above) && self.main.at(above) != self.irreversible;
+        let can_replay = self.missing.has_all(below + 1..=fork);
         (can_rewind && (!can_replay || above - fork < fork - below)).then_some(above)
     }
 

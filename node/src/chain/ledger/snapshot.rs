@@ -1,29 +1,21 @@
-//! Offers states of recent blocks to peers, starts from a downloaded one, and tracks older blocks
-//! that are missing.
+//! Offers states of recent blocks to peers, and starts from a downloaded one.
 //!
 //! A *snapshot* is the state after a block at a multiple of [`SNAPSHOT_INTERVAL`]. A node *jumps*
 //! to a downloaded one by making its block the tip, without validating the blocks before it.
 //!
-//! A node that has jumped or pruned keeps all headers, but the bodies of the main chain only from
-//! some height on. That height is the field `kept_from`, and three methods report it:
-//!
-//! | Method | Answers | Differs from `kept_from` |
-//! |---|---|---|
-//! | [`Ledger::first_kept_block`] | Which blocks should the node have? | never |
-//! | [`Ledger::first_block`] | Which does it have, without a gap? | higher after a lost block |
-//! | [`Ledger::first_unpruned_block`] | Which must the store keep? | lower during a jump |
+//! Only the newest snapshot is stored. The ledger computes the others from its blocks whenever it
+//! lacks them, as after a restart or a deep reorg.
 
-use super::states::States;
+use super::states::{States, is_snapshot};
 use super::tree::{GENESIS, Index};
-use super::{Ledger, Reorg, Replay, Tip};
+use super::{Ledger, Need, Reorg, Replay, Tip};
 use crate::chain::limits::{
     SNAPSHOT_DEPTH, SNAPSHOT_HEADERS, SNAPSHOT_INTERVAL, UNVALIDATED_HEADERS,
 };
-use crate::chain::{BlockId, Header, State};
-use std::ops::Range;
+use crate::chain::{BlockId, State};
 
 /// The height of the newest snapshot on a chain of this height; `None` if the chain is too short.
-fn snapshot_height(height: u64) -> Option<u64> {
+pub(super) fn snapshot_height(height: u64) -> Option<u64> {
     let highest = height.checked_sub(SNAPSHOT_DEPTH)?;
     Some(highest - highest % SNAPSHOT_INTERVAL).filter(|height| *height > 0)
 }
@@ -46,6 +38,33 @@ impl Ledger {
         Some((self.tree.tip(index), self.states.get(index)?))
     }
 
+    /// Returns the next step toward computing a snapshot that the node lacks, or `None` if there is
+    /// nothing to do.
+    pub(super) fn recover_snapshot(&mut self) -> Option<Need> {
+        while let Some(index) = self.newest_lacking_snapshot() {
+            let need = self.replay_to(index);
+            if self.states.get(index).is_none() {
+                return need;
+            }
+        }
+
+        // Blocks may have been loaded for a snapshot that has become too old meanwhile.
+        self.loads.clear();
+        None
+    }
+
+    /// Returns the newest block whose state is or will be a snapshot, but isn't cached. It counts
+    /// only if the node has the blocks after it, without which a snapshot is of no use to a peer.
+    fn newest_lacking_snapshot(&self) -> Option<Index> {
+        let tip = self.height();
+        let heights = (1..=tip / SNAPSHOT_INTERVAL).rev().map(|number| number * SNAPSHOT_INTERVAL);
+        heights
+            .take_while(|height| is_snapshot(*height, tip - height))
+            .take_while(|height| height + 1 >= self.first_block())
+            .filter_map(|height| self.main.at(height))
+            .find(|index| self.states.get(*index).is_none())
+    }
+
     /// The block whose snapshot a node should start from: the newest on the best branch, unless
     /// that would skip a block that is to become final.
     pub fn snapshot_to_download(&self) -> Option<Tip> {
@@ -63,11 +82,20 @@ impl Ledger {
     /// undo its own branch would have to wait for the next snapshot.
     fn may_start_from(&self, index: Index) -> bool {
         let is_better = |index| self.is_better(index, self.main.last());
-        let leads_to_better = self
-            .paths
-            .iter()
-            .any(|path| path.position(&self.tree, index).is_some() && is_better(path.last()));
-        (is_better(index) || leads_to_better) && !self.skips_wanted(index)
+        let leads_to_better = || {
+            self.paths
+                .iter()
+                .any(|path| is_better(path.last()) && self.leads_to(index, path.last()))
+        };
+        (is_better(index) || leads_to_better()) && !self.skips_wanted(index)
+    }
+
+    /// Returns whether a block is beside the main chain, and is `last` or one of its ancestors. It
+    /// may count as validated, if the node has jumped to its branch before and left it again.
+    fn leads_to(&self, index: Index, last: Index) -> bool {
+        let height = self.tree.height(index);
+        let ancestor = self.tree.back_from(last).find(|other| self.tree.height(*other) <= height);
+        ancestor == Some(index) && !self.main.contains(&self.tree, index)
     }
 
     /// Raises the limit of headers while the node looks for a snapshot, which needs the headers of
@@ -103,21 +131,11 @@ impl Ledger {
     }
 
     /// Continues from a downloaded state. Its block becomes the tip without a validation of the
-    /// blocks before it. The store removes any of those that it has, and they can be [downloaded
-    /// later](Ledger::missing_history).
+    /// blocks before it. The node keeps those that it has, and the others count as
+    /// [missing](Ledger::missing_blocks).
     ///
-    /// Returns false if the state does not belong to the block, if the
-    /// block's branch is not better than the main chain, or if that would skip a block that is to
-    /// become final.
-    pub fn start_from(&mut self, id: &BlockId, state: State) -> bool {
-        let has_jumped = self.jump_to(id, state).is_some();
-        self.finish_jump();
-        has_jumped
-    }
-
-    /// Continues from a downloaded state like [`Ledger::start_from`], but the store keeps its
-    /// blocks until [`Ledger::finish_jump`], so that those of a dropped branch can still be read.
-    /// If the node stops before that, it treats the skipped blocks as lost, and fetches them.
+    /// Returns `None` if the state does not belong to the block, if the block's branch is not
+    /// better than the main chain, or if that would skip a block that is to become final.
     pub(crate) fn jump_to(&mut self, id: &BlockId, state: State) -> Option<Jump> {
         let index = self.tree.find(id)?;
         let entry = self.tree.get(index);
@@ -125,29 +143,26 @@ impl Ledger {
             return None;
         }
 
-        let height = entry.header.height;
-        let (fork, removed) = self.main.set_last(&self.tree, index);
-        self.assume_main_chain_valid();
+        self.assume_valid(index);
+        let (fork, removed) = self.set_main_chain(index);
         self.reset_states(index, state);
-
-        // The node keeps only the blocks after the snapshot, but the store must not remove the
-        // others before `finish_jump`.
-        self.forget_blocks(1..height + 1);
-        self.kept_from_before_jump = Some(self.first_unpruned_block());
-        self.kept_from = height + 1;
 
         self.paths.drop_hopeless(&self.tree, &self.threshold());
         Some(Jump { reorg: self.describe_reorg(fork, &removed) })
     }
 
-    /// Marks as validated the blocks of the main chain that were skipped by starting from a
-    /// snapshot.
-    fn assume_main_chain_valid(&mut self) {
-        for &index in self.main.from(1) {
-            if !self.tree.get(index).validated {
-                self.tree.update(index, |entry| entry.validated = true);
-                self.paths.validated(index);
-            }
+    /// Marks a snapshot's block and its ancestors as validated.
+    fn assume_valid(&mut self, last: Index) {
+        let skipped: Vec<Index> = self
+            .tree
+            .back_from(last)
+            .take_while(|index| !self.tree.get(*index).validated)
+            .collect();
+        for index in skipped.into_iter().rev() {
+            // A body that has arrived early was never compared with its header.
+            self.drop_body(index);
+            self.tree.update(index, |entry| entry.validated = true);
+            self.paths.validated(index);
         }
     }
 
@@ -160,100 +175,5 @@ impl Ledger {
         self.state = state;
         self.replay = Replay::default();
         self.job = None;
-    }
-
-    /// Lets the store remove the blocks from before a [jump to a snapshot](Ledger::jump_to), if
-    /// there was one.
-    pub(crate) fn finish_jump(&mut self) {
-        if self.kept_from_before_jump.take().is_some() {
-            // Forget the old blocks that have arrived since the jump but are still below
-            // `kept_from`, because the store removes those too.
-            self.forget_blocks(1..self.kept_from);
-        }
-    }
-
-    /// The height below which the store may remove the blocks of all branches.
-    pub(crate) fn first_unpruned_block(&self) -> u64 {
-        self.kept_from_before_jump.map_or(self.kept_from, |before| before.min(self.kept_from))
-    }
-
-    /// Returns the height from which on the node has all blocks of the main chain.
-    pub fn first_block(&self) -> u64 {
-        self.lost_heights().next().map_or(self.kept_from, |height| height + 1)
-    }
-
-    /// The height from which the store keeps the main chain. Unlike [`Ledger::first_block`], it
-    /// doesn't rise when a block is lost.
-    pub(crate) fn first_kept_block(&self) -> u64 {
-        self.kept_from
-    }
-
-    /// The heights of the main chain's blocks that the store has lost, the highest first.
-    fn lost_heights(&self) -> impl Iterator<Item = u64> + '_ {
-        let on_main =
-            self.lost.iter().rev().filter(|index| self.main.contains(&self.tree, **index));
-        on_main.map(|index| self.tree.height(*index)).take_while(|height| *height >= self.kept_from)
-    }
-
-    /// Returns the id and height of up to `count` missing blocks below [`Ledger::first_block`], the
-    /// highest first.
-    pub fn missing_history(&self, count: usize) -> impl Iterator<Item = (BlockId, u64)> + '_ {
-        let heights = self.lost_heights().chain((1..self.kept_from).rev()).take(count);
-        let entries =
-            heights.filter_map(|height| self.main.at(height)).map(|index| self.tree.get(index));
-        entries.filter(|entry| !entry.has_body()).map(|entry| (entry.id, entry.header.height))
-    }
-
-    /// Returns the headers of the main chain's blocks that are older than the first kept block,
-    /// lowest first.
-    pub fn headers_before_first(&self) -> Vec<Header> {
-        (1..self.kept_from)
-            .filter_map(|height| self.main.at(height))
-            .map(|index| self.tree.get(index).header)
-            .collect()
-    }
-
-    /// Lowers [`Ledger::first_kept_block`] after blocks were stored.
-    pub(super) fn extend_history(&mut self) {
-        let is_stored =
-            |height| self.main.at(height).is_some_and(|index| self.tree.get(index).stored);
-        while self.kept_from > 1 && is_stored(self.kept_from - 1) {
-            self.kept_from -= 1;
-        }
-    }
-
-    /// Forgets the bodies of all but the last `keep` blocks of the main chain. The store removes
-    /// them too.
-    ///
-    /// The blocks after the last two snapshots remain, because a peer that starts from one needs
-    /// them: the newest may have appeared during its download. Before the first snapshot a peer
-    /// needs all blocks, so they remain too, unless `keep` is less than the depth of a snapshot.
-    pub fn prune_history(&mut self, keep: u64) {
-        let height = self.main.height();
-        let newest_snapshot = snapshot_height(height).unwrap_or(0);
-        let is_before_first_snapshot = newest_snapshot == 0;
-        if is_before_first_snapshot && keep >= SNAPSHOT_DEPTH {
-            return;
-        }
-
-        // Until the chain has two snapshots, the height of the first one stands in for the older.
-        let older_snapshot =
-            newest_snapshot.saturating_sub(SNAPSHOT_INTERVAL).max(SNAPSHOT_INTERVAL);
-        let needed_by_peers_from = older_snapshot + 1;
-        let asked_from = (height + 1).saturating_sub(keep).max(1);
-        let keep_from = asked_from.min(needed_by_peers_from);
-
-        self.forget_blocks(self.kept_from..keep_from);
-        self.kept_from = self.kept_from.max(keep_from);
-    }
-
-    /// Forgets the bodies of the main chain at these heights.
-    fn forget_blocks(&mut self, heights: Range<u64>) {
-        for height in heights {
-            if let Some(index) = self.main.at(height) {
-                self.drop_body(index);
-                self.tree.update(index, |entry| entry.stored = false);
-            }
-        }
     }
 }

@@ -100,7 +100,7 @@ impl States {
 }
 
 /// Whether the state at this height is or will be a snapshot when the tip is `distance` above it.
-fn is_snapshot(height: u64, distance: u64) -> bool {
+pub(super) fn is_snapshot(height: u64, distance: u64) -> bool {
     height.is_multiple_of(SNAPSHOT_INTERVAL)
         && distance < SNAPSHOT_DEPTH + SNAPSHOTS * SNAPSHOT_INTERVAL
 }

@@ -45,8 +45,7 @@ impl Ledger {
         };
         self.drop_body(index);
         if self.tree.get(index).validated {
-            self.lost.insert(index);
-            return self.tree.update(index, |entry| entry.stored = false);
+            return self.set_stored(index, false);
         }
         if !self.tree.get(index).stored {
             // Skip the search below, which visits every later header: a peer can send thousands of
@@ -72,11 +71,8 @@ impl Ledger {
 
     /// Records that the store has returned a block that it couldn't read before.
     pub(crate) fn note_readable(&mut self, id: &BlockId) {
-        if self.tree.find(id).is_some_and(|index| self.lost.contains(&index)) {
+        if self.is_valid(id) {
             self.stored(id);
-            // Plan the replay again, because it may have been chosen only because this block
-            // couldn't be undone.
-            self.replay = Replay::default();
         }
     }
 
@@ -89,17 +85,15 @@ impl Ledger {
     /// Records that a block was stored, so that its body may be evicted from memory.
     pub fn stored(&mut self, id: &BlockId) {
         let Some(index) = self.tree.find(id) else { return };
-        if self.tree.height(index) < self.kept_from && !self.tree.get(index).in_memory {
+        if self.tree.height(index) < self.first_kept_block() && !self.tree.get(index).in_memory {
             // The block was pruned after it was written, and a later commit removes it, so it
             // doesn't count as stored.
             return;
         }
 
-        self.tree.update(index, |entry| entry.stored = true);
-        self.lost.remove(&index);
+        self.set_stored(index, true);
         self.bodies.stored(index);
         self.shrink_bodies();
-        self.extend_history();
     }
 
     /// Returns whether a block's validation is in progress.
@@ -113,10 +107,13 @@ impl Ledger {
         if self.job.is_some() || self.bodies.waits_for_store() {
             return Need::Nothing;
         }
-        if let Some(need) = self.wanted_states().into_iter().find_map(|index| self.replay_to(index))
-        {
+
+        let wanted = self.wanted_states();
+        let mut awaits_replay = !wanted.is_empty();
+        if let Some(need) = wanted.into_iter().find_map(|index| self.replay_to(index)) {
             return need;
         }
+
         for position in self.paths.heaviest_first(&self.tree) {
             let first = self.paths.get(position).first();
             if !self.tree.get(first).has_body() {
@@ -131,20 +128,27 @@ impl Ledger {
 
             // Check for the parent's state again, because `replay_to` may just have recovered it by
             // undoing blocks.
-            if self.states.get(parent).is_some() {
-                let blocks = self.paths.get(position).blocks().take(VALIDATION_BATCH).collect();
-                if let Some(need) = self.validate_or_load(blocks) {
-                    return need;
-                }
+            if self.states.get(parent).is_none() {
+                awaits_replay = true;
+                continue;
+            }
+            let blocks = self.paths.get(position).blocks().take(VALIDATION_BATCH).collect();
+            if let Some(need) = self.validate_or_load(blocks) {
+                return need;
             }
         }
-        Need::Nothing
+
+        // There is only one replay at a time, and one that waits for a peer's block keeps its place.
+        if awaits_replay {
+            return Need::Nothing;
+        }
+        self.recover_snapshot().unwrap_or(Need::Nothing)
     }
 
     /// Returns the next step toward computing the state after `last`, starting from the nearest
     /// state that is kept, or `None` if a body is missing.
-    fn replay_to(&mut self, last: Index) -> Option<Need> {
-        if self.replay.last != last || self.replay.blocks.is_empty() {
+    pub(super) fn replay_to(&mut self, last: Index) -> Option<Need> {
+        if !self.has_replay_to(last) {
             if let Some(need) = self.rewind_for(last) {
                 return Some(need);
             }
@@ -158,6 +162,14 @@ impl Ledger {
             self.loads.clear();
         }
         self.validate_or_load(self.replay.blocks.iter().copied().take(LOAD_BATCH).collect())
+    }
+
+    /// Returns whether the replay in progress leads to the state after `last`. One that lacks its
+    /// next block is given up once the blocks to undo have turned up instead.
+    fn has_replay_to(&self, last: Index) -> bool {
+        let Some(&next) = self.replay.blocks.front() else { return false };
+        self.replay.last == last
+            && (self.tree.get(next).has_body() || !self.should_rewind_for(last))
     }
 
     /// Returns the step that validates the first of these blocks, or else the one that loads their
@@ -268,7 +280,7 @@ impl Ledger {
 
     pub(super) fn move_tip(&mut self, index: Index, state: State) -> Connected {
         self.state = state;
-        let (fork, removed) = self.main.set_last(&self.tree, index);
+        let (fork, removed) = self.set_main_chain(index);
         self.paths.drop_hopeless(&self.tree, &self.threshold());
         Connected::Tip {
             connected: self.bodies_of(self.main.from(fork + 1)),

@@ -2,7 +2,7 @@
 
 use super::earlier::report_downloaded;
 use super::review::{Spending, Spent};
-use super::{Payments, is_own, new_payment};
+use super::{Payments, TrackedPayment, is_own, key, new_payment};
 use crate::chain::limits::LOAD_BATCH;
 use crate::chain::{
     Block, BlockId, Ledger, Mempool, PaymentStatus, Reorg, Transaction, Transfer, TxId,
@@ -156,7 +156,9 @@ impl Payments {
     /// payments.
     pub(super) fn read_main_chain(&mut self, cx: &mut Context, ledger: &Ledger, from: u64) {
         let heights = from.max(ledger.first_kept_block())..=ledger.tip().height;
-        self.add_unread(ledger, &mut heights.filter_map(|height| ledger.at_height(height)));
+        let ids = heights.filter_map(|height| ledger.at_height(height));
+        // A missing block is reviewed when it has been fetched.
+        self.add_unread(ledger, &mut ids.filter(|id| ledger.has_body(id)));
         self.load_unread(cx);
     }
 
@@ -227,6 +229,12 @@ impl Payments {
         connected: &[Arc<Block>],
         dropped: &[Arc<Block>],
     ) {
+        for block in dropped {
+            for transaction in &block.transactions {
+                self.note_dropped(transaction, block.header.height);
+            }
+        }
+
         let adopted: SmallSet<_> =
             transactions(connected).map(|transaction| &transaction.signature.0).collect();
         let mut payments = Vec::new();
@@ -242,6 +250,23 @@ impl Payments {
         });
         for (transaction, status) in payments {
             self.track_if_new(cx, transaction, status);
+        }
+    }
+
+    /// Stores an already tracked payment whose block at this `height` was dropped. The node may
+    /// know it only as pending, because a peer's copy can arrive before the block has been read.
+    fn note_dropped(&mut self, transaction: &Transaction, height: u64) {
+        let id = transaction.id();
+        let Some(TrackedPayment { payment, .. }) = self.entries.get_mut(&key(id, transaction))
+        else {
+            return;
+        };
+
+        // The review checks whether the block of a confirmed payment is still on the main chain.
+        let is_confirmed = matches!(payment.status, PaymentStatus::Confirmed { .. });
+        if !is_confirmed && payment.dropped_at.is_none() {
+            payment.dropped_at = Some(height);
+            self.changes.payments.insert(id, Some(*payment));
         }
     }
 

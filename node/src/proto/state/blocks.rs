@@ -63,11 +63,11 @@ impl State {
         self.run_miner(Miner::on_new_tip);
     }
 
-    /// Removes stored blocks that are too old, if the user wants to keep fewer than before.
+    /// Tells the store at the start if the user wants to keep fewer or more blocks than before.
     pub(super) fn prune_stored_history(&mut self) {
         let first = self.sync.ledger.first_kept_block();
         self.prune_history();
-        if self.sync.ledger.first_kept_block() > first {
+        if self.sync.ledger.first_kept_block() != first {
             self.store(&[]);
         }
     }
@@ -75,13 +75,8 @@ impl State {
     /// Prunes old blocks as configured, unless a reorg is still being processed, because the store
     /// would also remove the blocks that the reorg disconnected.
     fn prune_history(&mut self) {
-        if !self.payments.reorgs.old_tips().is_empty() {
-            return;
-        }
-
-        self.sync.ledger.finish_jump();
-        if let Some(keep) = self.cx.config.sync.keep_blocks {
-            self.sync.ledger.prune_history(keep);
+        if self.payments.reorgs.old_tips().is_empty() {
+            self.sync.ledger.keep_last_blocks(self.cx.config.sync.keep_blocks);
         }
     }
 

@@ -13,28 +13,26 @@ use std::cmp::Reverse;
 impl Synchronizer {
     /// Requests blocks that the store has lost and those before the snapshot, the newest first.
     pub(super) fn request_history(&mut self, cx: &mut Context, peers: &mut Peers) {
-        let tip = self.ledger.tip().height;
-        let lowest_to_keep =
-            cx.config.sync.keep_blocks.map_or(1, |keep| (tip + 1).saturating_sub(keep));
-        let lowest = lowest_to_keep.min(self.ledger.first_kept_block());
-        if self.ledger.first_block() <= lowest.max(1) || cx.now < self.throttled_until {
+        if !self.ledger.has_missing_blocks() || cx.now < self.throttled_until {
             return;
         }
 
         // Newer blocks come first, but only while they are arriving: they may be withheld, or their
         // reorg may need the old ones.
-        if self.ledger.best_header().height > tip && self.receives_blocks(cx.now, peers) {
+        if self.ledger.best_header().height > self.ledger.height()
+            && self.receives_blocks(cx.now, peers)
+        {
             return;
         }
 
-        for Assignment { connection, id, height } in self.assign_history(peers, lowest) {
+        for Assignment { connection, id, height } in self.assign_history(peers) {
             self.request_body(cx, peers, connection, id, height);
         }
     }
 
-    /// Distributes the missing old blocks, down to the height `lowest`, over the peers that have
-    /// proved their chains. Each goes to the peer with the most free request slots.
-    fn assign_history(&self, peers: &Peers, lowest: u64) -> Vec<Assignment> {
+    /// Distributes the missing old blocks over the peers that have proved their chains. Each goes to
+    /// the peer with the most free request slots.
+    fn assign_history(&self, peers: &Peers) -> Vec<Assignment> {
         let mut free: SmallMap<ConnectionId, usize> = peers
             .ready()
             .filter(|(_, peer)| !Self::claims_better_chain(peer, &self.ledger))
@@ -47,10 +45,8 @@ impl Synchronizer {
 
         let body_size = self.body_size.unwrap_or(EXPECTED_BODY).max(1);
         let window = (HISTORY_BYTES / body_size).clamp(1, HISTORY_BLOCKS);
-        let missing = self
-            .ledger
-            .missing_history(window)
-            .filter(|(id, height)| *height >= lowest && !self.requests.contains_key(id));
+        let missing =
+            self.ledger.missing_blocks(window).filter(|(id, _)| !self.requests.contains_key(id));
 
         let mut assignments = Vec::new();
         for (id, height) in missing {

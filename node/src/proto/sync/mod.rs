@@ -133,7 +133,7 @@ pub(crate) struct Synchronizer {
     history: Vec<Arc<Block>>,
     /// The phase that was last reported, and when.
     reported: Option<(SyncPhase, Time)>,
-    /// The last reported number of missing blocks before the snapshot.
+    /// The last reported number of old blocks that the node lacks.
     reported_history: u64,
     gap: Option<Gap>,
     search: Search,

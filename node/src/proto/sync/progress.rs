@@ -126,15 +126,10 @@ impl Synchronizer {
         has_stopped_waiting || !self.awaits_proof(cx, peers)
     }
 
-    /// Returns the number of blocks that are still missing before the snapshot.
-    fn missing_history(&self) -> u64 {
-        self.ledger.first_kept_block() - 1
-    }
-
     fn is_report_due(&self, phase: SyncPhase, now: Time) -> bool {
         let Some((reported_phase, reported_at)) = self.reported else { return true };
-        let has_history_changed = self.missing_history() != self.reported_history;
-        let has_completed_history = has_history_changed && self.missing_history() == 0;
+        let has_history_changed = self.ledger.absent_blocks() != self.reported_history;
+        let has_completed_history = has_history_changed && self.ledger.absent_blocks() == 0;
         if phase != reported_phase || has_completed_history {
             return true;
         }
@@ -145,7 +140,7 @@ impl Synchronizer {
 
     fn report_phase(&mut self, cx: &mut Context, peers: &Peers, phase: SyncPhase) {
         self.reported = Some((phase, cx.now));
-        self.reported_history = self.missing_history();
+        self.reported_history = self.ledger.absent_blocks();
         let target = if phase == SyncPhase::Synced {
             self.ledger.height()
         } else {

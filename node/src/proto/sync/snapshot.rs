@@ -315,6 +315,8 @@ impl Synchronizer {
         let state = download.state.finish()?;
         let jump = self.ledger.jump_to(&download.block.id, state)?;
         self.end_snapshot_search();
+        // The snapshot may have less work than the old tip, so more peers may now be ahead.
+        self.has_offers = true;
         Some(jump)
     }
 

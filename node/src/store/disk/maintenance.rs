@@ -1,8 +1,8 @@
 //! Maintenance of a database that no node is using: verifying it, clearing its final block, and
 //! compacting it.
 
-use super::{Checked, DiskStore, read_id};
-use crate::chain::BlockId;
+use super::{Checked, DiskStore, read_id, skipped};
+use crate::chain::{BlockId, Header};
 use crate::store::layout::META;
 use crate::store::limits::CHAIN_FILE;
 use crate::store::{Store, StoreError};
@@ -59,7 +59,9 @@ impl DiskStore {
                     )));
                 }
                 Some(_) => checked.blocks += 1,
-                None if header.height < stored.first_block => checked.missing += 1,
+                None if header.height < stored.first_block || self.has_skipped(header)? => {
+                    checked.missing += 1
+                }
                 // A missing side block is no hole: pruning removes the blocks of all branches, but
                 // only the main chain is fetched again.
                 None if !is_on_main => {}
@@ -68,6 +70,10 @@ impl DiskStore {
             progress(position + 1, stored.headers.len());
         }
         Ok((checked, holes))
+    }
+
+    fn has_skipped(&self, header: &Header) -> Result<bool, StoreError> {
+        self.run(|_, database| skipped::contains(&database.begin_read()?, header))
     }
 
     /// Forgets the final block, so that the node may choose any branch again. Returns that block,

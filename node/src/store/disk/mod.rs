@@ -6,6 +6,7 @@ mod file;
 mod maintenance;
 mod payments;
 mod protocols;
+mod skipped;
 
 use super::directory::{create_private, lock_holder, sync_directory};
 use super::layout::{self, ACCOUNTS, BLOCKS, HEADERS, META, SNAPSHOT_ACCOUNTS};
@@ -287,6 +288,7 @@ impl DiskStore {
         );
 
         self.write_blocks(&write, batch, committed.first_block)?;
+        skipped::write(&write, batch, committed.first_block)?;
         payments::write(&write, &batch.payments)?;
         protocols::write(&write, &batch.protocols)?;
         write_states_and_meta(&write, batch, committed)?;
@@ -319,8 +321,9 @@ impl DiskStore {
         }
 
         if batch.first_block > old_first_block {
-            let key = |height| layout::header_key(height, &BlockId::default());
-            for entry in headers.range(&key(old_first_block)..&key(batch.first_block))? {
+            let start = layout::first_key_at(old_first_block);
+            let end = layout::first_key_at(batch.first_block);
+            for entry in headers.range(&start..&end)? {
                 let (key, _) = entry?;
                 if let Some(id) = key.value().last_chunk() {
                     blocks.remove(id)?;
@@ -410,7 +413,7 @@ impl Store for DiskStore {
             }
 
             let mut missing = Vec::new();
-            for entry in headers.range(&layout::header_key(from_height, &BlockId::default())..)? {
+            for entry in headers.range(&layout::first_key_at(from_height)..)? {
                 let (key, _) = entry?;
                 if let Some(id) = key.value().last_chunk()
                     && blocks.get(id)?.is_none()

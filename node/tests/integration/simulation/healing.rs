@@ -8,28 +8,28 @@ use rumormill_node::store::{SharedStore, StoreError};
 use rumormill_node::testing::chain::{easy_spec, keys as payer, pay};
 use std::sync::atomic::{AtomicBool, Ordering};
 
-fn fixed(peers: &[usize], mines: bool) -> Config {
+pub(super) fn fixed(peers: &[usize], mines: bool) -> Config {
     Config { discovery: Discovery::FIXED, ..config(peers, mines) }
 }
 
-fn chain_of(blocks: usize) -> Builder {
+pub(super) fn chain_of(blocks: usize) -> Builder {
     let mut chain = Builder::new(easy_spec());
     chain.grow(blocks, 1);
     chain
 }
 
-fn batch_of(chain: &Builder) -> Batch {
+pub(super) fn batch_of(chain: &Builder) -> Batch {
     Batch::new(chain.blocks[1..].to_vec(), chain.tip(), chain.state.clone())
 }
 
 /// An empty network at the time when a chain ends.
-fn net_after(chain: &Builder) -> Net {
+pub(super) fn net_after(chain: &Builder) -> Net {
     let mut net = Net::new(easy_spec(), 1);
     net.sim.run_for(after(chain));
     net
 }
 
-fn add_with(net: &mut Net, config: Config, batch: Option<Batch>) -> SharedStore {
+pub(super) fn add_with(net: &mut Net, config: Config, batch: Option<Batch>) -> SharedStore {
     let mut store = SharedStore::new(Box::new(MemoryStore::new()));
     if let Some(batch) = batch {
         store.commit(&batch).unwrap();
@@ -38,7 +38,7 @@ fn add_with(net: &mut Net, config: Config, batch: Option<Batch>) -> SharedStore 
     store
 }
 
-fn is_complete(store: &SharedStore, chain: &Builder) -> bool {
+pub(super) fn is_complete(store: &SharedStore, chain: &Builder) -> bool {
     chain.blocks[1..].iter().all(|block| store.block(&block.id()).unwrap().is_some())
 }
 
@@ -333,8 +333,8 @@ fn jump_to_a_snapshot_is_a_reorg_that_returns_its_payments() {
     net.sim.run_for(30 * SECOND);
     assert_eq!(returned_payments(&net), PAYMENTS);
 
-    assert_eq!(store.load().unwrap().unwrap().first_block, 257);
-    assert_eq!(store.block(&first_payment).unwrap(), None, "the branch is removed afterwards");
+    assert!(store.load().unwrap().unwrap().protocols.is_empty(), "the reorg is finished");
+    assert!(store.block(&first_payment).unwrap().is_some(), "the branch stays stored");
 }
 
 #[test]
@@ -375,4 +375,28 @@ fn payments_of_a_deep_reorg_return_whenever_the_node_is_killed() {
         assert_eq!(returned_payments(&net), PAYMENTS, "after {steps} steps");
         assert!(store.load().unwrap().unwrap().protocols.is_empty(), "the reorg is finished");
     }
+}
+
+#[test]
+fn returned_payments_survive_a_kill_if_the_copies_of_a_peer_came_first() {
+    let dropped = branch_with_payments(&chain_of(0));
+    let better = chain_of(150);
+    let mut net = net_after(&better);
+    add_with(&mut net, fixed(&[], false), Some(batch_of(&better)));
+    let reporting = Config { reports_transfers: true, ..fixed(&[0], false) };
+    let (_, fails) = add_failing(&mut net, reporting, &batch_of(&dropped));
+    assert!(net.sim.run_until(60 * SECOND, SECOND, |sim| height(sim, 1) == 150));
+
+    let pending = |sim: &Simulation| sim.node(1).unwrap().mempool().len() as u64;
+    for nonce in 0..PAYMENTS {
+        net.sim.command(0, Command::Submit(Box::new(pay(0, nonce, 5, 1))));
+    }
+    assert!(net.sim.run_until(120 * SECOND, SECOND, |sim| pending(sim) == PAYMENTS));
+    fails.store(false, Ordering::Relaxed);
+    net.sim.run_for(30 * SECOND);
+
+    net.sim.kill(0);
+    net.sim.kill(1);
+    net.sim.restart(1).unwrap();
+    assert_eq!(pending(&net.sim), PAYMENTS);
 }

@@ -21,6 +21,7 @@ mod events;
 mod finality;
 mod gossip;
 mod healing;
+mod history;
 mod long_chains;
 mod newcomers;
 mod partitions;

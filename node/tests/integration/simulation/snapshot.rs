@@ -1,7 +1,7 @@
 //! Nodes that join with a snapshot.
 
 use super::*;
-use rumormill_node::chain::{KeyPair, Snapshot};
+use rumormill_node::chain::{Hash256, KeyPair, Snapshot};
 use rumormill_node::proto::{
     Input, Misbehavior, NodeBehavior, Output, ReputationReason, State, Sync, SyncMode, SyncPhase,
     Time,
@@ -103,15 +103,27 @@ fn interrupted_start_continues_after_a_restart() {
     assert!(net.sim.run_until(120 * SECOND, SECOND, complete), "height {}", height(&net.sim, node));
 }
 
+/// Adds a node with a whole chain, which answers that it lacks any snapshot.
+fn add_without_snapshots(net: &mut Net, chain: &Builder) {
+    fn deny_state(message: &mut Message) {
+        if let Message::StatePart { block, .. } = message {
+            *message = Message::NotFound { ids: vec![Hash256(block.0)] };
+        }
+    }
+
+    let node = net.sim.len();
+    net.sim.add_stopped(config(&[], false), keys(node), stored(chain));
+    net.sim.set_behavior(node, Some(Arc::new(|state| Box::new(Forger(state, deny_state)))));
+    net.sim.restart(node).unwrap();
+}
+
 #[test]
 fn without_snapshots_all_blocks_are_downloaded() {
     let (spec, chain) = long_chain(BLOCKS);
     let mut net = Net::new(spec, 3);
     net.sim.run_for(after(&chain));
-    // Their stores have no snapshot.
-    for index in 0..2 {
-        net.sim.add(config(&[], false), keys(index), stored(&chain)).unwrap();
-    }
+    add_without_snapshots(&mut net, &chain);
+    add_without_snapshots(&mut net, &chain);
     let node = net.add(joining(&[0, 1]));
     assert!(net.sim.run_until(60 * SECOND, SECOND, Simulation::agrees));
     assert_eq!(net.sim.node(node).unwrap().ledger().first_block(), 1);
@@ -166,8 +178,7 @@ impl NodeBehavior for WithoutState {
 #[test]
 fn blocks_are_downloaded_if_one_peer_has_no_snapshot_and_the_other_is_silent() {
     let (mut net, chain, store) = network(0, 7);
-    // The store of the first peer has the blocks only.
-    net.sim.add(config(&[], false), keys(0), stored(&chain)).unwrap();
+    add_without_snapshots(&mut net, &chain);
     net.sim.add_stopped(config(&[], false), keys(1), store);
     net.sim.set_behavior(1, Some(Arc::new(|state| Box::new(WithoutState(state)))));
     net.sim.restart(1).unwrap();
@@ -413,7 +424,6 @@ fn node_takes_a_newer_snapshot_if_its_peers_have_dropped_the_next_block() {
         height(&net.sim, node)
     );
     assert_eq!(net.sim.node(node).unwrap().ledger().state().root(), chain.state.root());
-    // The store has dropped the blocks before the gap, so they are downloaded again as well.
     net.sim.add(config(&[node], false), keys(3), stored(&chain)).unwrap();
     assert!(
         net.sim.run_until(600 * SECOND, SECOND, |sim| sim

@@ -203,8 +203,8 @@ pub struct Sync {
     pub from: Option<String>,
     /// Downloaded part of the state in percent, while the node starts from a snapshot.
     pub state: Option<u8>,
-    /// The number of blocks still missing from before the state snapshot that the node started
-    /// from.
+    /// The number of old blocks that the node lacks, because it has pruned them, skipped them for a
+    /// snapshot, or lost them.
     pub history: u64,
     /// Height at which the synchronization began.
     pub start: u64,

@@ -4,7 +4,8 @@
 //! the traffic stops and a connected *core* of the nodes works again. All others stay broken, so
 //! that no lucky restart repairs anything. The core then has to keep the `promises` within
 //! [`Trial::healing_time`]. In some trials, nodes prune their blocks, or their `disk` fails to read
-//! them. Some end with a `flood` of published messages. In the trials of `load`, the lines are full
+//! them. In others, nodes come back from a long absence, jump to a snapshot, and are killed or
+//! restarted around the jump. Some end with a `flood` of published messages. In the trials of `load`, the lines are full
 //! and the traffic doesn't stop. Some have large blocks on shared uplinks, and `forks` has the
 //! extremes.
 //!
@@ -12,6 +13,7 @@
 //!
 //! - No node penalizes another unless one of them, or their link, has had a fault in the last 90 s.
 //!   That holds even if blocks are large, or a node is on a long, lighter chain.
+//! - A node's stored `history` only grows unless it prunes, and it knows which blocks it lacks.
 //! - A crowd that has fallen behind one miner's large blocks catches up, although the miner's
 //!   uplink couldn't serve them all.
 //! - Within minutes, a network again carries the load that it carried before a fault.
@@ -25,7 +27,9 @@
 mod disk;
 mod flood;
 mod forks;
+mod history;
 mod load;
+mod pinned;
 mod promises;
 mod run;
 mod trial;
@@ -78,6 +82,17 @@ fn networks_heal() {
 #[ignore = "slow: .ci/run runs it"]
 fn more_networks_heal() {
     check_seeds(0..60);
+}
+
+#[test]
+fn network_heals_after_a_reorg_back_to_a_snapshot() {
+    run::play(&pinned::reorg_back_to_a_snapshot()).unwrap();
+}
+
+#[test]
+#[ignore = "slow: .ci/run runs it"]
+fn network_heals_after_jumps_on_the_same_chain() {
+    run::play(&pinned::jump_on_the_same_chain()).unwrap();
 }
 
 /// Checks the first load trial: a single payer, whose network is split.

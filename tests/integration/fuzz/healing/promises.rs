@@ -3,6 +3,7 @@
 use super::trial::Trial;
 use crate::fuzz::check::{Player, describe_tips};
 use rumormill_node::chain::Transfer;
+use rumormill_node::chain::limits::{SNAPSHOT_DEPTH, SNAPSHOT_INTERVAL};
 use rumormill_node::proto::State;
 use rumormill_node::store::Store;
 use std::collections::BTreeSet;
@@ -18,6 +19,12 @@ pub(super) enum Broken {
     Payment { node: u32, transfer: Transfer },
     #[error("the store of n{node} lacks block {height}")]
     Store { node: u32, height: u64 },
+    #[error("n{node} has removed a block from its store")]
+    Removed { node: u32 },
+    #[error("n{node} doesn't know that it lacks block {height}")]
+    Overlooked { node: u32, height: u64 },
+    #[error("n{node} offers no snapshot")]
+    Snapshot { node: u32 },
     #[error("n{node} has banned or dropped an honest peer: {reason}")]
     Ban { node: u32, reason: String },
     #[error(
@@ -86,6 +93,7 @@ impl Promises {
         self.check_chain(player)?;
         self.check_payments(player)?;
         self.check_stores(player)?;
+        self.check_snapshots(player)?;
         self.check_agreement(player)
     }
 
@@ -105,6 +113,17 @@ impl Promises {
             let payer = accounts.get(&transfer.from).unwrap_or_default();
             if payer.nonce == transfer.nonce && payer.balance >= transfer.cost().unwrap() {
                 return Err(Broken::Payment { node, transfer });
+            }
+        }
+        Ok(())
+    }
+
+    fn check_snapshots(&self, player: &Player) -> Result<(), Broken> {
+        for &node in &self.core {
+            let ledger = state_of(player, node).ledger();
+            let is_long = ledger.tip().height >= SNAPSHOT_INTERVAL + SNAPSHOT_DEPTH;
+            if is_long && ledger.snapshot().is_none() {
+                return Err(Broken::Snapshot { node });
             }
         }
         Ok(())

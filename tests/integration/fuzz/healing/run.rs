@@ -1,5 +1,6 @@
 //! Plays the faults of a trial while users pay, and then waits for its core to heal.
 
+use super::history::StoredBlocks;
 use super::promises::{Broken, Promises, state_of};
 use super::trial::Trial;
 use super::{disk, flood};
@@ -8,7 +9,7 @@ use rand::rngs::ChaCha8Rng;
 use rand::{RngExt, SeedableRng};
 use rumormill_node::chain::limits::BODIES_AT_START;
 use rumormill_node::chain::{BlockId, NodeId, PaymentStatus, Transfer, TxId};
-use rumormill_node::proto::{Command, DisconnectReason, Event, NodeEvent, Time};
+use rumormill_node::proto::{Command, DisconnectReason, Event, NodeEvent, SyncPhase, Time};
 use rumormill_node::store::Store;
 use rumormill_scenario::NodeFactory;
 use std::collections::{BTreeMap, BTreeSet};
@@ -68,6 +69,10 @@ struct Run<'a> {
     last_new_tip: Time,
     dropped_by_blocks: Vec<Transfer>,
     reads_fail: Arc<AtomicBool>,
+    /// The sample of each node's stored blocks, by index.
+    stored: Vec<StoredBlocks>,
+    /// When the nodes that have begun to download a snapshot are interrupted.
+    interruptions: BTreeMap<u32, Duration>,
 }
 
 impl<'a> Run<'a> {
@@ -88,6 +93,7 @@ impl<'a> Run<'a> {
                     | Event::Reputation { delta: ..0, .. }
                     | Event::Reorg { .. }
                     | Event::TipChanged { .. }
+                    | Event::Sync { phase: SyncPhase::State, .. }
                     | Event::Payment { status: PaymentStatus::Dropped, .. }
             )
         }));
@@ -116,6 +122,8 @@ impl<'a> Run<'a> {
             last_new_tip: Time::default(),
             dropped_by_blocks: Vec::new(),
             reads_fail,
+            stored: vec![StoredBlocks::default(); trial.quirks.len()],
+            interruptions: BTreeMap::new(),
         }
     }
 
@@ -201,9 +209,12 @@ impl<'a> Run<'a> {
             while let Ok(event) = self.events.try_recv() {
                 self.on_event(event)?;
             }
+            self.interrupt_jumps();
         }
 
         for node in self.trial.core.clone() {
+            let prunes = self.trial.quirks[node as usize].prunes;
+            self.stored[node as usize].check(&self.player, node, prunes)?;
             if let Some(limit) = self
                 .player
                 .simulation()
@@ -249,6 +260,12 @@ impl<'a> Run<'a> {
                 }
                 Ok(())
             }
+            Event::Sync { phase: SyncPhase::State, .. } => {
+                if let Some(interruption) = self.trial.quirks[node as usize].after_jump {
+                    self.interruptions.entry(node).or_insert(self.now + interruption.delay);
+                }
+                Ok(())
+            }
             Event::Payment { transfer, .. } if at == self.last_new_tip => {
                 self.dropped_by_blocks.push(transfer);
                 Ok(())
@@ -258,15 +275,34 @@ impl<'a> Run<'a> {
     }
 
     fn on_deep_reorg(&mut self, node: u32) {
+        if self.trial.quirks[node as usize].stops_after_reorg {
+            self.restart(node, false);
+        }
+    }
+
+    fn interrupt_jumps(&mut self) {
+        let now = self.now;
+        let due: Vec<_> = self.interruptions.extract_if(.., |_, at| *at <= now).collect();
+        for (node, _) in due {
+            let interruption = self.trial.quirks[node as usize].after_jump.unwrap();
+            self.restart(node, interruption.is_kill);
+        }
+    }
+
+    /// Ends a running node and starts it again, unless the time for faults is over.
+    fn restart(&mut self, node: u32, is_kill: bool) {
         let index = node as usize;
         let simulation = self.player.simulation_mut();
-        if self.trial.quirks[index].stops_after_reorg
-            && self.now < self.trial.duration
-            && simulation.node(index).is_some()
-        {
+        if self.now >= self.trial.duration || simulation.node(index).is_none() {
+            return;
+        }
+
+        if is_kill {
+            simulation.kill(index);
+        } else {
             simulation.command(index, Command::Shutdown);
             simulation.run_for(Duration::from_millis(1));
-            simulation.restart(index).unwrap();
         }
+        simulation.restart(index).unwrap();
     }
 }

@@ -25,6 +25,10 @@ const AFTERMATH: Duration = Duration::from_secs(30);
 /// or follows a payment for.
 const LONG_OUTAGE: Duration = Duration::from_secs(1_200);
 
+/// The length of a split during which some nodes are away. Their own side mines enough blocks
+/// meanwhile for a new snapshot.
+const JUMP_OUTAGE: Duration = Duration::from_secs(900);
+
 /// The blocks that a pruning node is told to keep.
 const KEPT_BLOCKS: u64 = 100;
 
@@ -64,7 +68,7 @@ pub(super) struct Trial {
 }
 
 /// The settings of a node that a preset can't express.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Quirks {
     pub disk_latency: Duration,
     /// How long before the faults end the node starts to miss all announcements.
@@ -73,9 +77,17 @@ pub(super) struct Quirks {
     /// The node's disk fails to read blocks around the end of the long outage, when the reorgs
     /// happen.
     pub has_failing_reads: bool,
-    prunes: bool,
-    uses_snapshot: bool,
-    has_tiny_limits: bool,
+    pub prunes: bool,
+    pub uses_snapshot: bool,
+    pub has_tiny_limits: bool,
+    pub after_jump: Option<Interruption>,
+}
+
+/// How a node ends, to start again at once, after it has begun to download a snapshot.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Interruption {
+    pub delay: Duration,
+    pub is_kill: bool,
 }
 
 impl Quirks {
@@ -88,6 +100,7 @@ impl Quirks {
             prunes: false,
             uses_snapshot: rng.random(),
             has_tiny_limits: rng.random_ratio(1, 4),
+            after_jump: None,
         }
     }
 
@@ -119,7 +132,14 @@ impl Trial {
 
         let usual_outage = pick(rng, &[10, 30, 120, 240, 480]) * SECOND;
         let is_long = matches!(seed % 8, 5 | 6);
-        let outage = if is_long { LONG_OUTAGE } else { usual_outage };
+        let has_absences = matches!(seed % 16, 2 | 7 | 8 | 15);
+        let outage = if is_long {
+            LONG_OUTAGE
+        } else if has_absences {
+            JUMP_OUTAGE
+        } else {
+            usual_outage
+        };
         let mut scenario = Scenario {
             nodes,
             miners: if is_long { core.clone().collect() } else { draw_miners(rng, &core) },
@@ -167,11 +187,45 @@ impl Trial {
             has_pruning: seed % 4 == 2,
             ends_with_flood,
         };
-        if rng.random_ratio(1, 4) {
+        let is_public = rng.random_ratio(1, 4);
+        trial.draw_disks(rng, is_long);
+        if has_absences {
+            trial.draw_absences(rng);
+        }
+        trial.draw_interruptions(rng);
+        if is_public {
             trial.use_public_timing();
         }
-        trial.draw_disks(rng, is_long);
         trial
+    }
+
+    /// Takes about half of the core away for most of the split. Those nodes then jump to a snapshot
+    /// of their own chain, and some of them to another once the split ends.
+    fn draw_absences(&mut self, rng: &mut ChaCha8Rng) {
+        for node in self.core.clone().skip(1) {
+            if rng.random() {
+                continue;
+            }
+            self.quirks[node as usize].uses_snapshot = true;
+
+            let nodes = Selection::of_nodes([node]);
+            let fault = pick(rng, &[Fault::Kill(nodes.clone()), Fault::Leave(nodes)]);
+            let start = WARM_UP + rng.random_range(Duration::ZERO..MINUTE);
+            let length = JUMP_OUTAGE - rng.random_range(MINUTE..3 * MINUTE);
+            self.preset.timeline.push(entry(start, fault, Some(length)));
+        }
+        self.preset.timeline.sort_by_key(|fault| fault.at);
+    }
+
+    /// Decides which nodes are killed or restarted before, during or soon after their jumps.
+    fn draw_interruptions(&mut self, rng: &mut ChaCha8Rng) {
+        for quirks in &mut self.quirks {
+            let interruption = Interruption {
+                delay: pick(rng, &[0, 1, 2, 5, 15]) * SECOND,
+                is_kill: rng.random(),
+            };
+            quirks.after_jump = rng.random_ratio(2, 3).then_some(interruption);
+        }
     }
 
     /// Decides which nodes prune, and whose disk fails to read.

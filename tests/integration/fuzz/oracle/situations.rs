@@ -93,7 +93,7 @@ impl Situation {
             Self::Download => &[Downloading, Speed, Downloaded],
             Self::FrozenSource => &[Stalled, Silence],
             Self::DeadSource => &[Alone],
-            Self::PrunedSource => &[Stalled],
+            Self::PrunedSource => &[Stalled, OldBlocks],
             Self::SlowClock | Self::ConflictingFinality => &[CannotFollow, RefusedChain],
             Self::FastClock => &[Clock, ClockOffset, ClockBehindChain, RefusedChain, Ready],
             Self::LowerReorg => &[Fork, LowerPeerHeight, LostRewards],

@@ -46,7 +46,7 @@ fn reorg_after_a_restart_reads_only_the_blocks_that_it_removes() {
     let chain = busy_chain(400);
     let mut node = restarted(&chain, 1);
     assert!(follows_reorg(&mut node, &chain, 300));
-    assert_eq!((node.loads, node.replays), (100, 0));
+    assert_eq!(node.until_reorg, (100, 0));
 }
 
 #[test]

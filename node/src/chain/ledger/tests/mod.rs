@@ -35,6 +35,8 @@ struct Node {
     /// Number of bodies requested from the store.
     loads: usize,
     replays: usize,
+    /// The loads and replays up to the latest reorg. Later ones compute the new chain's snapshots.
+    until_reorg: (usize, usize),
 }
 
 impl Node {
@@ -45,6 +47,7 @@ impl Node {
             connected: Vec::new(),
             loads: 0,
             replays: 0,
+            until_reorg: (0, 0),
         }
     }
 
@@ -79,6 +82,9 @@ impl Node {
                     if verdict.result.is_ok() && !self.store.contains_key(&verdict.id) {
                         self.store.insert(verdict.id, verdict.block);
                         self.ledger.stored(&verdict.id);
+                    }
+                    if matches!(connected, Connected::Tip { reorg: Some(_), .. }) {
+                        self.until_reorg = (self.loads, self.replays);
                     }
                     self.connected.push(connected);
                 }

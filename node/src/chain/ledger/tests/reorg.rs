@@ -59,8 +59,9 @@ fn deep_reorg_replays_blocks_from_a_checkpoint() {
         assert_eq!(node.ledger.tip().id == b.tip(), block.id() == b.tip());
     }
     assert_eq!(node.ledger.state().root(), b.state.root());
-    assert!(node.replays > 0 && node.replays <= 75, "{} replays", node.replays);
-    assert!(node.loads >= node.replays && node.loads <= node.replays + 16, "{} loads", node.loads);
+    let (loads, replays) = node.until_reorg;
+    assert!((1..=75).contains(&replays), "{replays} replays");
+    assert!((replays..=replays + 16).contains(&loads), "{loads} loads");
     let reorgs = node.reorgs();
     assert_eq!((reorgs.len(), reorgs[0].depth, reorgs[0].fork_height), (1, 300, 600));
     assert!(reorgs[0].disconnected.len() < 300, "some bodies are not in memory");

@@ -89,10 +89,33 @@ fn only_a_hole_in_the_main_chain_is_damage() {
     store.commit(&Batch { headers: vec![side.header], ..chain.batch_of(3) }).unwrap();
     assert_eq!(store.check(|_, _| {}).unwrap().blocks, 3);
 
-    let lost = chain.block();
-    store.commit(&Batch { headers: vec![lost.header], ..chain.batch() }).unwrap();
-    assert_eq!(store.missing_blocks(2).unwrap(), [lost.id()]);
+    let skipped = chain.block();
+    let batch = chain.batch();
+    store.commit(&Batch { headers: vec![skipped.header], ..batch.clone() }).unwrap();
+    assert_eq!(store.missing_blocks(2).unwrap(), [skipped.id()]);
+    assert_eq!(store.check(|_, _| {}).unwrap().blocks, 4);
+
+    // The block is fetched, and then lost.
+    store.commit(&Batch { blocks: vec![skipped.clone()], ..batch }).unwrap();
+    let lose_block = |_: &DiskStore, database: &mut redb::Database| {
+        let write = database.begin_write()?;
+        write.open_table(crate::store::layout::BLOCKS)?.remove(&skipped.id().0)?;
+        Ok(write.commit()?)
+    };
+    store.run(lose_block).unwrap();
     assert!(store.check(|_, _| {}).unwrap_err().to_string().contains("missing 1 of its blocks"));
+}
+
+#[test]
+fn pruned_blocks_are_no_damage_once_the_node_wants_them_again() {
+    let directory = tempfile::tempdir().unwrap();
+    let mut chain = Chain::new();
+    let mut store = open(directory.path());
+    store.commit(&Batch { first_block: 4, ..chain.batch_of(5) }).unwrap();
+    store.commit(&chain.batch()).unwrap();
+
+    let checked = store.check(|_, _| {}).unwrap();
+    assert_eq!((checked.blocks, checked.missing), (3, 3));
 }
 
 #[test]

@@ -99,6 +99,8 @@ pub(super) enum Claim {
     /// A node that has received no block of a chain that its peer has always had is neither in sync
     /// nor ready.
     NeverCaughtUp,
+    /// A node lacks as many old blocks as it is said to.
+    OldBlocks,
     /// A node that keeps up with its honest peers hasn't stalled, whatever an adversary offers.
     KeepsUp,
     Ready,

@@ -4,6 +4,7 @@ use super::super::situations::Situation;
 use super::super::truth::Fact;
 use super::super::views::Viewer;
 use super::{CATCHING_UP, Claim, Examination, NEWS, PATIENCE, SAMPLE, Subject};
+use rumormill_node::chain::limits::SNAPSHOT_INTERVAL;
 use rumormill_node::proto::{State, Time};
 use rumormill_scenario::state::Happening;
 use rumormill_scenario::state::diagnosis::{describe_sync, unready};
@@ -34,6 +35,7 @@ pub(super) fn check(exam: &mut Examination<'_>, subject: Subject<'_>) {
         _ => {}
     }
     never_caught_up(exam, subject);
+    old_blocks(exam, subject);
     keeps_up(exam, subject);
     speed(exam, subject);
     downloaded(exam, index);
@@ -102,6 +104,22 @@ fn never_caught_up(exam: &mut Examination<'_>, Subject { index, shown, real }: S
         && unready(snapshot).is_some();
     exam.expect(Claim::NeverCaughtUp, is_admitted, || {
         format!("n{index} has no block yet, and says \"{text}\"")
+    });
+}
+
+fn old_blocks(exam: &mut Examination<'_>, Subject { index, shown, real }: Subject<'_>) {
+    let said = shown.sync.history;
+    if said == 0 {
+        return;
+    }
+
+    let ledger = real.ledger();
+    let ids = (1..=ledger.tip().height).filter_map(|height| ledger.at_height(height));
+    let lacking = ids.filter(|id| !ledger.has_body(id)).count() as u64;
+    // The node may have pruned up to its next snapshot since its last report.
+    let is_true = lacking == said || lacking == said + SNAPSHOT_INTERVAL;
+    exam.expect(Claim::OldBlocks, is_true, || {
+        format!("n{index} is said to lack {said} old blocks, but lacks {lacking}")
     });
 }
 
