@@ -5,7 +5,7 @@ use super::{
     SubmitError, Time,
 };
 use crate::chain::{
-    AccountId, Block, BlockId, Hash256, MiningJob, NodeId, Transaction, TransactionError,
+    AccountId, Block, BlockId, Hash256, MiningJob, NodeId, Transaction, TransactionError, Transfer,
     ValidationJob, Verdict,
 };
 use crate::store::{Batch, SavedAddresses};
@@ -39,7 +39,7 @@ pub enum Command {
         fee: u64,
     },
     /// Signs and submits a transfer as generated traffic. Unlike with [`Command::Transfer`], the
-    /// node doesn't keep it.
+    /// node doesn't write it to its store, so a kill loses it.
     SampleTransfer {
         /// The receiving account.
         to: AccountId,
@@ -48,6 +48,9 @@ pub enum Command {
         /// The miner's fee.
         fee: u64,
     },
+    /// Signs the transfers of [`Command::SampleTransfer`] again after a restart, lowest nonce first.
+    /// They don't count as new submissions, and any whose nonce is taken are ignored.
+    RestoreSampleTransfers(Vec<Transfer>),
     /// [`Command::Transfer`] with a given nonce, to replace the waiting transfer that has it.
     ReplaceTransfer {
         /// The receiving account.

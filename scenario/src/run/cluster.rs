@@ -2,13 +2,14 @@
 
 use super::backend::BackendHandle;
 use super::faults::FaultScheduler;
+use super::generated_payments::GeneratedPayments;
 use super::settings::Readers;
 use super::story::{RunView, Story};
 use super::user_changes::UserChanges;
 use crate::measure::ExpectationChecker;
 use crate::preset::{EngineKind, Plan};
 use crate::state::tee;
-use rumormill_node::chain::NodeId;
+use rumormill_node::chain::{AccountId, NodeId};
 use rumormill_node::proto::{Counters, Event, EventSink, NodeEvent, Time};
 use std::sync::Arc;
 use std::sync::mpsc::{Receiver, channel};
@@ -20,6 +21,7 @@ pub(super) struct Cluster<'a> {
     pub checker: ExpectationChecker,
     pub story: Story,
     pub user_changes: UserChanges,
+    pub generated: GeneratedPayments,
     /// Number of nodes, running or not.
     pub count: u32,
     pub first_miner: Option<u32>,
@@ -46,6 +48,7 @@ impl<'a> Cluster<'a> {
             checker: ExpectationChecker::new(plan, backend.start_time()),
             story: Story::new(plan),
             user_changes: UserChanges::new(plan),
+            generated: GeneratedPayments::default(),
             count: plan.count,
             first_miner: plan.first_miner,
             backend,
@@ -82,10 +85,20 @@ impl<'a> Cluster<'a> {
         until: Duration,
         proceed: &dyn Fn(&ExpectationChecker) -> bool,
     ) -> bool {
-        let Self { backend, events, checker, faults, story, user_changes, has_new_links, .. } =
-            self;
+        let Self {
+            backend,
+            events,
+            checker,
+            faults,
+            story,
+            user_changes,
+            generated,
+            has_new_links,
+            ..
+        } = self;
         let is_reached = backend.run_until(until, &mut || {
-            *has_new_links |= process_events(events, checker, faults, story, user_changes);
+            *has_new_links |=
+                process_events(events, checker, faults, story, user_changes, generated);
             proceed(checker)
         });
         self.process_events();
@@ -97,8 +110,9 @@ impl<'a> Cluster<'a> {
     }
 
     pub(super) fn process_events(&mut self) {
-        let Self { events, checker, faults, story, user_changes, has_new_links, .. } = self;
-        *has_new_links |= process_events(events, checker, faults, story, user_changes);
+        let Self { events, checker, faults, story, user_changes, generated, has_new_links, .. } =
+            self;
+        *has_new_links |= process_events(events, checker, faults, story, user_changes, generated);
     }
 
     /// Waits up to `timeout` for the next event of a node, and returns it without processing it.
@@ -153,15 +167,17 @@ fn process_events(
     faults: &mut FaultScheduler,
     story: &mut Story,
     user_changes: &mut UserChanges,
+    generated: &mut GeneratedPayments,
 ) -> bool {
     let mut has_new_links = false;
     while let Ok(event) = events.try_recv() {
         checker.on_event(&event);
         let at = event.at.since(checker.facts().start);
         story.on_event(&event, view(checker, faults, at));
-        user_changes.on_event(&event, |account| {
-            checker.facts().index(&NodeId(account.0)) == Some(event.node)
-        });
+        let is_own =
+            |account: AccountId| checker.facts().index(&NodeId(account.0)) == Some(event.node);
+        user_changes.on_event(&event, is_own);
+        generated.on_event(&event, is_own);
         faults.observe(at, &event, &|id| checker.facts().index(id));
         if let Event::NewPeer { peer, .. } = &event.event
             && let Some(peer) = checker.facts().index(peer)

@@ -137,6 +137,7 @@ impl ScenarioRunner<'_> {
             }
             store.replace(Box::new(restored));
         }
+        self.cluster.generated.clear();
         self.perform_fault(&FaultRequest::inject(Fault::Restart(Selection::All), None))?;
         self.cluster.user_changes.omitted.insert("the return to a snapshot");
         Ok(Receipt::plain(format!("restarted all nodes with snapshot {number}")))

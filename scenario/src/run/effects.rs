@@ -129,7 +129,11 @@ impl ScenarioRunner<'_> {
             Action::Control(node, NodeAction::Start) => {
                 cluster.checker.expect_node(node);
                 if let Err(reason) = result {
-                    audience.publish(now, RunEvent::Down { node, reason });
+                    return audience.publish(now, RunEvent::Down { node, reason });
+                }
+                for command in cluster.generated.restoring(node) {
+                    // The result is ignored, because only starting a node can fail.
+                    let _ = cluster.backend.control(node, NodeAction::Command(command));
                 }
             }
             Action::Control(node, NodeAction::Kill) => {

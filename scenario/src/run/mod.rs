@@ -25,6 +25,7 @@ mod conversations;
 mod effects;
 mod failures;
 mod faults;
+mod generated_payments;
 mod genesis;
 mod judge;
 mod lesson;

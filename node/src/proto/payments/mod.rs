@@ -7,6 +7,8 @@
 //! - A *kept* payment was submitted to this node by a user ([`Payment::is_kept`]).
 //! - A *stored* payment is written to the store. It returns to the mempool whenever it is valid,
 //!   and is announced again at growing intervals.
+//! - A *generated* payment is from the node's own account, but not kept. It returns to the mempool
+//!   like a stored one. After a kill, the program that generates it has to restore it.
 //! - A *followed* payment is tracked only to be reported, and is not stored.
 //! - The node's *own* payments are the kept ones, and those from or to its account. The node
 //!   reports its own payments, or all with [`Config::reports_transfers`](super::Config).
@@ -16,6 +18,7 @@
 //! |---|---|---|
 //! | kept | yes | it is deep in the chain |
 //! | taken out of the chain by a reorg | yes | it is in a block again |
+//! | generated | no | it is in a block |
 //! | followed: any other that is reported | no | it leaves the mempool |
 //!
 //! Any payment that loses against a rival leaves a record, so that users can name a payment by any
@@ -38,6 +41,7 @@ use super::limits::{
 };
 use super::timers::Timer;
 use super::{Event, Failure, SubmitError, Time};
+use crate::chain::limits::POOL_ACCOUNT_CHAIN;
 use crate::chain::{
     AccountId, BlockId, Ledger, Mempool, Payment, PaymentChanges, PaymentStatus, PoolError,
     StoredPayments, Transaction, Transfer, TxId,
@@ -291,10 +295,11 @@ impl Payments {
             self.track_if_new(cx, replaced, PaymentStatus::Pending);
         }
 
-        // A stored payment is always tracked, and a followed one only within the limits.
+        // Stored and generated payments are always tracked, and followed ones only within the limits.
         let payment = self.submitted_payment(cx, id, &transaction, origin);
         let may_follow = has_room_for_rival && self.unkept_count() < FOLLOWED_PAYMENTS;
-        if is_stored(&payment) || (may_follow && is_reported(cx, &payment)) {
+        let is_generated = origin == Origin::Traffic;
+        if is_stored(&payment) || is_generated || (may_follow && is_reported(cx, &payment)) {
             self.track(id, payment, cx.now);
             self.report_and_store(cx, id, &payment);
         }
@@ -393,9 +398,14 @@ impl Payments {
         due
     }
 
-    /// Returns the name, current size and limit of the bounded collection of other users' payments.
+    /// Returns the name, current size and limit of the payments that no user has submitted.
     pub(super) fn sizes(&self) -> [(&'static str, usize, usize); 1] {
-        [("followed payments of others", self.unkept_count(), RETURNED_PAYMENTS)]
+        let generated = POOL_ACCOUNT_CHAIN as usize;
+        [(
+            "payments that no user has submitted",
+            self.unkept_count(),
+            RETURNED_PAYMENTS + generated,
+        )]
     }
 
     /// Returns how many of the tracked payments no user has submitted to this node.

@@ -25,7 +25,8 @@
 //!   - otherwise `Pending`.
 //! - Nothing:
 //!   - if a kept rival has a higher fee, as if that rival were in the mempool;
-//!   - `Dropped` if the payment is not stored, or is not kept and has waited for an hour;
+//!   - `Dropped` if the payment is only followed, or is another account's, is not kept and has
+//!     waited for an hour;
 //!   - if the payer has the coins, as if it were in the mempool, to which it returns;
 //!   - `Returned` or `Pending` if a returned payment will bring the coins;
 //!   - `Reversed` if the payment has lost its block;
@@ -214,13 +215,16 @@ impl Payments {
             };
         }
 
-        // Nothing holds the nonce, so the payment has left the mempool. Only a stored one goes
-        // back.
-        if !is_stored(payment) {
+        // Nothing holds the nonce, so the payment has left the mempool. One that is only followed
+        // doesn't go back.
+        let is_from_this_node = payer.account == cx.id.account();
+        if !is_stored(payment) && !is_from_this_node {
             return PaymentStatus::Dropped;
         }
-        // A payment that no user submitted here gets only as much time as in the mempool.
-        let has_expired = !payment.is_kept && now.saturating_sub(payment.since) > POOL_EXPIRY_MS;
+        // A payment that was neither submitted nor generated here gets only as much time as in the
+        // mempool.
+        let may_expire = !payment.is_kept && !is_from_this_node;
+        let has_expired = may_expire && now.saturating_sub(payment.since) > POOL_EXPIRY_MS;
         if has_expired && payment.status.is_waiting() {
             return PaymentStatus::Dropped;
         }

@@ -16,6 +16,7 @@ impl State {
             Command::SampleTransfer { to, amount, fee } => {
                 self.transfer(to, amount, fee, None, Origin::Traffic)
             }
+            Command::RestoreSampleTransfers(transfers) => self.restore_transfers(transfers),
             Command::ReplaceTransfer { to, amount, fee, nonce } => {
                 self.transfer(to, amount, fee, Some(nonce), Origin::User)
             }

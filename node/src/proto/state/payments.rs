@@ -52,6 +52,29 @@ impl State {
         }
     }
 
+    /// Signs generated transfers from before a restart again, and returns them to the mempool.
+    pub(super) fn restore_transfers(&mut self, transfers: Vec<Transfer>) {
+        let Self { cx, mempool, payments, .. } = self;
+        let account = cx.id.account();
+        let first_unspent = mempool.account(&account).nonce;
+
+        let mut returned = Vec::new();
+        for transfer in transfers {
+            let is_taken = transfer.nonce < first_unspent
+                || mempool.with_nonce(&account, transfer.nonce).is_some();
+            if is_taken || transfer.from != account || transfer.chain != cx.chain {
+                continue;
+            }
+
+            let transaction = transfer.sign(&cx.keys);
+            let id = transaction.id();
+            if payments.submit(cx, mempool, id, transaction, Origin::Traffic).is_ok() {
+                returned.push(id);
+            }
+        }
+        self.on_returned(&returned);
+    }
+
     /// Stores downloaded blocks from before the snapshot, and checks whether they have used the
     /// nonce of a tracked payment.
     pub(super) fn on_history(&mut self, blocks: &[Arc<Block>]) {

@@ -287,13 +287,12 @@ fn kept_payment_does_not_expire() {
         amount: 1,
         fee: 1,
     }));
-    assert_eq!(test.node.mempool().len(), 2);
+    let own: Vec<_> = test.node.mempool().transactions().copied().collect();
+    assert_eq!(own.len(), 2);
+
+    test.relay_from_peer(pay(2, 0, 5, 1));
     test.wait(Duration::from_millis(2 * POOL_EXPIRY_MS));
-    assert_eq!(test.node.mempool().transactions().collect::<Vec<_>>(), [&pay(1, 0, 5, 1)]);
-    assert!(test.events.iter().any(|event| matches!(
-        event,
-        Event::Payment { status: PaymentStatus::Dropped, is_kept: false, .. }
-    )));
+    assert_eq!(test.node.mempool().transactions().copied().collect::<Vec<_>>(), own);
 }
 
 #[test]

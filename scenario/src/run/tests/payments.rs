@@ -156,3 +156,43 @@ expect = [{ what = "transactions-mined" }]
         assert_eq!(run.checker.lines()[0].verdict, Verdict::Met, "seed {seed}");
     }
 }
+
+/// Runs four nodes under load with this timeline, and expects every payment to be mined.
+fn check_traffic_is_mined(timeline: &str) {
+    let text = format!(
+        r#"
+title = "Load"
+about = "For tests."
+seed = 1
+duration = "2m"
+nodes = {{ count = 4, mining = {{ nodes = "all", block_time = "5s", tries_per_second = 10 }} }}
+topology.kind = "star"
+traffic.transactions_per_second = 5
+timeline = [{timeline}]
+expect = [{{ what = "transactions-mined" }}]
+"#
+    );
+    let run = simulate(&text, 1, Speed::FULL, Vec::new());
+
+    let (submitted, mined) = run.checker.facts().transfers();
+    assert!(submitted > 400, "{submitted}");
+    assert_eq!(mined, submitted);
+    let is_submission =
+        |event: &&NodeEvent| matches!(event.event, Event::TransactionAccepted { from: None, .. });
+    assert_eq!(run.events.iter().filter(is_submission).count() as u64, submitted);
+}
+
+#[test]
+fn generated_payments_survive_restarts_of_all_nodes() {
+    check_traffic_is_mined(
+        r#"{ at = "31s", fault = { restart = "all" } }, { at = "32s", fault = { restart = "all" } }"#,
+    );
+}
+
+#[test]
+fn generated_payments_survive_the_loss_of_their_unstored_blocks() {
+    check_traffic_is_mined(
+        r#"{ at = "20s", fault = { disk_full = "all", for = "31s" } },
+           { at = "50s", fault = { kill = "all", for = "2s" } }"#,
+    );
+}
