@@ -1,6 +1,7 @@
 //! State that the node task and a connection's task share: the outbox, link conditions, and whether
 //! to close.
 
+use super::frame_memory::FrameMemory;
 use super::limits::TURN_DELAY;
 use super::pause_control::PauseControl;
 use super::tap::Tap;
@@ -8,7 +9,7 @@ use crate::capture::{Frame, FrameDirection};
 use crate::link::{LinkConditions, Packets, Shaper};
 use crate::proto::limits::SMALL_CHUNK;
 use crate::proto::{
-    Backlog, Bandwidth, CloseReason, Outbox, OutboxFull, OutboxStats, Pacer, Priority,
+    Backlog, Bandwidth, CloseReason, Envelope, Outbox, OutboxFull, OutboxStats, Pacer, Priority,
     ReceiveLimits, Time, is_reported, is_request,
 };
 use crate::util::lock;
@@ -52,6 +53,12 @@ struct SharedState {
 }
 
 impl SharedState {
+    fn current_backlog(&self) -> Backlog {
+        let mut backlog = self.outbox.backlog(self.backlog.is_link_full);
+        backlog.block_bytes += self.backlog.long_frame;
+        backlog
+    }
+
     /// Returns whether the bandwidth limits let a frame of this priority be sent at `time`. If they
     /// do, it takes the connection's turn on the shared uplink, and otherwise records the wait.
     fn claim_bandwidth(
@@ -98,6 +105,9 @@ struct BacklogReport {
     /// Whether frames were left in the outbox when the connection task last tried to send, for a
     /// reason other than the node's total bandwidth limit.
     is_link_full: bool,
+    /// The bytes of a frame that has left the outbox whole, as it does for a peer without chunks,
+    /// and that didn't fit into the current write. They count as a waiting block.
+    long_frame: usize,
     /// The backlog that the node task read last.
     taken: Backlog,
     /// Whether the node task has been signaled to read the backlog again.
@@ -110,6 +120,7 @@ pub struct Uplink {
     started: Instant,
     bandwidth: Bandwidth,
     state: Mutex<UplinkState>,
+    pub(super) memory: FrameMemory,
 }
 
 /// The state of the uplink that all peers share: its rate limiter, and which connection goes next.
@@ -147,7 +158,12 @@ impl Uplink {
     pub fn new(bandwidth: Bandwidth) -> Self {
         let state =
             UplinkState { pacer: Pacer::new(bandwidth.total), longest_waiting: Default::default() };
-        Self { started: Instant::now(), bandwidth, state: Mutex::new(state) }
+        Self {
+            started: Instant::now(),
+            bandwidth,
+            state: Mutex::new(state),
+            memory: FrameMemory::default(),
+        }
     }
 }
 
@@ -273,7 +289,12 @@ impl ConnectionHandle {
     /// # Errors
     /// [`OutboxFull`]: the connection must be closed.
     pub fn push(&self, frame: &Bytes, priority: Priority, now: Instant) -> Result<(), OutboxFull> {
-        self.enqueue(self.queued(frame, None), priority, now, &mut |_| {})
+        self.enqueue(
+            self.queued(frame, None),
+            Envelope::new(frame.len(), priority),
+            now,
+            &mut |_| {},
+        )
     }
 
     /// Queues the frame of a message like [`ConnectionHandle::push`], and adds the
@@ -286,8 +307,9 @@ impl ConnectionHandle {
         now: Instant,
         dropped: &mut Vec<Arc<Message>>,
     ) -> Result<(), OutboxFull> {
+        let envelope = Envelope::of(message, frame.len(), priority);
         let message = is_reported(message, priority).then(|| Arc::clone(message));
-        self.enqueue(self.queued(frame, message), priority, now, &mut |queued| {
+        self.enqueue(self.queued(frame, message), envelope, now, &mut |queued| {
             dropped.extend(queued.message)
         })
     }
@@ -301,8 +323,7 @@ impl ConnectionHandle {
         }
         state.outbox.push_unbounded(
             self.queued(frame, None),
-            frame.len(),
-            priority,
+            Envelope::new(frame.len(), priority),
             self.time(now),
         );
         drop(state);
@@ -316,7 +337,7 @@ impl ConnectionHandle {
     fn enqueue(
         &self,
         queued: QueuedFrame,
-        priority: Priority,
+        envelope: Envelope,
         now: Instant,
         on_dropped: &mut dyn FnMut(QueuedFrame),
     ) -> Result<(), OutboxFull> {
@@ -325,10 +346,14 @@ impl ConnectionHandle {
             return Ok(());
         }
 
+        let priority = envelope.priority;
         let is_request = queued.message.as_deref().is_some_and(is_request);
         let is_next = state.outbox.next_turn(|_| false).is_none_or(|turn| priority < turn.paced_as);
-        let bytes = queued.frame.len();
-        state.outbox.push_and_report(queued, bytes, priority, self.time(now), on_dropped)?;
+        if self.uplink.memory.is_short() {
+            state.outbox.push_within_share(queued, envelope, self.time(now), on_dropped)?;
+        } else {
+            state.outbox.push_and_report(queued, envelope, self.time(now), on_dropped)?;
+        }
         if is_request {
             state.outbox.mark_request(priority);
         }
@@ -426,16 +451,18 @@ impl ConnectionHandle {
     }
 
     /// Updates the backlog after the connection's task has taken all the frames that it can.
-    /// Returns whether the node task must be signaled about a change.
-    pub(super) fn update_backlog(&self) -> bool {
+    /// `unwritten` are those that it still holds. Returns whether the node task must be signaled
+    /// about a change.
+    pub(super) fn update_backlog(&self, unwritten: &VecDeque<Bytes>) -> bool {
         let mut state = lock(&self.state);
         let SharedState { outbox, backlog, .. } = &mut *state;
         let is_refused_by_uplink = std::mem::take(&mut backlog.is_refused_by_uplink);
         backlog.is_link_full = !outbox.is_empty() && !is_refused_by_uplink;
+        // A frame that is longer than a batch ends it.
+        backlog.long_frame = unwritten.back().map_or(0, Bytes::len);
 
-        let has_news =
-            !backlog.is_signaled && outbox.backlog(backlog.is_link_full) != backlog.taken;
-        backlog.is_signaled |= has_news;
+        let has_news = !state.backlog.is_signaled && state.current_backlog() != state.backlog.taken;
+        state.backlog.is_signaled |= has_news;
         has_news
     }
 
@@ -448,7 +475,7 @@ impl ConnectionHandle {
     /// Returns the connection's send backlog, if it has changed since the last call.
     pub(super) fn take_backlog(&self) -> Option<Backlog> {
         let mut state = lock(&self.state);
-        let backlog = state.outbox.backlog(state.backlog.is_link_full);
+        let backlog = state.current_backlog();
         (std::mem::replace(&mut state.backlog.taken, backlog) != backlog).then_some(backlog)
     }
 

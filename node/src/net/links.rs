@@ -2,6 +2,7 @@
 //! link with conditions.
 
 use super::connection_handle::{ConnectionHandle, Uplink};
+use super::frame_memory::FrameMemory;
 use super::limits::{MAX_TIMER, TRANSIT_AHEAD, TRANSIT_BYTES, TRANSIT_FRAMES};
 use super::pause_control::PauseControl;
 use crate::chain::NodeId;
@@ -64,6 +65,11 @@ impl LinkTable {
             uplink: Arc::new(Uplink::new(bandwidth)),
             state: Mutex::default(),
         }
+    }
+
+    /// Returns the count of the memory that the unsent frames of all connections take.
+    pub(super) fn frame_memory(&self) -> &FrameMemory {
+        &self.uplink.memory
     }
 
     pub(super) fn set(&self, peer: NodeId, conditions: LinkConditions) {

@@ -32,6 +32,7 @@ pub mod connection_handle;
 mod connector;
 mod dns;
 mod driver;
+mod frame_memory;
 #[doc(hidden)]
 pub mod inbox;
 pub mod limits;

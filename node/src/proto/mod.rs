@@ -83,6 +83,7 @@ pub use event::{DoubleSpendStage, Event, PeerDownloads, StoredBlock, SyncPhase};
 pub use io::{
     Admission, CloseReason, Command, DoubleSpend, EventFilter, EventSink, Input, NodeEvent, Output,
 };
+pub(crate) use outbox::Envelope;
 pub use outbox::{Backlog, Chunk, Outbox, OutboxFull, OutboxStats, Pacer, shortened};
 pub(crate) use outbox::{is_reported, is_request};
 pub use peers::reputation::decayed;

@@ -1,7 +1,7 @@
 //! A node's downlink: the incoming bandwidth that all its peers share.
 
 use super::link::Payload;
-use crate::proto::{ConnectionId, Outbox, Pacer, Time};
+use crate::proto::{ConnectionId, Envelope, Outbox, Pacer, Time};
 use crate::small_map::SmallMap;
 use std::time::Duration;
 
@@ -64,7 +64,7 @@ impl Downlink {
         } else {
             let bytes = payload.arriving();
             let priority = payload.priority();
-            backlog.queue.push_unbounded(payload, bytes, priority, now);
+            backlog.queue.push_unbounded(payload, Envelope::new(bytes, priority), now);
         }
 
         if self.current.is_some() { None } else { self.start_after(id, now) }

@@ -5,8 +5,8 @@
 
 use crate::link::{DATAGRAM_QUEUE, LinkConditions, Packets, Shaper};
 use crate::proto::{
-    Backlog, ConnectionId, DisconnectReason, Event, Outbox, OutboxFull, OutboxStats, Pacer,
-    Priority, Time, is_request,
+    Backlog, ConnectionId, DisconnectReason, Envelope, Event, Outbox, OutboxFull, OutboxStats,
+    Pacer, Priority, Time, is_request,
 };
 use crate::wire::Message;
 use std::sync::Arc;
@@ -233,11 +233,14 @@ impl SimLink {
         if self.end.is_some() || self.has_sent_end {
             return Ok(());
         }
-        let bytes = payload.bytes();
+        let envelope = match &payload {
+            Payload::Message { message, .. } => Envelope::of(message, payload.bytes(), priority),
+            _ => Envelope::new(payload.bytes(), priority),
+        };
         let outbox = self.outbox.get_or_insert_default();
         let is_request =
             matches!(&payload, Payload::Message { message, .. } if is_request(message));
-        let result = outbox.push_and_report(payload, bytes, priority, now, on_dropped);
+        let result = outbox.push_and_report(payload, envelope, now, on_dropped);
         if is_request {
             outbox.mark_request(priority);
         }

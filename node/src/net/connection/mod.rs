@@ -279,7 +279,7 @@ impl<S: Socket> Task<S> {
         }
         self.receive(now)?;
         self.seal_frames(now)?;
-        if self.conn.handle.update_backlog() {
+        if self.conn.handle.update_backlog(&self.batch) {
             self.conn.inbox.send(Item::Backlog(self.conn.id), None)?;
         }
         self.update_closing(now).await?;

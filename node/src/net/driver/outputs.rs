@@ -124,9 +124,10 @@ impl Driver {
             return;
         }
 
-        let frame = encode(message);
+        let memory = self.shared.links.frame_memory();
+        let frame = memory.count(encode(message));
         let short_frame = shortened(message).map(|message| encode(&message));
-        let compressed = LazyCell::new(|| compress(&frame));
+        let compressed = LazyCell::new(|| compress(&frame).map(|frame| memory.count(frame)));
         let now = Instant::now();
         let mut dropped = Vec::new();
         for connection in to {
@@ -161,8 +162,9 @@ impl Driver {
             }
 
             // Report the backlog right away. The connection's task does so only once it has run,
-            // and until then the node would take its uplink for idle.
-            if handle.shares_limited_uplink()
+            // and until then the node would take its uplink for idle, or a block for sent.
+            let is_block = matches!(**message, Message::Block { .. });
+            if (is_block || handle.shares_limited_uplink())
                 && let Some(backlog) = handle.take_backlog()
             {
                 self.behavior.on_backlog(self.now, *connection, backlog);

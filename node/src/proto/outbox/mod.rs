@@ -9,7 +9,9 @@ mod pacer;
 
 pub use pacer::Pacer;
 
-use super::limits::{EAGER_BACKLOG, OUTBOX_AGE, OUTBOX_BYTES, OUTBOX_MESSAGES};
+use super::limits::{
+    EAGER_BACKLOG, OUTBOX_AGE, OUTBOX_BYTES, OUTBOX_MESSAGES, OUTBOX_SHARE, TINY_MESSAGE,
+};
 use super::{Priority, Time};
 use crate::wire::Message;
 use pacer::LowShare;
@@ -36,8 +38,30 @@ const HEAVIEST: usize = OUTBOX_BYTES / 4 * 3;
 struct Queued<M> {
     message: M,
     bytes: usize,
+    is_block: bool,
     /// When the message was queued.
     since: Time,
+}
+
+/// What an outbox needs to know about a message to queue it.
+#[derive(Clone, Copy)]
+pub(crate) struct Envelope {
+    pub(crate) bytes: usize,
+    pub(crate) priority: Priority,
+    /// Whether the message is a requested block. The node limits those itself, by the
+    /// [backlog](Backlog::block_bytes) that its driver reports.
+    pub(crate) is_block: bool,
+}
+
+impl Envelope {
+    /// Describes a message other than a requested block.
+    pub(crate) const fn new(bytes: usize, priority: Priority) -> Self {
+        Self { bytes, priority, is_block: false }
+    }
+
+    pub(crate) const fn of(message: &Message, bytes: usize, priority: Priority) -> Self {
+        Self { bytes, priority, is_block: matches!(message, Message::Block { .. }) }
+    }
 }
 
 /// An outbox's choice of which priority queue to send from next.
@@ -99,6 +123,8 @@ pub struct Backlog {
     /// Whether the outbox holds a request of any priority for headers, blocks, state, transactions
     /// or published messages.
     pub has_request: bool,
+    /// Bytes of the requested blocks that haven't been sent completely.
+    pub block_bytes: usize,
 }
 
 /// A bounded queue of messages of type `M` (encoded bytes in `net`, shared messages in `sim`),
@@ -132,6 +158,8 @@ pub struct Outbox<M> {
     is_prepaid: bool,
     /// Bytes of the messages of low priority.
     low_bytes: usize,
+    /// Bytes of the requested blocks.
+    block_bytes: usize,
     /// For each priority, the number of messages that must be sent before its queue holds no more
     /// requests.
     up_to_request: [usize; CLASSES],
@@ -149,6 +177,7 @@ impl<M: Clone> Outbox<M> {
             low_share: LowShare::default(),
             is_prepaid: false,
             low_bytes: 0,
+            block_bytes: 0,
             up_to_request: [0; CLASSES],
         }
     }
@@ -166,7 +195,7 @@ impl<M: Clone> Outbox<M> {
         priority: Priority,
         now: Time,
     ) -> Result<(), OutboxFull> {
-        self.push_and_report(message, bytes, priority, now, &mut |_| {})
+        self.push_and_report(message, Envelope::new(bytes, priority), now, &mut |_| {})
     }
 
     /// Queues a message like [`Outbox::push`], and passes each dropped message to `on_dropped`,
@@ -174,8 +203,7 @@ impl<M: Clone> Outbox<M> {
     pub(crate) fn push_and_report(
         &mut self,
         message: M,
-        bytes: usize,
-        priority: Priority,
+        envelope: Envelope,
         now: Time,
         on_dropped: &mut dyn FnMut(M),
     ) -> Result<(), OutboxFull> {
@@ -183,21 +211,54 @@ impl<M: Clone> Outbox<M> {
 
         // A queued message makes room only if it may be dropped, and is no more urgent than the new
         // one.
-        let class = priority as usize;
-        while !self.has_room(bytes) {
-            if let Some(lowest) = self.least_urgent_waiting()
-                && lowest >= class.max(FIRST_DROPPABLE)
-            {
-                self.drop_oldest(lowest, on_dropped);
-            } else if class >= FIRST_DROPPABLE {
-                self.count_dropped(message, on_dropped);
-                return Ok(());
-            } else {
-                return Err(OutboxFull);
+        let class = envelope.priority as usize;
+        while !self.has_room(envelope.bytes) {
+            match self.least_urgent_waiting() {
+                Some(lowest) if lowest >= class.max(FIRST_DROPPABLE) => {
+                    self.drop_oldest(lowest, on_dropped)
+                }
+                _ => return self.refuse(message, envelope.priority, on_dropped),
             }
         }
 
-        self.push_unbounded(message, bytes, priority, now);
+        self.push_unbounded(message, envelope, now);
+        Ok(())
+    }
+
+    /// Queues a message like [`Outbox::push_and_report`], while the node's outboxes together hold
+    /// too much. Besides requested blocks, this outbox then grows only up to [`OUTBOX_SHARE`].
+    ///
+    /// Only messages of low priority make room, so a slow peer loses no block that it has requested.
+    #[cfg_attr(not(feature = "tcp"), allow(dead_code, reason = "a simulation encodes no frames"))]
+    pub(crate) fn push_within_share(
+        &mut self,
+        message: M,
+        envelope: Envelope,
+        now: Time,
+        on_dropped: &mut dyn FnMut(M),
+    ) -> Result<(), OutboxFull> {
+        let is_limited = !envelope.is_block && envelope.bytes > TINY_MESSAGE;
+        let low = Priority::Low as usize;
+        while is_limited && self.bytes - self.block_bytes + envelope.bytes > OUTBOX_SHARE {
+            if self.least_urgent_waiting() != Some(low) {
+                return self.refuse(message, envelope.priority, on_dropped);
+            }
+            self.drop_oldest(low, on_dropped);
+        }
+        self.push_and_report(message, envelope, now, on_dropped)
+    }
+
+    /// Drops a new message for which there is no room, or fails if it is too urgent for that.
+    fn refuse(
+        &mut self,
+        message: M,
+        priority: Priority,
+        on_dropped: &mut dyn FnMut(M),
+    ) -> Result<(), OutboxFull> {
+        if (priority as usize) < FIRST_DROPPABLE {
+            return Err(OutboxFull);
+        }
+        self.count_dropped(message, on_dropped);
         Ok(())
     }
 
@@ -224,18 +285,16 @@ impl<M: Clone> Outbox<M> {
     }
 
     /// Queues a message regardless of the limits, and drops nothing.
-    pub(crate) fn push_unbounded(
-        &mut self,
-        message: M,
-        bytes: usize,
-        priority: Priority,
-        now: Time,
-    ) {
-        self.queues[priority as usize].push_back(Queued { message, bytes, since: now });
+    pub(crate) fn push_unbounded(&mut self, message: M, envelope: Envelope, now: Time) {
+        let Envelope { bytes, priority, is_block } = envelope;
+        self.queues[priority as usize].push_back(Queued { message, bytes, is_block, since: now });
         self.bytes += bytes;
         self.weight += weight(bytes);
         if priority == Priority::Low {
             self.low_bytes += bytes;
+        }
+        if is_block {
+            self.block_bytes += bytes;
         }
     }
 
@@ -252,6 +311,7 @@ impl<M: Clone> Outbox<M> {
             bytes,
             is_link_full: is_link_full && bytes > 0,
             has_request: self.up_to_request != [0; CLASSES],
+            block_bytes: self.block_bytes,
         }
     }
 
@@ -400,11 +460,14 @@ impl<M: Clone> Outbox<M> {
     }
 
     fn remove(&mut self, class: usize, index: usize) -> Option<M> {
-        let Queued { message, bytes, .. } = self.queues[class].remove(index)?;
+        let Queued { message, bytes, is_block, .. } = self.queues[class].remove(index)?;
         self.bytes -= bytes;
         self.weight -= weight(bytes);
         if class == Priority::Low as usize {
             self.low_bytes -= bytes;
+        }
+        if is_block {
+            self.block_bytes -= bytes;
         }
         if index < self.up_to_request[class] {
             self.up_to_request[class] -= 1;

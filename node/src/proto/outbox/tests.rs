@@ -269,7 +269,7 @@ fn backlog_has_a_request_until_the_last_one_leaves() {
     outbox.push("later block", 1_000, Normal, START).unwrap();
 
     for has_request in [true, true, false] {
-        assert_eq!(outbox.backlog(true), Backlog { bytes: 0, is_link_full: false, has_request });
+        assert_eq!(outbox.backlog(true), Backlog { has_request, ..Backlog::default() });
         outbox.pop(usize::MAX);
     }
 }
@@ -282,6 +282,29 @@ fn backlog_counts_the_unsent_bytes_of_low_priority() {
     outbox.push((), 5_000, High, START).unwrap();
     assert_eq!(
         outbox.backlog(true),
-        Backlog { bytes: 700, is_link_full: true, has_request: false }
+        Backlog { bytes: 700, is_link_full: true, ..Backlog::default() }
     );
+}
+
+#[test]
+fn outbox_that_must_keep_to_its_share_loses_no_block() {
+    let mut outbox = Outbox::new();
+    let mut dropped = Vec::new();
+    let mut push = |message, envelope| {
+        outbox.push_within_share(message, envelope, START, &mut |message| dropped.push(message))
+    };
+
+    let block = Envelope { is_block: true, ..Envelope::new(2 * OUTBOX_SHARE, Normal) };
+    push("block", block).unwrap();
+    push("gossip", Envelope::new(OUTBOX_SHARE, Low)).unwrap();
+    push("headers", Envelope::new(OUTBOX_SHARE, Normal)).unwrap();
+    push("more headers", Envelope::new(1_000, Normal)).unwrap();
+    push("ping", Envelope::new(TINY_MESSAGE, Critical)).unwrap();
+    assert_eq!(push("urgent", Envelope::new(1_000, High)), Err(OutboxFull));
+
+    assert_eq!(dropped, ["gossip", "more headers"]);
+    assert_eq!(outbox.backlog(true).block_bytes, 2 * OUTBOX_SHARE);
+    let sent: Vec<_> = std::iter::from_fn(|| Some(outbox.pop(usize::MAX)?.message)).collect();
+    assert_eq!(sent, ["ping", "block", "headers"]);
+    assert_eq!(outbox.backlog(true).block_bytes, 0);
 }

@@ -19,6 +19,8 @@ pub(crate) struct Uploads {
     pub(crate) last_request: Time,
     /// Whether the store is reading the first of the blocks that the peer is waiting for.
     pub(crate) is_loading: bool,
+    /// Whether the next block is waiting for room in the outbox.
+    pub(crate) awaits_outbox: bool,
     /// The size of the latest block, which is the best guess for the next ones.
     pub(crate) block_size: usize,
     markers: Vec<Marker>,

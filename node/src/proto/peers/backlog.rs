@@ -1,19 +1,41 @@
 //! What waits in this node's own outboxes, as its driver reports it.
 //!
 //! Gossip uses that to fill the uplink without queuing behind itself. Timeouts use it to tell the
-//! node's own delay from a peer's.
+//! node's own delay from a peer's. Uploads use it to keep few blocks in memory.
 
 use super::{Peer, Peers};
 use crate::proto::context::Context;
-use crate::proto::limits::{LONGEST_QUEUE, UPLINK_QUEUE};
+use crate::proto::limits::{ALL_QUEUED_BLOCKS, BLOCKS_SHARE, LONGEST_QUEUE, UPLINK_QUEUE};
 use crate::proto::{Backlog, ConnectionId, Time};
 use std::time::Duration;
 
 #[derive(Default)]
 pub(super) struct LinkBacklog {
+    /// The driver's last report.
+    reported: Backlog,
     waiting: Waiting,
     /// When the last request that had to wait left the outbox; [`Time::MAX`] while one waits.
     request_left: Time,
+}
+
+/// The room for further requested blocks in a peer's outbox.
+#[derive(Clone, Copy)]
+pub(crate) struct BlockSpace {
+    bytes: usize,
+    /// Whether no block waits for the peer. One of any size then fits, so that no peer starves.
+    is_empty: bool,
+}
+
+impl BlockSpace {
+    /// Returns how many blocks of this size fit.
+    pub(crate) fn blocks(self, size: usize) -> usize {
+        (self.bytes / size.max(1)).max(usize::from(self.is_empty))
+    }
+
+    pub(crate) fn take(&mut self, size: usize) {
+        self.bytes = self.bytes.saturating_sub(size);
+        self.is_empty = false;
+    }
 }
 
 /// The bottleneck that a connection's low-priority messages are waiting for.
@@ -33,7 +55,15 @@ enum Waiting {
 }
 
 impl Peer {
-    fn on_backlog(&mut self, backlog: Backlog, now: Time) {
+    /// Records a report of the driver. Returns whether it has news other than about blocks.
+    fn on_backlog(&mut self, backlog: Backlog, now: Time) -> bool {
+        let last = std::mem::replace(&mut self.backlog.reported, backlog);
+        let is_about_blocks = last.block_bytes != backlog.block_bytes
+            && Backlog { block_bytes: backlog.block_bytes, ..last } == backlog;
+        if is_about_blocks {
+            return false;
+        }
+
         let before = self.backlog.waiting;
         self.backlog.waiting = match before {
             _ if backlog.bytes == 0 => Waiting::Nothing,
@@ -47,6 +77,7 @@ impl Peer {
 
         self.backlog.request_left =
             if backlog.has_request { Time::MAX } else { self.backlog.request_left.min(now) };
+        true
     }
 
     /// Returns whether items queue up on their way to the peer: in its outbox, or further on, where
@@ -85,10 +116,23 @@ impl Peer {
 }
 
 impl Peers {
-    pub(crate) fn on_backlog(&mut self, connection: ConnectionId, backlog: Backlog, now: Time) {
-        if let Some(peer) = self.get_mut(&connection) {
-            peer.on_backlog(backlog, now);
-        }
+    /// Records a report of the driver. Returns whether it has news other than about blocks.
+    pub(crate) fn on_backlog(
+        &mut self,
+        connection: ConnectionId,
+        backlog: Backlog,
+        now: Time,
+    ) -> bool {
+        self.get_mut(&connection).is_none_or(|peer| peer.on_backlog(backlog, now))
+    }
+
+    /// Returns the room for requested blocks in a peer's outbox: what all peers have left together,
+    /// or what is left of its own share. Connections that are closing count too.
+    pub(crate) fn block_space(&self, connection: ConnectionId) -> BlockSpace {
+        let own = self.get(&connection).map_or(0, |peer| peer.backlog.reported.block_bytes);
+        let all: usize = self.values().map(|peer| peer.backlog.reported.block_bytes).sum();
+        let bytes = ALL_QUEUED_BLOCKS.saturating_sub(all).max(BLOCKS_SHARE.saturating_sub(own));
+        BlockSpace { bytes, is_empty: own == 0 }
     }
 
     /// Returns the bytes of low priority that are waiting for the uplink. Full links don't count,

@@ -35,6 +35,7 @@ mod shortage;
 mod slots;
 mod tips;
 
+pub(crate) use backlog::BlockSpace;
 pub(crate) use peer::{Allowance, EndedBy, Peer, Phase, Purpose};
 pub(crate) use reputation::Sender;
 

@@ -43,6 +43,7 @@ use rejections::Rejection;
 use std::collections::{BTreeMap, VecDeque};
 use transactions::Check;
 use turns::Turns;
+pub(crate) use uploads::resume_uploads_soon;
 
 /// Relays blocks and transactions.
 pub(crate) struct Relay {

@@ -11,16 +11,23 @@
 //!
 //! Without room, the node *declines* all but the next few requests with `NotFound`. The peer can
 //! tell that from a missing block, because it overtakes the answers to earlier requests.
+//!
+//! What is on its way to all peers could still fill this node's memory, and a peer may confirm
+//! blocks that it hasn't read. So a block also needs *space* in the outbox, which goes by the
+//! driver's reports. Once the outboxes together hold too many blocks, each peer gets its next one
+//! when the last has left. A slow peer thus holds up only itself.
 
 use super::Relay;
 use super::turns::Turns;
 use crate::chain::{Block, BlockId, Hash256, Ledger};
 use crate::proto::context::Context;
-use crate::proto::limits::{KEPT_REQUESTS, LOADS_PER_PEER, QUEUED_REQUESTS};
-use crate::proto::peers::{Peer, Peers};
+use crate::proto::limits::{EXPECTED_BODY, KEPT_REQUESTS, LOADS_PER_PEER, QUEUED_REQUESTS};
+use crate::proto::peers::{BlockSpace, Peer, Peers};
+use crate::proto::timers::Timer;
 use crate::proto::{ConnectionId, Output};
 use crate::wire::{Capabilities, Message};
 use std::sync::Arc;
+use std::time::Duration;
 
 /// The result of a read from the store.
 type Loaded = [(BlockId, Option<Arc<Block>>)];
@@ -34,8 +41,19 @@ impl Relay {
         connection: ConnectionId,
         id: BlockId,
     ) {
+        self.on_get_blocks(cx, peers, ledger, connection, &[id]);
+    }
+
+    pub(crate) fn on_get_blocks(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        ledger: &Ledger,
+        connection: ConnectionId,
+        ids: &[BlockId],
+    ) {
         let Some(peer) = peers.get_mut(&connection) else { return };
-        peer.relay.uploads.waiting.push_back(id);
+        peer.relay.uploads.waiting.extend(ids);
         peer.relay.uploads.last_request = cx.now;
         self.upload(cx, peers, ledger, connection, &[]);
     }
@@ -67,14 +85,25 @@ impl Relay {
     ) {
         let Some(peer) = peers.get_mut(&connection) else { return };
         peer.relay.uploads.on_pong(nonce);
-        if !peer.relay.uploads.waiting.is_empty() {
+        self.resume_uploads(cx, peers, ledger, connection);
+    }
+
+    /// Continues serving a peer's block requests, if it has any.
+    pub(crate) fn resume_uploads(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        ledger: &Ledger,
+        connection: ConnectionId,
+    ) {
+        if peers.get(&connection).is_some_and(|peer| !peer.relay.uploads.waiting.is_empty()) {
             self.upload(cx, peers, ledger, connection, &[]);
         }
     }
 
-    /// Answers a peer's block requests until one has to wait, either for a read from the store or
-    /// for the peer to confirm earlier blocks. `loaded` are the blocks that the store has just read
-    /// for the peer.
+    /// Answers a peer's block requests until one has to wait: for a read from the store, for the
+    /// peer to confirm earlier blocks, or for space in the outbox. `loaded` are the blocks that the
+    /// store has just read for the peer.
     fn upload(
         &mut self,
         cx: &mut Context,
@@ -83,8 +112,10 @@ impl Relay {
         connection: ConnectionId,
         loaded: &Loaded,
     ) {
+        let mut space = peers.block_space(connection);
         while let Some(peer) = peers.get_mut(&connection).filter(|peer| peer.is_ready()) {
             let uploads = &mut peer.relay.uploads;
+            uploads.awaits_outbox = false;
             let Some(&id) = uploads.waiting.front() else {
                 // All requests are answered, so the memory of a long queue is released.
                 uploads.waiting.shrink_to(KEPT_REQUESTS);
@@ -92,8 +123,11 @@ impl Relay {
             };
 
             uploads.expire_markers(cx.now);
-            if uploads.is_loading || uploads.room() == 0 {
+            uploads.awaits_outbox = space.blocks(uploads.block_size) == 0;
+            if uploads.is_loading || uploads.awaits_outbox || uploads.room() == 0 {
                 decline_surplus(cx, peers, connection);
+                // The blocks that were just sent may leave at once, which no driver reports.
+                resume_uploads_soon(cx, peers, connection);
                 return;
             }
 
@@ -101,9 +135,9 @@ impl Relay {
             // loop.
             match locate(ledger, loaded, &id) {
                 Location::Memory(block) => {
-                    send_if_room(cx, peers, &mut self.turns, connection, block)
+                    send_if_room(cx, peers, &mut self.turns, &mut space, connection, block)
                 }
-                Location::Store => self.load_requested(cx, ledger, connection, peer),
+                Location::Store => self.load_requested(cx, ledger, space, connection, peer),
                 Location::Nowhere => {
                     uploads.waiting.pop_front();
                     peers.send(cx, connection, Message::NotFound { ids: vec![Hash256(id.0)] });
@@ -117,11 +151,14 @@ impl Relay {
         &mut self,
         cx: &mut Context,
         ledger: &Ledger,
+        space: BlockSpace,
         connection: ConnectionId,
         peer: &mut Peer,
     ) {
         let uploads = &mut peer.relay.uploads;
-        let next = uploads.waiting.iter().take(uploads.room().min(LOADS_PER_PEER));
+        let size = if uploads.block_size == 0 { EXPECTED_BODY } else { uploads.block_size };
+        let count = uploads.room().min(space.blocks(size)).clamp(1, LOADS_PER_PEER);
+        let next = uploads.waiting.iter().take(count);
         let ids =
             next.filter(|id| matches!(locate(ledger, &[], id), Location::Store)).copied().collect();
         uploads.is_loading = true;
@@ -129,6 +166,17 @@ impl Relay {
         let request = cx.next_request();
         self.loads.insert(request, connection);
         cx.out.push(Output::Load { request, ids });
+    }
+}
+
+/// Sets the timer that continues a peer's uploads, if they are waiting for its outbox and the
+/// driver's last report shows space.
+pub(crate) fn resume_uploads_soon(cx: &mut Context, peers: &Peers, connection: ConnectionId) {
+    let Some(peer) = peers.get(&connection) else { return };
+    let uploads = &peer.relay.uploads;
+    if uploads.awaits_outbox && peers.block_space(connection).blocks(uploads.block_size) > 0 {
+        // The delay gives the driver the chance to queue what the node has sent, and to report it.
+        cx.set_timer(Duration::from_micros(1), Timer::Upload(connection));
     }
 }
 
@@ -156,11 +204,12 @@ fn locate(ledger: &Ledger, loaded: &Loaded, id: &BlockId) -> Location {
 }
 
 /// Sends the block for a peer's oldest request, unless it is larger than expected and has to wait
-/// until the peer has confirmed earlier blocks.
+/// for room or for space.
 fn send_if_room(
     cx: &mut Context,
     peers: &mut Peers,
     turns: &mut Turns,
+    space: &mut BlockSpace,
     connection: ConnectionId,
     block: Arc<Block>,
 ) {
@@ -170,10 +219,11 @@ fn send_if_room(
     // The room was estimated with the size of the previous block, so it is checked again with the
     // real one.
     uploads.block_size = block.size() + cx.block_padding;
-    if uploads.room() == 0 {
+    if uploads.room() == 0 || space.blocks(uploads.block_size) == 0 {
         return;
     }
     uploads.waiting.pop_front();
+    space.take(uploads.block_size);
     turns.note_upload(cx, &block.header, uploads.block_size);
     let marker = count_sent_block(cx, peer);
 
@@ -220,7 +270,7 @@ fn decline_surplus(cx: &mut Context, peers: &mut Peers, connection: ConnectionId
 fn most_waiting(peer: &Peer) -> usize {
     let room = peer.relay.uploads.room();
     if !peer.capabilities.has(Capabilities::QUEUED_BLOCKS) {
-        // An older peer confirms nothing, so all that waits goes straight into the outbox.
+        // An older peer confirms nothing, so its room never shrinks.
         room.clamp(LOADS_PER_PEER, QUEUED_REQUESTS)
     } else if room == 0 {
         KEPT_REQUESTS
@@ -233,9 +283,9 @@ fn most_waiting(peer: &Peer) -> usize {
 mod tests {
     use super::*;
     use crate::chain::Stored;
-    use crate::proto::limits::{OUTBOX_AGE, UNCONFIRMED_BYTES};
+    use crate::proto::limits::{ALL_QUEUED_BLOCKS, BLOCKS_SHARE, OUTBOX_AGE, UNCONFIRMED_BYTES};
     use crate::proto::testing::Fixture;
-    use crate::proto::{Config, Direction};
+    use crate::proto::{Backlog, Config, Direction};
     use crate::testing::chain::{Builder, easy_spec};
 
     const PEER: ConnectionId = ConnectionId(1);
@@ -302,6 +352,11 @@ mod tests {
             requests.len()
         }
 
+        fn report_queued(&mut self, to: ConnectionId, block_bytes: usize) {
+            let Fixture { cx, peers } = &mut self.fixture;
+            peers.on_backlog(to, Backlog { block_bytes, ..Backlog::default() }, cx.now);
+        }
+
         fn pong(&mut self, nonce: u64) {
             self.relay.on_pong(
                 &mut self.fixture.cx,
@@ -313,7 +368,15 @@ mod tests {
         }
 
         fn answers(&mut self, to: ConnectionId) -> Answers {
-            self.read();
+            // The node goes on until it has to wait for the peer or the driver.
+            loop {
+                let Fixture { cx, peers } = &mut self.fixture;
+                self.relay.resume_uploads(cx, peers, &self.ledger, to);
+                if self.read() == 0 {
+                    break;
+                }
+            }
+
             let mut answers = Answers::default();
             for message in self.fixture.take_sent(to) {
                 match &*message {
@@ -352,6 +415,20 @@ mod tests {
 
         server.pong(answers.last_marker.unwrap());
         assert_eq!(server.answers(PEER).blocks, KEPT_REQUESTS);
+    }
+
+    #[test]
+    fn peer_gets_one_block_at_a_time_while_the_outboxes_are_full() {
+        let mut server = Server::new(BLOCKS_SHARE);
+        server.report_queued(OLDER_PEER, ALL_QUEUED_BLOCKS);
+        server.request(PEER, 3);
+        server.read();
+        assert_eq!(server.fixture.take_sent(PEER).len(), 1);
+
+        server.report_queued(PEER, BLOCKS_SHARE);
+        assert_eq!(server.answers(PEER).blocks, 0);
+        server.report_queued(OLDER_PEER, 0);
+        assert_eq!(server.answers(PEER).blocks, 2);
     }
 
     #[test]

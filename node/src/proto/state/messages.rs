@@ -122,9 +122,9 @@ impl State {
             }
             Message::GetBlocks { height, count } => {
                 let heights = *height..height.saturating_add(MAX_BLOCKS.min((*count).into()));
-                for id in heights.map_while(|height| sync.ledger.at_height(height)) {
-                    relay.on_get_block(cx, peers, &sync.ledger, connection, id);
-                }
+                let ids: Vec<_> =
+                    heights.map_while(|height| sync.ledger.at_height(height)).collect();
+                relay.on_get_blocks(cx, peers, &sync.ledger, connection, &ids);
             }
             Message::GetCompactBlock { id } => {
                 relay.on_get_compact_block(cx, peers, &sync.ledger, connection, *id)

@@ -397,7 +397,7 @@ impl State {
 
         sync.advance(cx);
         // Stored blocks make room in memory for more of those before the snapshot.
-        if sync.ledger.first_block() > 1 {
+        if sync.ledger.has_missing_blocks() {
             sync.schedule(cx, peers);
         }
     }
@@ -418,6 +418,9 @@ impl State {
                 self.sync.on_overdue_timer(cx, peers, id, connection)
             }
             Timer::Downloads | Timer::DownloadStall => self.sync.schedule(cx, peers),
+            Timer::Upload(connection) => {
+                self.relay.resume_uploads(cx, peers, &self.sync.ledger, connection)
+            }
             Timer::StateParts => self.sync.on_snapshot_timer(cx, peers),
             Timer::Fetch(Feed::Transactions) => self.relay.gossip.fetcher.on_timer(cx, peers),
             Timer::Fetch(Feed::Published) => {

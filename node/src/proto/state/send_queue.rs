@@ -2,18 +2,20 @@
 
 use super::State;
 use crate::proto::gossip::Deliveries;
+use crate::proto::relay::resume_uploads_soon;
 use crate::proto::timers::Timer;
 use crate::proto::{Backlog, ConnectionId};
 use std::time::Duration;
 
 impl State {
     pub(super) fn note_backlog(&mut self, connection: ConnectionId, backlog: Backlog) {
-        self.peers.on_backlog(connection, backlog, self.cx.now);
+        let concerns_gossip = self.peers.on_backlog(connection, backlog, self.cx.now);
+        resume_uploads_soon(&mut self.cx, &self.peers, connection);
 
         // A timer sends the items with the next input, so that a wrapper sees them like any other
         // output.
         let has_queued = self.relay.gossip.has_queued() || self.protocols.gossip().has_queued();
-        if has_queued && self.peers.uplink_room(&self.cx) > 0 {
+        if concerns_gossip && has_queued && self.peers.uplink_room(&self.cx) > 0 {
             self.cx.timers.set(self.cx.now, Timer::SendQueued);
         }
     }

@@ -14,7 +14,7 @@ const RATE: u64 = 32_000;
 /// Long enough for all copies of a small item, and too short for any to expire.
 const MOMENT: Duration = Duration::from_millis(60);
 
-const NONE: Backlog = Backlog { bytes: 0, is_link_full: false, has_request: false };
+const NONE: Backlog = Backlog { bytes: 0, is_link_full: false, has_request: false, block_bytes: 0 };
 const FULL_UPLINK: Backlog = Backlog { bytes: 10_000, ..NONE };
 const FULL_LINK: Backlog = Backlog { is_link_full: true, ..FULL_UPLINK };
 const WAITING_REQUEST: Backlog = Backlog { has_request: true, ..NONE };

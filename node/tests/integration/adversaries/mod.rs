@@ -11,6 +11,7 @@
 //! | `client`, `noise` | the raw client, with its own implementation of Noise |
 //! | `samples` | one message of each kind |
 //! | `silence`, `floods` | too little, and too much |
+//! | `slow_downloads` | requests whose answers are never read |
 //! | `handshake`, `identity` | invalid handshakes, duplicate connections |
 //! | `frames`, `memory`, `fuzz` | invalid frames, what they cost, and random changes |
 //! | `captured` | what a capture makes of them |
@@ -27,3 +28,4 @@ mod memory;
 pub(crate) mod noise;
 mod samples;
 mod silence;
+mod slow_downloads;
