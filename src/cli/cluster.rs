@@ -189,7 +189,7 @@ A resumed cluster keeps generating traffic, but has no timeline, notes or expect
 change its --port and --processes. Wallet commands and mining_mine don't work with --processes, \
 and lab_snapshot and lab_revert don't work with --data-dir.
 
-A report replaces an existing file only once it has been written in full. You can also write a \
+A report replaces an earlier report only once it has been written in full. You can also write a \
 report to a pipe or a device, such as /dev/stdout.
 
 Press O on the dashboard to switch to another preset. The new run keeps only the display options, \

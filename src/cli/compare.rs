@@ -3,7 +3,9 @@
 pub use crate::compat::moved_from_compare::*;
 
 use crate::error::CliError;
-use crate::output::guard::{Files, Force};
+use crate::output::file_kind::FileKind;
+use crate::output::guard::Files;
+use crate::output::result_file::{Force, ResultFile};
 use crate::study::compare;
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -36,8 +38,15 @@ If the variation between runs could explain a difference, it's marked \"may be c
 is a paired t-test if the seeds match, and Welch's t-test otherwise, at the 5% level.";
 
 pub fn run(arguments: &CompareArguments) -> Result<ExitCode, CliError> {
-    let inputs = Files::default().reads(arguments.reports.iter().map(PathBuf::as_path));
-    inputs.replaces("--html", arguments.html.as_deref()).check(arguments.force)?;
-    compare::run(&arguments.reports, arguments.html.as_deref())?;
+    let CompareArguments { reports, html, force } = arguments;
+    let page = html.as_deref().map(|path| ResultFile {
+        option: "--html",
+        path,
+        kind: FileKind::Page,
+        force: *force,
+    });
+
+    Files::default().reads(reports).replaces(page).check(*force)?;
+    compare::run(reports, page)?;
     Ok(ExitCode::SUCCESS)
 }

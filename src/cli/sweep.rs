@@ -3,8 +3,9 @@
 use super::preset::print_remarks;
 use crate::config::values;
 use crate::error::CliError;
-use crate::output::file_kind::{self, ExpectedFile};
-use crate::output::guard::{Files, Force};
+use crate::output::file_kind::{self, ExpectedFile, FileKind};
+use crate::output::guard::Files;
+use crate::output::result_file::{Force, ResultFile};
 use crate::output::write_stderr;
 use crate::protocol_program::{ProgramArguments, Protocols};
 use crate::session::cluster::INTERRUPTED;
@@ -101,6 +102,13 @@ pub(super) struct SweepArguments {
     pods: u32,
 }
 
+impl SweepArguments {
+    fn page(&self) -> Option<ResultFile<'_>> {
+        let path = self.report.as_deref()?;
+        Some(ResultFile { option: "--report", path, kind: FileKind::Page, force: self.force })
+    }
+}
+
 #[cfg(feature = "export")]
 #[derive(Clone, Copy, Debug, clap::ValueEnum)]
 enum Target {
@@ -163,7 +171,7 @@ pub(super) fn run(
     protocols: ProtocolFactories,
     shutdown: &Shutdown,
 ) -> Result<ExitCode, CliError> {
-    let SweepArguments { preset, out, report, shard, jobs, .. } = arguments;
+    let SweepArguments { preset, out, shard, jobs, .. } = arguments;
     let mut study = Study::new(preset, &arguments.set, &arguments.vary, arguments.seeds.clone())
         .map_err(|error| explain(arguments, error))?;
     print_warnings(&study);
@@ -193,7 +201,7 @@ pub(super) fn run(
         study: &study,
         preset,
         out,
-        page: report.as_deref(),
+        page: arguments.page(),
         shard: *shard,
         jobs: *jobs,
         command_line: &command_line,
@@ -231,17 +239,14 @@ fn print_warnings(study: &Study) {
     }
 }
 
-/// Checks that the sweep's output files wouldn't overwrite any of its input files.
+/// Checks that the sweep's output files wouldn't destroy its inputs, or any other file.
 fn check_files(arguments: &SweepArguments, study: &Study) -> Result<(), CliError> {
     let presets = study.presets_by_network();
     let mut files = Files::default().reads(arguments.programs.files());
     for preset in &presets {
         files = files.reads_preset(&arguments.preset, preset);
     }
-    files
-        .writes("--out", Some(&arguments.out))
-        .replaces("--report", arguments.report.as_deref())
-        .check(arguments.force)
+    files.writes("--out", Some(&arguments.out)).replaces(arguments.page()).check(arguments.force)
 }
 
 #[cfg(feature = "export")]

@@ -5,7 +5,7 @@ use super::remote::TokenArguments;
 use crate::config::values::{self, NodeName};
 use crate::error::CliError;
 use crate::lookup::{self, Query};
-use crate::output::guard::Force;
+use crate::output::result_file::Force;
 use crate::rpc::client::ClientError;
 use crate::session::display::DisplayArguments;
 use crate::session::{start_runtime, thread_count};

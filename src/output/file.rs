@@ -2,6 +2,7 @@
 //! stays as it was.
 
 use super::stream::Stream;
+use rumormill_node::store::directory::sync_file;
 use rumormill_node::util::escape_unprintable;
 use rumormill_scenario::recording::destination;
 use std::fs::File;
@@ -15,10 +16,12 @@ pub(crate) type Output = Box<dyn Write + Send>;
 /// Writes a file, or to a device or a pipe. Control characters are escaped as on standard output,
 /// because a terminal may show it.
 pub(crate) fn write(path: &Path, text: impl AsRef<str>) -> io::Result<()> {
-    write_with(path, |file| {
-        unless_closed(file.write_all(escape_unprintable(text.as_ref()).as_bytes()))
-    })
-    .map(drop)
+    write_with(path, |file| write_text(file, text.as_ref())).map(drop)
+}
+
+/// Writes text to an open output, with its control characters escaped.
+pub(super) fn write_text(out: &mut dyn Write, text: &str) -> io::Result<()> {
+    unless_closed(out.write_all(escape_unprintable(text).as_bytes()))
 }
 
 /// Writes a file, a device or a pipe through the callback `write`. Returns the open output, to
@@ -43,7 +46,7 @@ fn write_file(path: &Path, write: impl FnOnce(&mut File) -> io::Result<()>) -> i
             new => return new?.finish(write),
         }
     }
-    let is_new = !path.exists();
+    let is_new = path.symlink_metadata().is_err();
     let written = File::create(path).and_then(|mut file| write(&mut file).map(|()| file));
     if written.is_err() && is_new {
         // A new file that is incomplete is of no use, and is removed.
@@ -65,6 +68,11 @@ pub(crate) fn replace(
     Replacement::new(path)?.finish(write)
 }
 
+/// Returns the directory that contains `path`, which is `.` for a bare name.
+pub(super) fn directory_of(path: &Path) -> &Path {
+    path.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."))
+}
+
 /// A temporary file that is renamed over an existing one once it is complete.
 struct Replacement {
     path: PathBuf,
@@ -82,7 +90,7 @@ impl Replacement {
 
     fn finish(mut self, write: impl FnOnce(&mut File) -> io::Result<()>) -> io::Result<File> {
         write(self.file.as_file_mut())?;
-        rumormill_node::store::directory::sync_file(self.file.as_file())?;
+        sync_file(self.file.as_file())?;
         Ok(self.file.persist(self.path)?)
     }
 }

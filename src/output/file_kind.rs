@@ -1,9 +1,9 @@
-//! Recognizes the files that the program reads and writes, for when one is given in place of
-//! another.
+//! Recognizes the files that the program reads and writes, so that an output replaces only its own
+//! kind, and an error can say what was given in place of an input.
 
-use super::guard::ENCRYPTED;
 use rumormill_node::store::text_file::TextReader;
 use rumormill_scenario::BUILT_IN;
+use rumormill_scenario::report::ARRIVAL_COLUMNS;
 use rumormill_scenario::state::RunInfo;
 use rumormill_scenario::topology::formats::Network;
 use rumormill_scenario::values::shell;
@@ -11,11 +11,18 @@ use std::fs::File;
 use std::io::Read;
 use std::path::Path;
 
+/// First word of the line with a wallet's encrypted key.
+pub(crate) const ENCRYPTED: &str = "argon2id-chacha20poly1305";
+
 /// The number of bytes read from the start of a file to detect its type.
 const SNIFFED_BYTES: u64 = 64 << 10;
 
+/// The colors of the charts, which are all that the pages of runs and sweeps of every release have
+/// in common.
+const PAGE_COLORS: &str = "--c0: #2563c9; --c1: #d9730d; --c2: #1a7f42; --c3: #9b3fc0;";
+
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum FileKind {
+pub(crate) enum FileKind {
     Recording,
     Plot,
     Wallet,
@@ -25,7 +32,11 @@ pub(super) enum FileKind {
     Network,
     JsonReport,
     CsvReport,
+    BlockTree,
     Page,
+    Junit,
+    Arrivals,
+    ManualPage,
     PrintedEvents,
 }
 
@@ -38,6 +49,10 @@ impl FileKind {
             .take(SNIFFED_BYTES)
             .read_to_end(&mut bytes);
         let text = String::from_utf8_lossy(&bytes);
+        if let Some(result) = Self::of_result(&text) {
+            return Some(result);
+        }
+
         let mut lines =
             text.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with('#'));
         let first = lines.clone().next().unwrap_or_default();
@@ -54,21 +69,27 @@ impl FileKind {
             _ if columns.windows(3).any(|names| names == ["version", "preset_hash", "preset"]) => {
                 Self::Sweep
             }
-            // HTML is excluded, because the page of a study contains its preset.
+            // HTML is excluded, because a page can quote a preset.
             _ if !first.starts_with('<') && lines.any(is_preset_line) => Self::Preset,
             _ if Network::read(path).is_ok() => Self::Network,
-            "{" | "[" if text.contains("\"trace_hash\":") => Self::JsonReport,
-            _ if columns.starts_with(&["preset", "title", "seed"]) => Self::CsvReport,
-            _ if first.to_ascii_lowercase().starts_with("<!doctype html") => Self::Page,
             _ if first.starts_with('{') && first.contains("\"event\":") => Self::PrintedEvents,
             _ => return None,
         })
     }
 
-    /// Returns whether this kind of file is worth protecting from being overwritten, unlike an
-    /// output that a run can write again.
-    pub(super) const fn is_valuable(self) -> bool {
-        !matches!(self, Self::JsonReport | Self::CsvReport | Self::Page | Self::PrintedEvents)
+    /// Recognizes a result of this or an earlier release by its beginning. A match allows the file
+    /// to be replaced, so other files of the same format must not match.
+    fn of_result(text: &str) -> Option<Self> {
+        Some(match text {
+            _ if is_json_report(text) => Self::JsonReport,
+            _ if is_csv_report(text) => Self::CsvReport,
+            _ if is_block_tree(text) => Self::BlockTree,
+            _ if text.starts_with("<!doctype html>") && text.contains(PAGE_COLORS) => Self::Page,
+            _ if is_junit(text) => Self::Junit,
+            _ if text.starts_with(ARRIVAL_COLUMNS) => Self::Arrivals,
+            _ if is_manual_page(text) => Self::ManualPage,
+            _ => return None,
+        })
     }
 
     pub(super) const fn name(self) -> &'static str {
@@ -82,7 +103,11 @@ impl FileKind {
             Self::Network => "a network",
             Self::JsonReport => "a JSON report",
             Self::CsvReport => "a CSV report",
+            Self::BlockTree => "a block tree",
             Self::Page => "a web page",
+            Self::Junit => "a JUnit file",
+            Self::Arrivals => "a table of block arrivals",
+            Self::ManualPage => "a manual page",
             Self::PrintedEvents => "the output of --json",
         }
     }
@@ -99,6 +124,41 @@ impl FileKind {
             _ => "",
         }
     }
+}
+
+fn is_json_report(text: &str) -> bool {
+    const FIRST_KEYS: [&str; 4] = ["\"preset\"", "\"title\"", "\"seed\"", "\"set\""];
+
+    let lines = text.lines().map(str::trim).skip_while(|line| matches!(*line, "[" | "{"));
+    let keys = lines.map_while(|line| Some(line.split_once(':')?.0));
+    keys.take(FIRST_KEYS.len()).eq(FIRST_KEYS)
+}
+
+fn is_csv_report(text: &str) -> bool {
+    let is_of_runs = text.starts_with("preset,title,seed,set,engine,");
+    let is_of_class = text.starts_with("place,name,blocks,share,coins");
+    let is_of_empty_class = text == "\"\"\n";
+    is_of_runs || is_of_class || is_of_empty_class
+}
+
+fn is_block_tree(text: &str) -> bool {
+    let mut lines = text.lines();
+    let is_graph = lines.next().is_some_and(|line| line.starts_with("digraph \""));
+    // The comment names the program's version, except in the report of a class.
+    let has_origin =
+        lines.next().is_some_and(|line| line == "  // " || line.starts_with("  // rumormill "));
+    is_graph && has_origin && lines.next() == Some("  rankdir=RL;")
+}
+
+fn is_junit(text: &str) -> bool {
+    let first_case = text.split_once("<testcase ").map(|(_, attributes)| attributes);
+    text.starts_with("<?xml")
+        && first_case.is_some_and(|attributes| attributes.starts_with("classname=\"rumormill."))
+}
+
+fn is_manual_page(text: &str) -> bool {
+    // clap_mangen defines an apostrophe before the title, which a handwritten page rarely does.
+    text.starts_with(".ie \\n(.g .ds Aq") && text.contains("\n.TH rumormill")
 }
 
 fn is_preset_line(line: &str) -> bool {

@@ -1,24 +1,12 @@
 //! Checks before a command begins that its outputs destroy nothing: no input, no other output, and
-//! no file that took work to make.
+//! no file of another kind.
 
-use super::file_kind::FileKind;
 use super::report::write_error;
+use super::result_file::{Force, ResultFile};
 use crate::error::CliError;
 use rumormill_scenario::Preset;
 use rumormill_scenario::recording::destination::is_stream;
-use std::fs::File;
 use std::path::{Path, PathBuf};
-
-/// First word of the line with a wallet's encrypted key.
-pub(crate) const ENCRYPTED: &str = "argon2id-chacha20poly1305";
-
-#[derive(Clone, Copy, Debug, Default, clap::Args)]
-pub(crate) struct Force {
-    /// Allow a report to overwrite one of the command's inputs, or a preset, network, recording,
-    /// sweep, wallet or key
-    #[arg(long)]
-    force: bool,
-}
 
 /// The files that a command reads and writes.
 #[derive(Default)]
@@ -30,9 +18,9 @@ pub(crate) struct Files<'a> {
 struct Output<'a> {
     option: &'static str,
     path: &'a Path,
-    /// Whether the output overwrites an existing file. If not, its writer either appends to that
-    /// file or refuses to write.
-    replaces: bool,
+    /// The result that replaces an existing file. Without one, the output's writer either appends
+    /// to that file or refuses to write.
+    result: Option<ResultFile<'a>>,
 }
 
 impl<'a> Files<'a> {
@@ -49,26 +37,29 @@ impl<'a> Files<'a> {
             .reads(preset.topology.file().map(|file| file.path()))
     }
 
-    /// Registers an output file that replaces any existing file at its path.
-    pub(crate) fn replaces(mut self, option: &'static str, path: Option<&'a Path>) -> Self {
-        self.outputs.extend(path.map(|path| Output { option, path, replaces: true }));
+    /// Registers results, which replace the files at their paths.
+    pub(crate) fn replaces(mut self, results: impl IntoIterator<Item = ResultFile<'a>>) -> Self {
+        for result in results {
+            let ResultFile { option, path, .. } = result;
+            self.outputs.push(Output { option, path, result: Some(result) });
+        }
         self
     }
 
     /// Registers an output file that is never overwritten: its writer either appends to an existing
     /// file or refuses it.
     pub(crate) fn writes(mut self, option: &'static str, path: Option<&'a Path>) -> Self {
-        self.outputs.extend(path.map(|path| Output { option, path, replaces: false }));
+        self.outputs.extend(path.map(|path| Output { option, path, result: None }));
         self
     }
 
     /// Checks that the command's outputs can be written without destroying anything.
     ///
     /// # Errors
-    /// An output would overwrite an input, another output or a valuable file, or cannot be written.
+    /// An output would overwrite an input, another output or an unrelated file, or can't be written.
     pub(crate) fn check(&self, force: Force) -> Result<(), CliError> {
         for (position, output) in self.outputs.iter().enumerate() {
-            let Output { option, path, replaces } = *output;
+            let Output { option, path, result } = *output;
 
             // Outputs can share a stream, and destroy nothing in it. It isn't opened for a trial,
             // which would end the reader of a named pipe.
@@ -77,20 +68,20 @@ impl<'a> Files<'a> {
                 continue;
             }
 
-            if !force.force
+            if !force.is_given
                 && let Some(reason) = self.refusal(output, &self.outputs[..position])
             {
                 return Err(CliError::Usage(format!("{option} {}: {reason}", path.display())));
             }
-            if replaces {
-                check_writable(option, path)?;
+            if let Some(result) = result {
+                result.check_writable()?;
             }
         }
         Ok(())
     }
 
     /// Returns why `output` must not be written: it is the same file as one of the `earlier`
-    /// outputs or as an input, or would replace a valuable file.
+    /// outputs or as an input, or would replace an unrelated file.
     fn refusal(&self, output: &Output<'_>, earlier: &[Output<'_>]) -> Option<String> {
         let identity = FileIdentity::of(output.path)?;
         let is_same = |other: &Path| FileIdentity::of(other).as_ref() == Some(&identity);
@@ -99,19 +90,12 @@ impl<'a> Files<'a> {
             return Some(format!("{} writes the same file. Choose another name", other.option));
         }
         if self.inputs.iter().any(|input| is_same(input)) {
-            let fix = if output.replaces { ", or use --force to replace it" } else { "" };
+            let fix = if output.result.is_some() { ", or use --force to replace it" } else { "" };
             return Some(format!("this file is an input of the command. Choose another name{fix}"));
         }
-        if output.replaces
-            && let Some(kind) = FileKind::of(output.path)
-            && kind.is_valuable()
-        {
-            let kind = kind.name();
-            return Some(format!(
-                "this file is {kind}. Choose another name, or use --force to replace it"
-            ));
-        }
-        None
+
+        let obstacle = output.result?.obstacle()?;
+        Some(format!("{obstacle}. Choose another name, or use --force to replace it"))
     }
 }
 
@@ -148,12 +132,4 @@ impl FileIdentity {
             }
         }
     }
-}
-
-fn check_writable(option: &str, path: &Path) -> Result<(), CliError> {
-    let is_new = path.symlink_metadata().is_err();
-    let opened = File::options().create(true).append(true).open(path);
-    // Remove the trial file, so that a killed run leaves no empty report.
-    let checked = opened.and_then(|_| if is_new { std::fs::remove_file(path) } else { Ok(()) });
-    checked.map_err(|error| write_error(option, path, &error))
 }

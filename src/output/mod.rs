@@ -13,8 +13,11 @@ pub(crate) mod file_kind;
 pub(crate) mod guard;
 pub(crate) mod junit;
 pub(crate) mod node_table;
+#[cfg(any(feature = "export", feature = "wallet"))]
+pub(crate) mod private_file;
 pub(crate) mod progress;
 pub(crate) mod report;
+pub(crate) mod result_file;
 pub(crate) mod stdio;
 pub(crate) mod stream;
 pub(crate) mod time_zone;

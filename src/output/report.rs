@@ -1,6 +1,8 @@
 //! The result of a run, on standard output and in the files that the options name.
 
-use super::guard::{Files, Force};
+use super::file_kind::FileKind;
+use super::guard::Files;
+use super::result_file::{Force, ResultFile};
 use super::{file, write_stderr, write_stdout};
 use crate::error::CliError;
 use rumormill_scenario::report::{
@@ -52,15 +54,33 @@ impl ReportArguments {
         self.junit.is_some()
     }
 
+    fn report_file(&self) -> Option<ResultFile<'_>> {
+        let path = self.report.as_deref()?;
+        let kind = match ReportFormat::named_by(path) {
+            Some(ReportFormat::Json) | None => FileKind::JsonReport,
+            Some(ReportFormat::Html) => FileKind::Page,
+            Some(ReportFormat::Csv) => FileKind::CsvReport,
+            Some(ReportFormat::Dot) => FileKind::BlockTree,
+        };
+        Some(ResultFile { option: "--report", path, kind, force: self.force })
+    }
+
+    fn junit_file(&self) -> Option<ResultFile<'_>> {
+        let path = self.junit.as_deref()?;
+        Some(ResultFile { option: "--junit", path, kind: FileKind::Junit, force: self.force })
+    }
+
+    fn arrivals_file(&self) -> Option<ResultFile<'_>> {
+        let path = self.arrivals.as_deref()?;
+        Some(ResultFile { option: "--arrivals", path, kind: FileKind::Arrivals, force: self.force })
+    }
+
     /// Checks before the run that the report files can be written without clashing with `others`,
     /// the command's other files. Also warns if the report won't have the format that its name
     /// suggests.
     pub(crate) fn check<'a>(&'a self, others: Files<'a>) -> Result<(), CliError> {
-        let own =
-            [("--report", &self.report), ("--junit", &self.junit), (ARRIVALS, &self.arrivals)];
-        own.into_iter()
-            .fold(others, |files, (option, path)| files.replaces(option, path.as_deref()))
-            .check(self.force)?;
+        let own = [self.report_file(), self.junit_file(), self.arrivals_file()];
+        others.replaces(own.into_iter().flatten()).check(self.force)?;
         if let Some(path) =
             self.report.as_deref().filter(|path| ReportFormat::named_by(path).is_none())
         {
@@ -95,11 +115,7 @@ impl ReportArguments {
 
     /// Writes all files, as far as possible. Returns the first error.
     pub(crate) fn write(&self, report: &Report<'_>) -> Result<(), CliError> {
-        let junit = match &self.junit {
-            Some(path) => file::write(path, report.junit())
-                .map_err(|error| write_error("--junit", path, &error)),
-            None => Ok(()),
-        };
+        let junit = self.junit_file().map_or(Ok(()), |file| file.write(&report.junit()));
         let data = if self.report.is_some() { self.write_run(&report.full_data()) } else { Ok(()) };
         let arrivals = self.write_arrivals(&mut None, |mut out| report.write_arrivals(&mut out));
         data.and(junit).and(arrivals)
@@ -107,9 +123,7 @@ impl ReportArguments {
 
     /// Writes the JUnit file of runs with different seeds.
     pub(crate) fn write_junit_suites(&self, suites: &[String]) -> Result<(), CliError> {
-        let Some(path) = &self.junit else { return Ok(()) };
-        file::write(path, junit_of_suites(suites))
-            .map_err(|error| write_error("--junit", path, &error))
+        self.junit_file().map_or(Ok(()), |file| file.write(&junit_of_suites(suites)))
     }
 
     /// Writes a run's block arrival times to the `--arrivals` file, or appends them to those of
@@ -117,11 +131,11 @@ impl ReportArguments {
     pub(crate) fn write_arrivals(
         &self,
         open: &mut Option<file::Output>,
-        write_run: impl FnOnce(&mut dyn Write) -> io::Result<()>,
+        mut write_run: impl FnMut(&mut dyn Write) -> io::Result<()>,
     ) -> Result<(), CliError> {
-        let Some(path) = &self.arrivals else { return Ok(()) };
+        let Some(arrivals) = self.arrivals_file() else { return Ok(()) };
         let header = if open.is_none() { format!("{ARRIVAL_COLUMNS}\n") } else { String::new() };
-        let write = |file: &mut dyn Write| {
+        let mut write = |file: &mut dyn Write| {
             let mut file = BufWriter::new(file);
             file::unless_closed(
                 file.write_all(header.as_bytes())
@@ -129,11 +143,10 @@ impl ReportArguments {
                     .and_then(|()| file.flush()),
             )
         };
-        let written = match open {
-            Some(file) => write(file),
-            None => file::write_with(path, write).map(|file| *open = Some(file)),
-        };
-        written.map_err(|error| write_error(ARRIVALS, path, &error))
+        match open {
+            Some(file) => write(file).map_err(|error| arrivals.error(&error)),
+            None => arrivals.write_with(&mut write).map(|file| *open = Some(file)),
+        }
     }
 
     /// Writes the report of one run, or of a classroom session.
@@ -152,8 +165,8 @@ impl ReportArguments {
         runs: &[FullReport],
         json: impl FnOnce() -> String,
     ) -> Result<(), CliError> {
-        let Some(path) = &self.report else { return Ok(()) };
-        let text = match (ReportFormat::named_by(path), runs) {
+        let Some(file) = self.report_file() else { return Ok(()) };
+        let text = match (ReportFormat::named_by(file.path), runs) {
             (Some(ReportFormat::Json) | None, _) => json(),
             (Some(ReportFormat::Html), _) => {
                 full_html(&runs.iter().map(|run| (seed_name(run), run)).collect::<Vec<_>>())
@@ -164,7 +177,7 @@ impl ReportArguments {
             (Some(ReportFormat::Csv), [run]) if let Some(members) = &run.ranking => to_csv(members),
             (Some(ReportFormat::Csv), _) => to_csv(runs),
         };
-        file::write(path, text).map_err(|error| write_error("--report", path, &error))
+        file.write(&text)
     }
 }
 
@@ -174,8 +187,6 @@ enum ReportFormat {
     Csv,
     Dot,
 }
-
-const ARRIVALS: &str = "--arrivals";
 
 impl ReportFormat {
     /// Returns the report format for a file's extension, or `None` for an unknown one. Without an

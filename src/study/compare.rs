@@ -3,8 +3,9 @@
 
 use crate::error::CliError;
 use crate::output::file_kind::{self, ExpectedFile};
-use crate::output::report::{seed_name, write_error};
-use crate::output::{self, align, write_stdout};
+use crate::output::report::seed_name;
+use crate::output::result_file::ResultFile;
+use crate::output::{align, write_stdout};
 use rumormill_node::proto::ProtocolValue;
 use rumormill_node::small_map::SmallMap;
 use rumormill_node::small_set::SmallSet;
@@ -101,7 +102,7 @@ fn invalid_report(path: &Path, error: String) -> CliError {
 }
 
 /// Prints the table of the reports in these files, and writes a page with their charts.
-pub(crate) fn run(paths: &[PathBuf], page: Option<&Path>) -> Result<(), CliError> {
+pub(crate) fn run(paths: &[PathBuf], page: Option<ResultFile<'_>>) -> Result<(), CliError> {
     let read = if page.is_some() { Column::read } else { Column::read_figures };
     let mut columns = paths.iter().map(|path| read(path)).collect::<Result<Vec<_>, _>>()?;
 
@@ -118,7 +119,7 @@ pub(crate) fn run(paths: &[PathBuf], page: Option<&Path>) -> Result<(), CliError
         write_stdout(ONE_RUN);
     }
 
-    let Some(path) = page else { return Ok(()) };
+    let Some(page) = page else { return Ok(()) };
     let name = |column: &Column, run: &RunReport| match &*changes(run) {
         "" => format!("{}, {}", column.name, seed_name(run)),
         changes => format!("{}: {changes}, {}", column.name, seed_name(run)),
@@ -127,7 +128,7 @@ pub(crate) fn run(paths: &[PathBuf], page: Option<&Path>) -> Result<(), CliError
         .iter()
         .flat_map(|column| column.reports.iter().map(|run| (name(column, run), run)))
         .collect();
-    output::file::write(path, full_html(&runs)).map_err(|error| write_error("--html", path, &error))
+    page.write(&full_html(&runs))
 }
 
 /// Returns the settings that differ from the preset.

@@ -8,7 +8,8 @@ use super::runs::{self, FinishedRun};
 use super::summary::{self, Group, Summary};
 use crate::error::CliError;
 use crate::output::progress::{Progress, replace_line};
-use crate::output::report::{print_error, write_error};
+use crate::output::report::print_error;
+use crate::output::result_file::ResultFile;
 use crate::output::{self, write_stderr, write_stdout};
 use crate::protocol_program::Protocols;
 use rumormill_node::util::catch_panic;
@@ -37,7 +38,7 @@ pub(crate) struct Sweep<'a> {
     /// The file with a row for each run.
     pub out: &'a Path,
     /// The file for the HTML report, if one is wanted.
-    pub page: Option<&'a Path>,
+    pub page: Option<ResultFile<'a>>,
     pub shard: Shard,
     /// The highest number of runs at the same time.
     pub jobs: Option<NonZeroUsize>,
@@ -100,8 +101,8 @@ impl Sweep<'_> {
 
     /// Checks that the extensions of the output files suit their formats.
     fn check_file_names(&self) -> Result<(), CliError> {
-        if let Some(path) = self.page {
-            check_page(path)?;
+        if let Some(page) = self.page {
+            check_page(page.path)?;
         }
         if self.out.extension().is_some_and(|extension| extension == "json" || extension == "html")
         {
@@ -131,14 +132,13 @@ impl Sweep<'_> {
             write_stdout(&format!("\n{}\n\n", lines.join("\n")));
         }
 
-        let Some(path) = self.page else { return Ok(()) };
-        let html = page::html(self.study, groups, &finding, failures, version);
-        output::file::write(path, html).map_err(|error| write_error("--report", path, &error))
+        let Some(file) = self.page else { return Ok(()) };
+        file.write(&page::html(self.study, groups, &finding, failures, version))
     }
 
     fn print_file_names(&self) {
         let report = match self.page {
-            Some(path) => format!(", and the report is {}", path.display()),
+            Some(page) => format!(", and the report is {}", page.path.display()),
             None => String::new(),
         };
         write_stderr(format_args!("the results are in {}{report}", self.out.display()));

@@ -1,7 +1,7 @@
 //! Encrypts a key with a passphrase.
 
 use crate::error::CliError;
-use crate::output::guard::ENCRYPTED;
+use crate::output::file_kind::ENCRYPTED;
 use argon2::Argon2;
 use ring::aead::{Aad, CHACHA20_POLY1305, LessSafeKey, Nonce, UnboundKey};
 use rumormill_node::chain::{AccountId, KeyPair};

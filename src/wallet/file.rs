@@ -4,13 +4,21 @@ use super::encryption::{Encrypted, encrypt};
 use super::passphrase::{new_passphrase, passphrase, trim_line};
 use crate::config::data_directories;
 use crate::error::CliError;
-use crate::output::guard::ENCRYPTED;
+use crate::output::file_kind::ENCRYPTED;
+use crate::output::private_file;
 use rumormill_node::chain::{AccountId, KeyPair};
-use rumormill_node::store::directory::{create_private, replace_file};
+use rumormill_node::store::directory::create_private;
 use rumormill_node::store::limits::KEY_FILE_BYTES;
 use rumormill_node::store::text_file::read_text;
 use rumormill_node::store::{StoreError, identity};
+use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
+use zeroize::Zeroizing;
+
+const PLAIN_COMMENT: &str = "\
+# The secret key of a rumormill account, without encryption.
+# Anyone who has it can spend the account's coins. Keep it secret, and keep a backup.
+";
 
 #[derive(Clone, Debug, clap::Args)]
 pub(crate) struct WalletFile {
@@ -23,22 +31,21 @@ impl WalletFile {
     /// Creates the wallet with a new key, unless it exists. Returns the path of a new one.
     pub(crate) fn create(&self, is_plain: bool) -> Result<Option<PathBuf>, CliError> {
         let path = self.path()?;
-        if path.exists() {
+        // A link to a missing file counts too, because its key may be on a disk that isn't mounted.
+        if path.symlink_metadata().is_ok() {
             return Ok(None);
         }
         if let Some(parent) = path.parent().filter(|parent| !parent.as_os_str().is_empty()) {
             create_private(parent).map_err(|error| not_writable(parent, &error))?;
         }
-        if is_plain {
-            identity::load_or_create(&path).map_err(|error| match error {
-                StoreError::NotWritable { path, reason } => not_writable(&path, &reason),
-                error => error.into(),
-            })?;
+
+        let keys = identity::generate()?;
+        let text = if is_plain {
+            plain_text(&keys)
         } else {
-            let passphrase = new_passphrase()?;
-            let text = encrypt(&identity::generate()?, &passphrase)?;
-            replace_file(&path, text.as_bytes()).map_err(|error| not_writable(&path, &error))?;
-        }
+            Zeroizing::new(encrypt(&keys, &new_passphrase()?)?)
+        };
+        save_new(&path, &text)?;
         Ok(Some(path))
     }
 
@@ -59,6 +66,12 @@ impl WalletFile {
     /// not encrypted.
     fn read_encrypted(&self, path: &Path) -> Result<Option<String>, CliError> {
         if !path.exists() {
+            if path.is_symlink() {
+                return Err(CliError::Runtime(format!(
+                    "{} links to a missing file: restore it, or name another file with --wallet",
+                    path.display()
+                )));
+            }
             let advice = "create a wallet with `rumormill wallet`, or name one with --wallet FILE";
             return Err(CliError::Usage(format!("{} does not exist: {advice}", path.display())));
         }
@@ -97,6 +110,25 @@ impl WalletFile {
     }
 }
 
+/// Returns the content of a wallet file without encryption, which has the format of a node's key.
+fn plain_text(keys: &KeyPair) -> Zeroizing<String> {
+    let digits = Zeroizing::new(hex::encode(keys.seed().as_slice()));
+    Zeroizing::new([PLAIN_COMMENT, &digits, "\n"].concat())
+}
+
+/// Saves a new wallet, unless another command has created one while this one was asking for the
+/// passphrase.
+fn save_new(path: &Path, text: &str) -> Result<(), CliError> {
+    private_file::create(path, text.as_bytes()).map_err(|error| match error.kind() {
+        ErrorKind::AlreadyExists => CliError::Runtime(format!(
+            "{} exists by now, so no wallet was created. To create another one, name a new file \
+             with --wallet",
+            path.display()
+        )),
+        _ => not_writable(path, &error),
+    })
+}
+
 fn load_plain(path: &Path) -> Result<KeyPair, CliError> {
     match identity::load(path) {
         // The file has no key, so advice to restrict its permissions wouldn't help.
@@ -118,7 +150,7 @@ fn damaged(path: &Path) -> CliError {
     ))
 }
 
-fn not_writable(path: &Path, error: &dyn std::fmt::Display) -> CliError {
+fn not_writable(path: &Path, error: &std::io::Error) -> CliError {
     let path = path.display();
     CliError::Runtime(format!(
         "cannot write to {path}: {error}. Make it writable, or name another file with --wallet"
@@ -129,6 +161,7 @@ fn not_writable(path: &Path, error: &dyn std::fmt::Display) -> CliError {
 mod tests {
     use super::*;
     use proptest::prelude::*;
+    use rumormill_node::store::directory::replace_file;
 
     fn file(path: &Path) -> WalletFile {
         WalletFile { wallet: Some(path.to_owned()) }

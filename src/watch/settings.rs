@@ -1,8 +1,9 @@
 //! The settings of `rumormill watch`, which an operator's session and a teacher's share.
 
 use crate::error::CliError;
-use crate::output::guard::{Files, Force};
+use crate::output::guard::Files;
 use crate::output::report::ReportArguments;
+use crate::output::result_file::Force;
 use crate::session::display::DisplayArguments;
 use rumormill_scenario::state::model::ClassTopology;
 use std::path::Path;

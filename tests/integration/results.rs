@@ -218,7 +218,8 @@ fn report_has_the_format_of_its_extension() {
 fn arrivals_of_all_seeds_are_in_one_file() {
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().join("a.csv");
-    std::fs::write(&path, "old").unwrap();
+    std::fs::write(&path, format!("{}\nold\n", rumormill_scenario::report::ARRIVAL_COLUMNS))
+        .unwrap();
     let (code, _, errors) =
         run(cluster(directory.path(), &["--seeds", "5..6", "--arrivals", "a.csv"]));
     assert_eq!(code, Some(0), "{errors}");
