@@ -54,7 +54,7 @@ The containers need Rumormill's image, which you build from the Dockerfile in it
         /// Which files to write
         #[arg(long, value_enum, value_name = "TARGET")]
         to: Target,
-        /// Directory to write the files to, instead of printing them
+        /// Directory to write all files to, instead of printing the manifests or the network
         #[arg(long, value_name = "DIR")]
         out: Option<PathBuf>,
         /// Replace existing files
@@ -120,11 +120,7 @@ fn export(
                 write_document(text);
             }
         }
-        None => {
-            for (name, text) in &files {
-                write_document(&format!("# {name}\n{text}---\n"));
-            }
-        }
+        None => write_document(&export::manifests(&files)),
     }
     if let Some(notice) = export::growth_notice(preset, target) {
         write_stderr(format_args!("{notice}"));
@@ -133,7 +129,12 @@ fn export(
     if !omitted.is_empty() {
         write_stderr(format_args!("not part of the files: {}", omitted.join(", ")));
     }
-    if let Some(steps) = out.and_then(|directory| export::next_steps(preset, target, directory)) {
+
+    let steps = match out {
+        Some(directory) => export::next_steps(preset, target, directory),
+        None => export::needs_of_printed(preset, target),
+    };
+    if let Some(steps) = steps {
         write_stderr(format_args!("\n{steps}"));
     }
     Ok(())

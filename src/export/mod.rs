@@ -21,11 +21,12 @@ pub use omitted::omitted;
 pub(crate) use program_files::ProgramFiles;
 
 use crate::config::values::ChainName;
+use crate::output::{file, private_file};
 use crate::rpc::{TOKEN_VARIABLE, new_token};
 use capacity::Capacity;
 use clap::ValueEnum;
 use rumormill_node::proto::Mining;
-use rumormill_node::store::directory::replace_file;
+use rumormill_node::util::escape_unprintable;
 use rumormill_scenario::limits::{MAX_NODES, MAX_TRIES};
 use rumormill_scenario::values::shell;
 use rumormill_scenario::{NetworkProfile, Preset, Seal};
@@ -180,6 +181,32 @@ pub(crate) fn next_steps(preset: &Preset, target: Target, directory: &Path) -> O
     Some(format!("{title}:\n  {}", commands.join("\n  ")))
 }
 
+/// Joins the manifests among the files of an export into one YAML stream. Compose and `kubectl`
+/// can't read the other files.
+pub(crate) fn manifests(files: &BTreeMap<String, String>) -> String {
+    let manifests = files.iter().filter(|(name, _)| name.ends_with(".yaml"));
+    let documents: Vec<_> = manifests.map(|(name, text)| format!("# {name}\n{text}")).collect();
+    documents.join("---\n")
+}
+
+/// Returns what else a user needs whose [`manifests`] were only printed, or `None` if the target
+/// runs no nodes.
+pub(crate) fn needs_of_printed(preset: &Preset, target: Target) -> Option<String> {
+    match target {
+        Target::Compose => Some(format!(
+            "To run, this file needs {TOKEN_FILE} and the nodes' settings in config/. Use --out DIR \
+             to write them all"
+        )),
+        Target::Kubernetes => Some(format!(
+            "Put your image into the StatefulSet. After you apply the manifests, get the token for \
+             `rumormill watch`:\n  export {TOKEN_VARIABLE}=$(kubectl get secret {} --output \
+             jsonpath='{{.data.{TOKEN_VARIABLE}}}' | base64 --decode)",
+            project_name(preset)
+        )),
+        Target::Graphml | Target::Csv => None,
+    }
+}
+
 /// Scales a miner's hash rate up for real machines, since a simulation has slower miners. All of
 /// them speed up by the same factor, so that they keep their shares.
 fn real_hash_rate(preset: &Preset, rate: u64) -> u64 {
@@ -316,30 +343,50 @@ pub fn write(
     force: bool,
 ) -> Result<(), ExportError> {
     if !force
-        && let Some(existing) =
-            files.keys().map(|name| directory.join(name)).find(|path| path.exists())
+        && let Some(existing) = files
+            .keys()
+            .map(|name| directory.join(name))
+            .find(|path| path.symlink_metadata().is_ok())
     {
         return Err(ExportError::Exists(existing));
     }
 
+    let mut created = Vec::new();
     for (name, text) in files {
         let path = directory.join(name);
-        write_file(&path, text, directory).map_err(|reason| ExportError::Write { path, reason })?;
+        if let Err(reason) = write_file(&path, text, directory, force) {
+            // A part of an export is of no use, and would be in the way of the next try.
+            for path in created {
+                let _ = std::fs::remove_file(path);
+            }
+            return Err(ExportError::Write { path, reason });
+        }
+        if !force {
+            created.push(path);
+        }
     }
     Ok(())
 }
 
 /// Writes one file of an export to `path`, which is in `directory` or a folder of it. A file with
 /// the token stays private.
-fn write_file(path: &Path, text: &str, directory: &Path) -> std::io::Result<()> {
+fn write_file(path: &Path, text: &str, directory: &Path, force: bool) -> std::io::Result<()> {
     let parent = path.parent().unwrap_or(directory);
     std::fs::create_dir_all(parent)?;
-    if text.contains(TOKEN_VARIABLE) {
-        return replace_file(path, text.as_bytes());
+
+    let has_token = text.contains(TOKEN_VARIABLE);
+    if !force {
+        private_file::create(path, escape_unprintable(text).as_bytes())?;
+    } else if has_token {
+        private_file::replace(path, text.as_bytes())?;
+    } else {
+        file::write(path, text)?;
+    }
+    if has_token {
+        return Ok(());
     }
 
     // The other files are made readable for the user in a container, whatever the umask is.
-    crate::output::file::write(path, text)?;
     make_readable(path, 0o644)?;
     if parent != directory {
         make_readable(parent, 0o755)?;
