@@ -161,6 +161,13 @@ impl Outputs {
         }
     }
 
+    /// Removes the recording of a run that couldn't start, so that the next try can use its name.
+    pub(crate) fn discard_recording(&self) {
+        if let Some(recording) = lock(&self.recording).take() {
+            recording.discard();
+        }
+    }
+
     /// Closes the event queue of `--brief`, so that its output leaves out all later events.
     fn close_brief(&self) {
         if let Some(brief) = &self.brief {

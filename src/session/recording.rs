@@ -10,11 +10,12 @@ use rumormill_scenario::recording::limits::FINISH_TIMEOUT;
 use rumormill_scenario::recording::{Recorder, destination};
 use rumormill_scenario::state::RunInfo;
 use std::io::{self, Write};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 pub(super) struct Recording {
     pub recorder: Recorder,
+    path: PathBuf,
     /// The timeout for writing the recording's last lines. It is unlimited for a pipe or device,
     /// whose writer decides by itself when to give up on the reader.
     timeout: Duration,
@@ -38,8 +39,16 @@ impl Recording {
             out = Box::new(GzEncoder::new(out, Compression::fast()));
         }
 
-        let recorder = Recorder::with_writer(out, path, run, on_failure)?;
-        Ok(Self { recorder, timeout: if is_stream { Duration::MAX } else { FINISH_TIMEOUT } })
+        let recorder = Recorder::with_writer(out, path, run, on_failure)
+            .inspect_err(|_| destination::discard(path))?;
+        let timeout = if is_stream { Duration::MAX } else { FINISH_TIMEOUT };
+        Ok(Self { recorder, path: path.to_owned(), timeout })
+    }
+
+    /// Closes and removes the recording of a run that couldn't start.
+    pub(super) fn discard(self) {
+        drop(self.recorder);
+        destination::discard(&self.path);
     }
 
     pub(super) fn finish(self, end: Time) {

@@ -85,9 +85,8 @@ impl<'a> Replay<'a> {
             out.flush().map_err(RecordingError::Write)?;
             Ok(count)
         });
-        if exported.is_err() && !is_stdout && !destination::is_stream(path) {
-            // Remove the new file, because a partial log is of no use.
-            let _ = std::fs::remove_file(path);
+        if exported.is_err() && !is_stdout {
+            destination::discard(path);
         }
 
         let count = match exported {

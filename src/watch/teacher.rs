@@ -56,10 +56,13 @@ pub(crate) async fn run(
     let plan =
         SessionPlan { has_state_readers: true, ..SessionPlan::new(watch.display, watch.record) };
     let mut session = Session::open(&plan, info, RunClock::default(), |_| {})?;
-    let mut teacher = Teacher::start(watch, port, &session).await?;
+    let mut teacher = Teacher::start(watch, port, &session)
+        .await
+        .inspect_err(|_| session.outputs.discard_recording())?;
 
     let invitation =
-        Invitation::open(watch, teacher.node.address().map_or(port, |address| address.port()))?;
+        Invitation::open(watch, teacher.node.address().map_or(port, |address| address.port()))
+            .inspect_err(|_| session.outputs.discard_recording())?;
     let mut address = AddressWatcher::new();
     let how_to_join = invitation.publish(address.current(), &mut session);
     write_stderr(format_args!("{how_to_join}"));

@@ -38,6 +38,15 @@ pub fn open(path: &Path) -> io::Result<File> {
     }
 }
 
+/// Removes the file that [`open`] has created at `path`, after a failure has left nothing of use in
+/// it. It would be in the way of the next try.
+pub fn discard(path: &Path) {
+    if !is_stream(path) {
+        // The failure is reported, and matters more than an error here.
+        let _ = std::fs::remove_file(path);
+    }
+}
+
 /// Returns the file descriptor that a path such as `/dev/stdout` or `/dev/fd/3` names.
 fn descriptor(path: &Path) -> Option<u32> {
     match path.to_str().filter(|_| cfg!(unix))? {

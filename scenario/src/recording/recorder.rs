@@ -39,6 +39,7 @@ impl Recorder {
         on_failure: impl FnOnce(&str) + Send + 'static,
     ) -> io::Result<Self> {
         Self::with_writer(Box::new(destination::open(path)?), path, run, on_failure)
+            .inspect_err(|_| destination::discard(path))
     }
 
     /// Records to a destination that is open already, which warnings call `path`. It's dropped

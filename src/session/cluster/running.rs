@@ -45,7 +45,8 @@ impl RunningCluster {
         shutdown: &Shutdown,
     ) -> Result<Self, CliError> {
         let (sender, commands) = channel();
-        let rpc = start_rpc(settings, plan, site, backend.as_ref(), &session, sender.clone())?;
+        let rpc = start_rpc(settings, plan, site, backend.as_ref(), &session, sender.clone())
+            .inspect_err(|_| session.outputs.discard_recording())?;
         stop_request::listen_beside(rpc.as_ref(), shutdown.clone())?;
 
         let mut listing = None;

@@ -94,6 +94,7 @@ async fn run_steps(
         Some(Ok(running)) => running,
         Some(Err(error)) => {
             session.end_journal(Some(error.to_string()));
+            session.shared.outputs.discard_recording();
             return Err(error);
         }
         None => return Ok(shutdown.reason().map_or(ExitCode::SUCCESS, Reason::exit_code)),
