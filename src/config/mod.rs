@@ -46,9 +46,9 @@ const MAX_NAMES: usize = 100;
 const ASSUMED_PAYMENTS: f64 = 10.0;
 
 const PRINTED_HEADER: &str = "\
-# The configuration of this node, with the source of each value. To use it again, save it as \
-  node.toml in the data directory, or pass it
-# with --config FILE. Lines that start with # have no value or no effect.
+# The configuration of this node, with the source of each value. To use it again, save it as
+# node.toml in the data directory, or pass it with --config FILE. A setting is commented out if you
+# haven't set it, or if it has no effect.
 
 ";
 /// The column at which `--print-config` aligns its comments, unless a line is longer.
@@ -185,8 +185,11 @@ impl Configuration {
             let value =
                 if name == "data_dir" { self.printed_data_dir() } else { entry.value.clone() };
             let value = if value.is_null() { String::new() } else { entry.key.to_toml(&value) };
-            let has_effect = !entry.value.is_null() && conflict.is_none();
-            let line = format!("{}{name} = {value}", if has_effect { "" } else { "# " });
+            // A default is commented out, so that it still follows the settings that it depends on,
+            // such as the profile.
+            let is_set = entry.source > Source::Profile && !entry.value.is_null();
+            let is_active = is_set && conflict.is_none();
+            let line = format!("{}{name} = {value}", if is_active { "" } else { "# " });
             text.push_str(&format!("{:COMMENT_COLUMN$}  # {comment}\n", line.trim_end()));
         }
         text

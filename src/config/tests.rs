@@ -170,6 +170,23 @@ fn fan_out_stays_chosen_or_automatic_in_the_printed_file() {
 }
 
 #[test]
+fn printed_defaults_still_follow_the_settings_that_they_depend_on() {
+    let printed = load(&[], &[]).unwrap().print();
+    for words in [
+        &["--profile", "public"][..],
+        &["--max-inbound", "1", "--max-outbound", "1"],
+        &["--join", "10.0.0.1:8080"],
+    ] {
+        let with_file = load_file(&printed, words, &[]).unwrap();
+        let without_file = load(words, &[]).unwrap();
+        assert_eq!(
+            format!("{:?} {:?}", with_file.settings, with_file.protocol()),
+            format!("{:?} {:?}", without_file.settings, without_file.protocol()),
+        );
+    }
+}
+
+#[test]
 fn relay_has_a_table_in_the_file() {
     let file = "port = 1\n[relay]\nfan_out = 5\ntransactions = \"push\"\ndelay = \"50ms\"\n";
     let config = load_file(file, &["--relay-mesh", "4"], &[]).unwrap().protocol();
