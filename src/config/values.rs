@@ -216,7 +216,7 @@ impl Serialize for MaxPerIp {
 
 /// Parses a positive duration, such as `30s`.
 pub(crate) fn duration(text: &str) -> Result<Duration, String> {
-    const FORMAT: &str = "write a number and a unit, as in 30s, 5m or 250ms";
+    const FORMAT: &str = "write a number and a unit, as in 250ms, 30s, 5m or 7days";
     match parse_duration(text) {
         Some(Duration::ZERO) => Err(format!("the duration must be longer than 0: {FORMAT}")),
         Some(duration) => Ok(duration),

@@ -137,8 +137,10 @@ impl Description {
     pub(crate) fn preset(&self, directory: &Path, changes: &[String]) -> Result<Preset, CliError> {
         // The network file is found next to this path.
         let path = directory.join(DESCRIPTION_FILE).display().to_string();
-        let preset =
-            Preset { name: self.name.clone(), ..Preset::parse_with(&path, &self.preset, changes)? };
+        let preset = Preset {
+            name: self.name.clone(),
+            ..Preset::parse_stored(&path, &self.preset, changes)?
+        };
         if changes.is_empty() && self.network.as_ref().is_some_and(|network| !network.fits(&preset))
         {
             return Err(unusable(directory, "its nodes and links don't fit its preset"));

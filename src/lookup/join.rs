@@ -39,7 +39,7 @@ fn of_process(process: u32) -> Result<JoinPoint, CliError> {
              `rumormill cluster ring-8`; its key i shows the number"
         )));
     };
-    let preset = Preset::parse("cluster", &invitation.preset)
+    let preset = Preset::parse_stored("cluster", &invitation.preset, &[])
         .map_err(|error| CliError::Runtime(format!("--cluster {process}: {error}")))?;
 
     let mut point = JoinPoint {

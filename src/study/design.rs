@@ -298,7 +298,13 @@ impl Study {
     /// Adopts the columns of an existing results file if another version has written it with the
     /// same varied keys, because each version can add columns.
     pub(crate) fn adopt_columns(&mut self, header: Vec<String>, first_row: &[String]) {
-        let has_same_keys = keys_of(&header) == keys_of(&self.columns);
+        // Up to 0.1.7, a protocol parameter such as `1M` was taken for a month, and got a second
+        // column with its microseconds.
+        let keys = keys_of(&self.columns);
+        let is_of_months = |column: &String| {
+            !keys.contains(column) && keys.iter().any(|key| *column == format!("{key}_us"))
+        };
+        let has_same_keys = keys_of(&header).iter().filter(|column| !is_of_months(column)).eq(keys);
         if !has_same_keys || !has_sweep_layout(&header) || first_row.len() != header.len() {
             return;
         }

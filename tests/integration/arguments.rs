@@ -80,6 +80,9 @@ fn other_invalid_values_are_named() {
     assert_usage_error(&["node", "0", "--theme", "plaid"], &["--theme", "plaid", "high-contrast"]);
     assert_usage_error(&["node", "0", "--colour"], &["--colour"]);
     assert_usage_error(&["cluster", "--duration", "30"], &["--duration", "30s"]);
+    assert_usage_error(&["cluster", "--duration", "1M"], &["--duration", "5m"]);
+    assert_usage_error(&["cluster", "--duration", "1y"], &["--duration", "days"]);
+    assert_usage_error(&["cluster", "--set", "duration=0.1M"], &["0.1M", "a duration such as"]);
     assert_usage_error(
         &["cluster", "--duration", "-5s"],
         &["--duration", "'-5s'", "must not be negative"],
@@ -244,7 +247,7 @@ fn printed_configuration_can_be_saved_and_used() {
         ("max_outbound", "= 5", "# --max-outbound"),
         ("mine", "= false", "# --no-mine"),
         ("data_dir", data, "# --data-dir"),
-        ("transport", "= \"noise\"", "# default"),
+        ("# transport", "= \"noise\"", "# default"),
     ] {
         assert!(line(key).contains(value) && line(key).ends_with(origin), "{}", line(key));
     }

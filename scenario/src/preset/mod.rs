@@ -17,6 +17,7 @@ mod plan;
 mod read;
 pub mod renamed;
 mod sequel;
+mod stored;
 
 pub use built_in::{BUILT_IN, DEMOS, SUMMARIES};
 pub use check::{SHARED_TABLES, SharedKey, read_fault, read_param};

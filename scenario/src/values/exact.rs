@@ -13,9 +13,20 @@ pub(crate) fn decimal(number: u64, places: usize) -> String {
     }
 }
 
-/// Formats a duration without rounding, as in `1m 30s` or `1s 500ms`.
+/// Formats a duration without rounding, as in `1m 30s`, `1s 500ms` or `365days`.
 pub(crate) fn duration(duration: Duration) -> String {
-    humantime::format_duration(duration).to_string()
+    const SECONDS_PER_DAY: u64 = 86_400;
+
+    let days = duration.as_secs() / SECONDS_PER_DAY;
+    if days <= 1 {
+        return humantime::format_duration(duration).to_string();
+    }
+
+    // `humantime` would turn the days into months and years, which the parser refuses.
+    match duration - Duration::from_secs(days * SECONDS_PER_DAY) {
+        Duration::ZERO => format!("{days}days"),
+        rest => format!("{days}days {}", humantime::format_duration(rest)),
+    }
 }
 
 /// Formats parts per million as an exact percentage, such as `20%` or `0.057%`.

@@ -27,7 +27,8 @@ pub(crate) fn split_unit(text: &str) -> (&str, &str) {
 }
 
 /// Returns the number of nanoseconds in the time unit `name`. The names are those of `humantime`,
-/// which prints durations, and some longer ones.
+/// which prints durations, and some longer ones. Months and years aren't units, because their
+/// length varies, and `1M` is almost always meant as a minute.
 pub(crate) fn time_unit(name: &str) -> Option<Decimal> {
     let seconds = |count| Decimal::new(count, 9);
     Some(match name {
@@ -42,9 +43,6 @@ pub(crate) fn time_unit(name: &str) -> Option<Decimal> {
         "h" | "hr" | "hrs" | "hour" | "hours" => seconds(3_600),
         "d" | "day" | "days" => seconds(86_400),
         "w" | "wk" | "wks" | "week" | "weeks" => seconds(7 * 86_400),
-        // A month has 30.44 days, and a year 365.25.
-        "M" | "month" | "months" => seconds(2_630_016),
-        "y" | "yr" | "yrs" | "year" | "years" => seconds(31_557_600),
         _ => return None,
     })
 }
@@ -212,7 +210,12 @@ mod tests {
             "4.5.ms",
             ".ms",
             "1.00000000000001 parsecs",
-            "99999999999999999999999 years",
+            "99999999999999999999999 days",
+            "1M",
+            "0.1M",
+            "1h 1month",
+            "1y",
+            "2 years",
             "18446744073709551615s 1000ms",
             "-1ms",
         ] {
@@ -308,7 +311,7 @@ mod tests {
         fn durations_of_humantime_keep_their_value(
             text in "( ?[0-9]{1,4}( [0-9]{3})?(\\.[0-9]{1,3})? ?\
                      (nanos|nsec|ns|usec|[uµ]s|millis|msec|ms|s|secs?|seconds?|m|mins?|minutes?\
-                     |h|hrs?|hours?|d|days?|w|wks?|weeks?|M|months?|y|yrs?|years?)){1,3} ?",
+                     |h|hrs?|hours?|d|days?|w|wks?|weeks?)){1,3} ?",
         ) {
             if let Ok(duration) = humantime::parse_duration(&text) {
                 prop_assert_eq!(parse_duration(&text), Some(duration));
