@@ -19,8 +19,8 @@ use toml::de::{DeArray, DeString, DeTable, DeValue};
 type Key<'t> = Spanned<DeString<'t>>;
 
 pub(super) fn merge<'t>(sources: &'t Sources<'t>) -> Draft<'t> {
-    let (original, syntax_errors) = sources.parse_file();
-    let mut document = original.clone();
+    let (mut document, syntax_errors) = sources.parse_file();
+    let original = original_parts(&document, sources);
     let report = Report::default();
 
     for change in sources.parse_changes() {
@@ -34,6 +34,16 @@ pub(super) fn merge<'t>(sources: &'t Sources<'t>) -> Draft<'t> {
         }
     }
     Draft { sources, original, syntax_errors, document, report }
+}
+
+/// Copies what later stages compare with the changed document: all of a built-in preset, but only
+/// the tables with protocol parameters of a file, whose lists of links can take a gigabyte.
+fn original_parts<'t>(document: &DeTable<'t>, sources: &Sources<'_>) -> DeTable<'t> {
+    if sources.is_built_in() {
+        return document.clone();
+    }
+    let parts = document.iter().filter(|(key, _)| matches!(&**key.get_ref(), "params" | "nodes"));
+    parts.map(|(key, value)| (key.clone(), value.clone())).collect()
 }
 
 /// Merges `changes` into a TOML table recursively, and reports those that have no place in it.

@@ -78,7 +78,8 @@ fn run_stages(sources: &Sources<'_>, mode: DrawMode) -> Result<Preset, Report> {
 /// mistake, so that all mistakes are reported at once.
 struct Draft<'t> {
     sources: &'t Sources<'t>,
-    /// The TOML document as the file has it, before any changes.
+    /// The TOML document before any changes. Unless the preset is built in, it has only the tables
+    /// with protocol parameters.
     original: DeTable<'t>,
     /// The syntax errors in the preset's file.
     syntax_errors: Vec<toml::de::Error>,
