@@ -1,8 +1,11 @@
 //! No output of a command destroys another file, and none contains the control characters of a
 //! text.
 
+use crate::common::released::files_ending_with;
 use crate::common::{rumormill, run};
 use std::fs;
+#[cfg(unix)]
+use std::process::Command;
 use tempfile::TempDir;
 
 const PRESET: &str = r#"
@@ -38,6 +41,16 @@ impl Directory {
     fn run(&self, line: &str) -> (Option<i32>, String, String) {
         let mut command = rumormill();
         command.current_dir(self.0.path()).args(line.split(' '));
+        run(command)
+    }
+
+    /// Runs a command that can write at most `blocks` of 512 bytes to each file, as if the disk
+    /// were full.
+    #[cfg(unix)]
+    fn run_with_room(&self, blocks: u32, line: &str) -> (Option<i32>, String, String) {
+        let mut command = Command::new("sh");
+        let script = format!("trap '' XFSZ; ulimit -f {blocks}; exec \"$0\" {line}");
+        command.current_dir(self.0.path()).args(["-c", &script]).arg(rumormill().get_program());
         run(command)
     }
 
@@ -87,7 +100,7 @@ fn output_replaces_no_input_and_no_other_output() {
 }
 
 #[test]
-fn output_replaces_reports_but_nothing_that_took_work() {
+fn refusal_says_what_the_file_is() {
     let directory = Directory::new();
     directory.write("other.toml", PRESET);
     directory.write("other.gml", "graph [ node [ id 0 ] ]");
@@ -107,13 +120,164 @@ fn output_replaces_reports_but_nothing_that_took_work() {
     ] {
         directory.refuses(&format!("cluster p.toml --report {file}"), file, what);
     }
-    directory.write("notes.txt", "some notes\nof today\n");
-    for file in ["r.json", "r.csv", "r.html", "r.dot", "notes.txt"].repeat(2) {
-        directory.succeeds(&format!(
-            "cluster p.toml --report {file} --junit j.xml --arrivals arrivals.csv"
-        ));
+}
+
+/// Commands that end with a result's file, the name that they get, and the kind of result.
+const RESULTS: [(&str, &str, &str); 9] = [
+    ("cluster p.toml --report", "out.json", "JSON"),
+    ("cluster p.toml --seeds 1,2 --report", "out.json", "JSON"),
+    ("cluster p.toml --report", "out.csv", "CSV"),
+    ("cluster p.toml --report", "out.dot", "tree"),
+    ("cluster p.toml --report", "out.html", "page"),
+    ("sweep p.toml --report", "out.html", "page"),
+    ("compare a.json --html", "out.html", "page"),
+    ("cluster p.toml --junit", "out.xml", "JUnit"),
+    ("cluster p.toml --seeds 1,2 --arrivals", "out.csv", "arrivals"),
+];
+
+#[test]
+fn result_replaces_only_an_empty_file_or_its_own_kind() {
+    let directory = Directory::new();
+    directory.succeeds("cluster p.toml --report a.json");
+    let mut written = Vec::new();
+    for (line, file, kind) in RESULTS {
+        directory.write(file, "");
+        directory.succeeds(&format!("{line} {file}"));
+        written.push((kind, String::from_utf8(directory.read(file)).unwrap()));
     }
-    directory.succeeds("sweep p.toml --report study.html");
+
+    for (line, file, kind) in RESULTS {
+        let line = format!("{line} {file}");
+        for (earlier_kind, text) in &written {
+            directory.write(file, text);
+            if *earlier_kind == kind {
+                directory.succeeds(&line);
+            } else {
+                directory.refuses(&line, file, "use --force");
+            }
+        }
+    }
+}
+
+#[test]
+fn file_of_the_same_format_from_another_program_needs_force() {
+    let directory = Directory::new();
+    directory.succeeds("cluster p.toml --report a.json");
+    for (line, file, _) in RESULTS {
+        let text = match file {
+            "out.json" => "{\n  \"preset\": \"p\",\n  \"trace_hash\": \"from my notes\"\n}\n",
+            "out.csv" => "preset,title,seed,my remark\np,A,1,fine\n",
+            "out.dot" => "digraph \"mine\" {\n  // by hand\n  rankdir=RL;\n}\n",
+            "out.html" => "<!doctype html>\n<title>My Rumormill report</title>\n",
+            _ => "<?xml version=\"1.0\"?>\n<testsuite><testcase classname=\"a\"/></testsuite>\n",
+        };
+        directory.write(file, text);
+        directory.refuses(&format!("{line} {file}"), file, "that Rumormill wrote");
+
+        directory.succeeds(&format!("{line} {file} --force"));
+        assert_ne!(directory.read(file), text.as_bytes(), "{line}");
+    }
+}
+
+#[test]
+fn report_replaces_that_of_an_earlier_release() {
+    let directory = Directory::new();
+    let ranking = files_ending_with("ranking.csv").remove(0);
+    for earlier in files_ending_with("-report.json").into_iter().chain([ranking]) {
+        let name = earlier.file_name().unwrap().to_str().unwrap();
+        directory.write(name, &fs::read_to_string(&earlier).unwrap());
+        directory.succeeds(&format!("cluster p.toml --report {name}"));
+    }
+}
+
+#[test]
+fn manual_pages_replace_only_manual_pages() {
+    let directory = Directory::new();
+    directory.succeeds("man .");
+    directory.succeeds("man .");
+    directory.write("rumormill.1", "a second download of the program");
+    directory.refuses("man .", "rumormill.1", "use --force");
+    directory.succeeds("man . --force");
+}
+
+#[test]
+fn secret_is_written_without_touching_its_neighbors() {
+    let directory = Directory::new();
+    for (line, neighbor) in [
+        ("wallet --plain --wallet key", "key.new"),
+        ("preset export p.toml --to compose --out .", "token.env.new"),
+        ("preset export p.toml --to compose --out . --force", "token.env.new"),
+    ] {
+        directory.write(neighbor, "another secret");
+        directory.succeeds(line);
+        assert_eq!(directory.read(neighbor), b"another secret", "{line}");
+    }
+}
+
+#[test]
+#[cfg(unix)]
+fn wallet_that_appears_during_the_question_for_a_passphrase_stays() {
+    let directory = Directory::new();
+    let path = directory.0.path().join("key");
+    let mut terminal =
+        crate::common::terminal::Terminal::run(&["wallet", "--wallet", path.to_str().unwrap()]);
+    terminal.expect("", "passphrase for the new wallet");
+
+    directory.succeeds("wallet --plain --wallet key");
+    let first = directory.read("key");
+    terminal.expect("horse\r", "repeat the passphrase");
+    terminal.send(b"horse\r");
+
+    assert_eq!(terminal.end().exit_code(), 1);
+    assert_eq!(directory.read("key"), first);
+}
+
+#[test]
+#[cfg(unix)]
+fn full_disk_leaves_nothing_in_the_way_of_the_next_try() {
+    let directory = Directory::new();
+    for (blocks, line) in [
+        (0, "cluster p.toml --record run.jsonl"),
+        (0, "cluster p.toml --record run.jsonl.gz"),
+        (0, "replay run.jsonl --shiviz run.log"),
+        (0, "wallet --plain --wallet key"),
+        (0, "protocol new mine"),
+        (0, "sweep p.toml"),
+        // There is room for the first manifests, but not for the StatefulSet.
+        (4, "preset export p.toml --to kubernetes --out k8s"),
+    ] {
+        let (code, _, errors) = directory.run_with_room(blocks, line);
+        assert_eq!(code, Some(1), "{line}: {errors}");
+        directory.succeeds(line);
+    }
+}
+
+#[test]
+fn run_that_cannot_start_leaves_no_recording() {
+    let directory = Directory::new();
+    let taken = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    let port = taken.local_addr().unwrap().port();
+
+    let (code, _, errors) =
+        directory.run(&format!("node {port} --ephemeral --no-rpc --record run.jsonl"));
+    assert_eq!(code, Some(1), "{errors}");
+    assert!(!directory.0.path().join("run.jsonl").exists());
+}
+
+#[test]
+fn printed_export_has_only_manifests_and_names_what_else_is_needed() {
+    let directory = Directory::new();
+    let (_, manifests, advice) = directory.run("preset export p.toml --to kubernetes");
+    for document in manifests.split("\n---\n") {
+        assert!(document.contains("\nkind: "), "{document}");
+    }
+    assert!(advice.contains("kubectl get secret rumormill-p "), "{advice}");
+
+    let (_, printed, advice) = directory.run("preset export p.toml --to compose");
+    directory.succeeds("preset export p.toml --to compose --out .");
+    let file = String::from_utf8(directory.read("compose.yaml")).unwrap();
+    assert_eq!(printed, format!("# compose.yaml\n{file}"));
+    assert!(advice.contains("--out"), "{advice}");
 }
 
 #[test]
@@ -134,6 +298,25 @@ fn sweep_notices_a_changed_network_and_knows_other_spellings() {
     assert!(directory.succeeds(&sweep("1000us")).contains("4 are in runs.csv already"));
     directory.write("two.csv", "source,target,latency\na,b,400\nb,c,10\n");
     directory.refuses(&sweep("1ms"), "runs.csv", "two.csv, which has changed since");
+}
+
+#[test]
+fn sweep_opens_results_in_which_a_parameter_was_taken_for_months() {
+    let directory = Directory::new();
+    let sweep = "sweep p.toml --vary params.size=1M";
+    let (_, table, _) = directory.run(sweep);
+
+    let results = String::from_utf8(directory.read("runs.csv")).unwrap();
+    let earlier = results.replacen("params.size,", "params.size,params.size_us,", 1).replacen(
+        concat!("1M,", env!("CARGO_PKG_VERSION")),
+        "1M,2630016000000,0.1.7",
+        1,
+    );
+    directory.write("runs.csv", &earlier);
+
+    let (code, earlier_table, errors) = directory.run(sweep);
+    assert_eq!(code, Some(0), "{errors}");
+    assert_eq!(earlier_table, table);
 }
 
 #[test]
@@ -212,7 +395,7 @@ fn outputs_can_be_named_pipes_and_devices() {
     let directory = Directory::new();
     directory.succeeds("cluster p.toml --report a.json --record run.jsonl");
     let pipe = directory.0.path().join("pipe");
-    assert!(std::process::Command::new("mkfifo").arg(&pipe).status().unwrap().success());
+    assert!(Command::new("mkfifo").arg(&pipe).status().unwrap().success());
     for (line, text, count) in OUTPUTS {
         // Like `cat`, it ends when the pipe is closed for the first time.
         let reader = std::thread::spawn({
