@@ -5,6 +5,7 @@ use crate::error::CliError;
 use crate::output::progress::{Progress, replace_line};
 use crate::output::{write_stderr, write_stdout};
 use crate::session::cluster_directory::check_room_for_node;
+use crate::session::data_directory::check_names_are_free;
 use crate::session::thread_count;
 use rumormill_node::chain::Plot;
 use rumormill_node::store::plot_file::{PlotFile, RUN_BYTES, compute_run, default_path};
@@ -85,6 +86,7 @@ pub(super) fn run(arguments: &PlotArguments) -> Result<ExitCode, CliError> {
 fn open_data_directory(arguments: &PlotArguments) -> Result<DataDirectory, CliError> {
     if let Some(path) = &arguments.data_dir {
         check_room_for_node(path)?;
+        check_names_are_free(path)?;
         return Ok(DataDirectory::open(path)?);
     }
     let defaults = data_directories(arguments.network.as_ref(), arguments.port)?;

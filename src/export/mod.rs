@@ -194,8 +194,8 @@ pub(crate) fn manifests(files: &BTreeMap<String, String>) -> String {
 pub(crate) fn needs_of_printed(preset: &Preset, target: Target) -> Option<String> {
     match target {
         Target::Compose => Some(format!(
-            "To run, this file needs {TOKEN_FILE} and the nodes' settings in config/. Use --out DIR \
-             to write them all"
+            "To run, this file needs {TOKEN_FILE} and the nodes' settings in config/. Use \
+             --out DIR to write them all"
         )),
         Target::Kubernetes => Some(format!(
             "Put your image into the StatefulSet. After you apply the manifests, get the token for \

@@ -20,10 +20,10 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
 
 /// The name of the journal file, which has one JSON [`Incident`] per line.
-const JOURNAL_FILE: &str = "journal.jsonl";
+pub(crate) const JOURNAL_FILE: &str = "journal.jsonl";
 /// The name under which a journal is kept if it could not be read to its end.
 const BROKEN_FILE: &str = "journal.jsonl.broken";
-const RUNNING_FILE: &str = "running";
+pub(crate) const RUNNING_FILE: &str = "running";
 /// Largest journal that is read, in bytes: many times a full one.
 const MAX_FILE: usize = 1 << 20;
 

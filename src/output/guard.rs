@@ -56,7 +56,7 @@ impl<'a> Files<'a> {
     /// Checks that the command's outputs can be written without destroying anything.
     ///
     /// # Errors
-    /// An output would overwrite an input, another output or an unrelated file, or can't be written.
+    /// An output can't be written, or would replace an input, another output or an unrelated file.
     pub(crate) fn check(&self, force: Force) -> Result<(), CliError> {
         for (position, output) in self.outputs.iter().enumerate() {
             let Output { option, path, result } = *output;

@@ -17,6 +17,7 @@
 mod brief;
 pub(crate) mod cluster;
 pub(crate) mod cluster_directory;
+pub(crate) mod data_directory;
 pub(crate) mod display;
 mod invitation;
 mod journal;

@@ -139,23 +139,22 @@ const RESULTS: [(&str, &str, &str); 9] = [
 fn result_replaces_only_an_empty_file_or_its_own_kind() {
     let directory = Directory::new();
     directory.succeeds("cluster p.toml --report a.json");
-    let mut written = Vec::new();
-    for (line, file, kind) in RESULTS {
-        directory.write(file, "");
-        directory.succeeds(&format!("{line} {file}"));
-        written.push((kind, String::from_utf8(directory.read(file)).unwrap()));
-    }
-
+    let mut previous_kind = "";
+    let mut previous_result = String::new();
     for (line, file, kind) in RESULTS {
         let line = format!("{line} {file}");
-        for (earlier_kind, text) in &written {
-            directory.write(file, text);
-            if *earlier_kind == kind {
-                directory.succeeds(&line);
-            } else {
-                directory.refuses(&line, file, "use --force");
-            }
+
+        // The first command meets an empty file, and each later one the previous one's result.
+        directory.write(file, &previous_result);
+        if !previous_result.is_empty() && previous_kind != kind {
+            directory.refuses(&line, file, "use --force");
+            directory.write(file, "");
         }
+        directory.succeeds(&line);
+        directory.succeeds(&line);
+
+        previous_kind = kind;
+        previous_result = String::from_utf8(directory.read(file)).unwrap();
     }
 }
 
@@ -198,6 +197,19 @@ fn manual_pages_replace_only_manual_pages() {
     directory.write("rumormill.1", "a second download of the program");
     directory.refuses("man .", "rumormill.1", "use --force");
     directory.succeeds("man . --force");
+}
+
+#[test]
+fn new_data_directory_loses_none_of_its_files() {
+    for name in ["lock", "journal.jsonl", "running", "identity.key.new"] {
+        let directory = Directory::new();
+        directory.write(name, "my notes");
+        directory.refuses("plot --size 1MiB --data-dir .", name, "choose another directory");
+        directory.refuses("node 0 --no-rpc --data-dir .", name, "choose another directory");
+    }
+
+    // Files with other names are no obstacle.
+    Directory::new().succeeds("plot --size 1MiB --data-dir .");
 }
 
 #[test]

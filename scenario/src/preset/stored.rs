@@ -54,7 +54,7 @@ mod tests {
     #[test]
     fn only_a_stored_claim_can_have_years() {
         let text = "seed = 1\nduration = '1m'\nnodes.count = 2\ntopology.kind = 'line'\n\
-                    timeline = [{ at = '5s', if = ['block_p95 < 1y', 'down = 0'], note = 'Early.' }]";
+                    timeline = [{ at = '5s', if = ['block_p95 < 1y', 'down = 0'], note = 'Hi' }]";
         assert!(Preset::parse("mine", text).is_err());
 
         let stored = Preset::parse_stored("mine", text, &[]).unwrap();

@@ -8,6 +8,7 @@ use crate::config::{NetworkName, data_directories};
 use crate::error::CliError;
 use crate::output::write_stderr;
 use crate::session::cluster_directory::check_room_for_node;
+use crate::session::data_directory::check_names_are_free;
 use crate::session::journal::{self, JournalWriter};
 use crate::session::log::{self, EventLog, LogGuard};
 use crate::session::{RunClock, Session, invitation, stop_request};
@@ -136,6 +137,7 @@ impl Home {
             Location::Memory => return Ok(Self { directory: None, keys: identity::generate()? }),
             Location::Directory(path) | Location::Guest(path) => {
                 check_room_for_node(path)?;
+                check_names_are_free(path)?;
                 DataDirectory::open(path)?
             }
             Location::Default { network, port } => open_default(network.as_ref(), *port)?,
