@@ -107,7 +107,8 @@ impl ResultFile<'_> {
             .suffix(&suffix)
             .tempfile_in(file::directory_of(self.path))?;
         write(other.as_file_mut())?;
-        Ok(other.into_temp_path().keep()?)
+        let absolute = other.into_temp_path().keep()?;
+        Ok(self.path.with_file_name(absolute.file_name().unwrap_or_default()))
     }
 
     pub(super) fn error(&self, error: &io::Error) -> CliError {
