@@ -17,6 +17,7 @@
 mod brief;
 pub(crate) mod cluster;
 pub(crate) mod cluster_directory;
+pub(crate) mod data_directory;
 pub(crate) mod display;
 mod invitation;
 mod journal;
@@ -158,6 +159,13 @@ impl Outputs {
         }
         if let Some(state) = &self.state {
             state.wait_for_room(cancelled);
+        }
+    }
+
+    /// Removes the recording of a run that couldn't start, so that the next try can use its name.
+    pub(crate) fn discard_recording(&self) {
+        if let Some(recording) = lock(&self.recording).take() {
+            recording.discard();
         }
     }
 
