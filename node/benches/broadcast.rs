@@ -71,7 +71,7 @@ async fn between_nodes(messages: usize) -> Vec<Duration> {
     for _ in 0..WARM_UP + messages {
         tokio::time::sleep(PAUSE).await;
         let start = Instant::now();
-        hub.publish("bench", "data", vec![1; BYTES]);
+        hub.publish("bench", "data", vec![1; BYTES]).unwrap();
         times.push(last_arrival(&mut arrivals).await - start);
     }
     times.split_off(WARM_UP)

@@ -6,7 +6,6 @@
 use rumormill_node::Node;
 use rumormill_node::chain::{ChainSpec, NodeId};
 use rumormill_node::proto::{Event, Protocol, ProtocolContext};
-use rumormill_node::wire::limits::MAX_DATA;
 use std::error::Error;
 use std::io::BufRead;
 use std::net::SocketAddr;
@@ -51,11 +50,8 @@ async fn chat(
     });
     // Blocks this thread. The node runs on the worker threads of the runtime.
     for line in input.lines() {
-        let line = line?;
-        if line.len() > MAX_DATA {
-            eprintln!("the line is too long and was not sent: the limit is {MAX_DATA} bytes");
-        } else {
-            node.publish("chat", name, line);
+        if let Err(error) = node.publish("chat", name, line?) {
+            eprintln!("the line was not sent: {error}");
         }
     }
     node.stop().await?;

@@ -60,8 +60,13 @@ pub async fn start(
             tokio::time::sleep(Duration::from_millis(10)).await;
         }
     }
-    Ok(nodes
-        .into_iter()
-        .map(|node| Box::new(move |data| node.publish(TOPIC, "data", data)) as Publish)
-        .collect())
+    Ok(nodes.into_iter().map(publisher).collect())
+}
+
+fn publisher(node: Node) -> Publish {
+    Box::new(move |data| {
+        if let Err(error) = node.publish(TOPIC, "data", data) {
+            eprintln!("cannot publish: {error}");
+        }
+    })
 }

@@ -110,7 +110,7 @@ async fn captured_frames_are_those_that_the_connection_has_carried() {
     for (kind, data) in [("zeros", vec![0; 5_000]), ("noise", noise)] {
         for (node, events) in [(&alice, &bob_events), (&bob, &alice_events)] {
             let known = events.count();
-            node.publish("test", kind, data.clone());
+            node.publish("test", kind, data.clone()).unwrap();
             let is_it = |event: &Event| {
                 matches!(
                     event,

@@ -7,6 +7,7 @@ mod capture;
 mod discovery;
 mod dns_and_upnp;
 mod examples;
+mod long_messages;
 mod memory;
 mod miners;
 mod plots;

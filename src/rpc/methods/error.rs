@@ -5,7 +5,7 @@ use rumormill_node::net::RequestError;
 
 /// Why an RPC method failed.
 #[derive(Clone, Debug, thiserror::Error)]
-pub enum RpcError {
+pub(crate) enum RpcError {
     #[error("{0}")]
     Parameters(String),
     #[error(
@@ -41,7 +41,7 @@ impl RpcError {
 
     /// Returns the JSON-RPC error code. The standard leaves the codes from -32099 to -32000 to
     /// servers.
-    pub fn code(&self) -> i32 {
+    pub(crate) fn code(&self) -> i32 {
         match self {
             Self::Parameters(_) => Self::INVALID_PARAMETERS,
             Self::NoToken => -32_001,
@@ -59,6 +59,7 @@ impl From<RequestError> for RpcError {
     fn from(error: RequestError) -> Self {
         match error {
             RequestError::Stopped => Self::NodeDown("the node".to_owned()),
+            RequestError::TooLong { .. } => Self::Parameters(error.to_string()),
             RequestError::Rejected(_) | RequestError::Unstored(_) => {
                 Self::Rejected(error.to_string())
             }

@@ -2,6 +2,7 @@
 
 use super::errors::{MiningError, RequestError};
 use super::events::{Events, subscription};
+use super::message_size;
 use super::publish_limiter::PublishLimiter;
 use crate::capture::{Entry, Query};
 use crate::chain::{Account, AccountId, Block, BlockId, Hash256, NodeId, Tip, Transaction, TxId};
@@ -182,35 +183,46 @@ impl NodeClient {
     }
 
     /// Runs a command, and waits until the node has handled it.
+    ///
+    /// # Errors
+    /// [`RequestError::TooLong`] if the command's message is too long to be sent.
     pub async fn execute(&self, command: Command) -> Result<(), RequestError> {
+        message_size::check_command(&command)?;
         self.command(command);
         // Requests are handled in order, so the answer to an empty query shows that the command is
         // done.
         self.query(|_| ()).await
     }
 
-    /// Publishes a message to all nodes that run the protocol `topic`. `kind` is its name within
-    /// the protocol. The data can have [`MAX_DATA`](crate::wire::limits::MAX_DATA) bytes; longer
-    /// messages are not sent, and the node warns.
+    /// Publishes a message to all nodes that run the protocol `topic`, without waiting. `kind` is
+    /// its name within the protocol.
+    ///
+    /// # Errors
+    /// [`RequestError::TooLong`] if the data exceeds [`MAX_DATA`](crate::wire::limits::MAX_DATA)
+    /// bytes, or a name exceeds [`MAX_TEXT`](crate::wire::limits::MAX_TEXT).
     pub fn publish(
         &self,
         topic: impl Into<String>,
         kind: impl Into<String>,
         data: impl Into<Vec<u8>>,
-    ) {
-        self.command(Command::Publish {
-            topic: topic.into(),
-            kind: kind.into(),
-            data: data.into(),
-        });
+    ) -> Result<(), RequestError> {
+        let command =
+            Command::Publish { topic: topic.into(), kind: kind.into(), data: data.into() };
+        message_size::check_command(&command)?;
+        self.try_send(Request::Command(command))
     }
 
     /// Sends a message to a peer, and waits until the peer confirms it or the time is up.
+    ///
+    /// # Errors
+    /// [`RequestError::TooLong`], as for [`Self::publish`].
     pub async fn deliver(&self, delivery: Delivery) -> Result<DeliveryResult, RequestError> {
+        message_size::check(&delivery.protocol, &delivery.kind, &delivery.data)?;
         self.request(|reply| Request::Deliver(Box::new(delivery), reply)).await
     }
 
-    /// Sends a command to the node without waiting. Does nothing if the node has stopped.
+    /// Sends a command to the node without waiting. Does nothing if the node has stopped. Use
+    /// [`Self::execute`] to learn of errors.
     pub fn command(&self, command: Command) {
         self.send(Request::Command(command));
     }
@@ -225,6 +237,7 @@ impl NodeClient {
     /// Doesn't wait for the store.
     #[doc(hidden)]
     pub async fn originate(&self, command: Command) -> Result<Option<Hash256>, RequestError> {
+        message_size::check_command(&command)?;
         Ok(self.request(|reply| Request::Originate(command, reply)).await??)
     }
 
@@ -254,20 +267,23 @@ impl NodeClient {
         request: impl FnOnce(oneshot::Sender<T>) -> Request,
     ) -> Result<T, RequestError> {
         let (reply, replied) = oneshot::channel();
-        self.send(request(reply));
+        self.try_send(request(reply))?;
         // A node that has stopped drops its requests.
         replied.await.map_err(|_| RequestError::Stopped)
     }
 
+    /// Passes a request to the node, unless the node has stopped.
     fn send(&self, request: Request) {
-        // Fails if the node has stopped.
-        match &self.target {
+        let _ = self.try_send(request);
+    }
+
+    fn try_send(&self, request: Request) -> Result<(), RequestError> {
+        let is_sent = match &self.target {
             Target::Task(requests) => {
-                if let Some(requests) = requests.upgrade() {
-                    drop(requests.send(request));
-                }
+                requests.upgrade().is_some_and(|requests| requests.send(request).is_ok())
             }
-            Target::Simulation(index, requests) => drop(requests.send((*index, request))),
-        }
+            Target::Simulation(index, requests) => requests.send((*index, request)).is_ok(),
+        };
+        if is_sent { Ok(()) } else { Err(RequestError::Stopped) }
     }
 }

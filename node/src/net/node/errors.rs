@@ -18,6 +18,16 @@ pub enum RequestError {
          crash. Do not pay again: see the problems in its status"
     )]
     Unstored(TxId),
+    /// The message wasn't sent, because a part of it is too long.
+    #[error("the message's {part} has {bytes} bytes, but the limit is {limit}")]
+    TooLong {
+        /// The part that is too long, in words.
+        part: &'static str,
+        /// The size of that part.
+        bytes: usize,
+        /// The most bytes that the part may have.
+        limit: usize,
+    },
 }
 
 /// Why [`NodeClient::mine_block`](super::NodeClient::mine_block) failed.

@@ -6,6 +6,7 @@
 mod client;
 mod errors;
 mod events;
+mod message_size;
 mod publish_limiter;
 mod simulated;
 
