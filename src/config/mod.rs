@@ -109,9 +109,10 @@ impl Configuration {
         let default = MaxPerIp((settings.profile == NetworkProfile::Public).then_some(4));
         let max_per_ip = *settings.max_per_ip.get_or_insert(default);
         layers.set("max_per_ip", json!(max_per_ip), Source::Profile);
-        if settings.join.is_some() && layers.source("listen") == Source::Default {
-            // A node that joins a class listens on all addresses, so that the other members can
-            // connect to it.
+        let joins_other_machine = settings.join.as_ref().is_some_and(|class| !class.is_loopback());
+        if joins_other_machine && layers.source("listen") == Source::Default {
+            // A node that joins a class on the network listens on all addresses, so that the other
+            // members can connect to it.
             settings.listen = Ipv4Addr::UNSPECIFIED.into();
             layers.set("listen", json!(settings.listen), Source::Default);
         }

@@ -44,8 +44,8 @@ pub(crate) struct Settings {
     #[arg(value_name = "PEER", value_delimiter = ',')]
     pub peers: Vec<PeerAddress>,
 
-    /// Join the class of a `rumormill watch --listen` at this host:port. Unless --listen is set,
-    /// other machines can then connect
+    /// Join the class of a `rumormill watch --listen` at this host:port. Unless that's a loopback
+    /// address or --listen is set, other machines can then connect
     #[arg(long, value_name = "PEER")]
     pub join: Option<PeerAddress>,
 

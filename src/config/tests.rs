@@ -252,6 +252,11 @@ fn node_that_joins_a_class_accepts_connections_unless_told_otherwise() {
     assert_eq!(listen(&["--join", "10.0.0.1:8080"]), "0.0.0.0");
     assert_eq!(listen(&["--join", "10.0.0.1:8080", "--listen", "127.0.0.1"]), "127.0.0.1");
     assert_eq!(listen(&[]), "127.0.0.1");
+
+    for class in ["8080", "127.0.0.2:8080", "[::1]:8080", "LocalHost:8080", "a.localhost:8080"] {
+        assert_eq!(listen(&["--join", class]), "127.0.0.1", "{class}");
+    }
+    assert_eq!(listen(&["--join", "localhost.example.org:8080"]), "0.0.0.0");
 }
 
 #[test]

@@ -35,6 +35,18 @@ impl PeerAddress {
             Err(_) => None,
         }
     }
+
+    /// Returns whether dialing the peer uses the loopback interface, as far as that can be told
+    /// without a name server. Dialing an unspecified address, such as `0.0.0.0`, does too.
+    pub fn is_loopback(&self) -> bool {
+        if let Ok(ip) = self.host.parse::<IpAddr>() {
+            let ip = ip.to_canonical();
+            return ip.is_loopback() || ip.is_unspecified();
+        }
+        // RFC 6761 reserves `localhost` and all the names below it.
+        let top_level = self.host.trim_end_matches('.').rsplit('.').next();
+        top_level.is_some_and(|label| label.eq_ignore_ascii_case("localhost"))
+    }
 }
 
 impl fmt::Display for PeerAddress {
