@@ -22,6 +22,7 @@ use crate::study::seeds::SeedSearch;
 use crate::study::shrink::Shrink;
 use clap::{Args as _, FromArgMatches as _};
 use rumormill_node::proto::ProtocolFactories;
+use rumormill_node::util::sanitize;
 use rumormill_scenario::preset::{EngineKind, TransportKind};
 use rumormill_scenario::values::shell;
 use rumormill_scenario::{BUILT_IN, DEFAULT, Preset, Speed, preset_change};
@@ -65,6 +66,9 @@ pub(super) struct ClusterArguments {
     set: Vec<String>,
     #[command(flatten)]
     programs: ProgramArguments,
+    /// Resume the cluster in --data-dir even if you omit a --protocol that it last ran with
+    #[arg(long, requires = "data_dir")]
+    forget_protocols: bool,
 
     /// Run each node in its own process, so that killing a node is a real kill -9 (sockets only)
     #[arg(long)]
@@ -206,10 +210,15 @@ fn first_port(text: &str) -> Result<u16, &'static str> {
         .ok_or("write a port from 1 to 65535, or omit --port to use any free ones")
 }
 
+/// Returns the words of the user's command line, without the program's name.
+fn typed_words() -> Vec<String> {
+    std::env::args_os().skip(1).map(|word| word.to_string_lossy().into_owned()).collect()
+}
+
 /// Returns the path given to `cluster --junit`, if any. It scans the raw arguments, because another
 /// one may fail to parse.
 pub(super) fn junit_file() -> Option<PathBuf> {
-    let mut words = std::env::args_os().skip(1).map(|word| word.to_string_lossy().into_owned());
+    let mut words = typed_words().into_iter();
     if words.next()? != "cluster" {
         return None;
     }
@@ -322,6 +331,7 @@ impl ClusterArguments {
         if let Some(seed) = self.seed {
             preset = preset.with_seed(seed)?;
         }
+        self.check_earlier_protocols(protocols)?;
         protocols.check_needs(&preset)?;
 
         let name = self.preset.as_deref().unwrap_or(DEFAULT);
@@ -333,6 +343,29 @@ impl ClusterArguments {
         preset.transport = self.transport.unwrap_or(preset.transport);
         self.check(&preset)?;
         Ok(preset)
+    }
+
+    /// Refuses to resume a cluster without a protocol that it last ran with, unless the user asks
+    /// for that. Its chain would go on without the protocol's rules.
+    fn check_earlier_protocols(&self, protocols: &Protocols) -> Result<(), CliError> {
+        if self.forget_protocols {
+            return Ok(());
+        }
+        let Some(path) = &self.data_dir else { return Ok(()) };
+        let Some(description) = Description::read(path)? else { return Ok(()) };
+        let omitted = protocols.omitted(&description.protocols);
+        if omitted.is_empty() {
+            return Ok(());
+        }
+
+        let options: Vec<&str> = omitted.iter().flat_map(|line| ["--protocol", line]).collect();
+        Err(CliError::Usage(sanitize(&format!(
+            "--data-dir {}: its cluster last ran with a protocol that you've omitted. Resume it \
+             with `rumormill {} {}`, or add --forget-protocols to go on without that protocol",
+            path.display(),
+            shell::join(&typed_words()),
+            shell::join(&options)
+        ))))
     }
 
     /// Loads the named preset, or else the one stored in the data directory, and applies the
@@ -412,8 +445,8 @@ impl ClusterArguments {
 
     /// Returns the user's command line without `--shrink`, so that it only runs the seeds.
     fn without_shrink(&self) -> String {
-        let words = std::env::args_os().skip(1).map(|word| word.to_string_lossy().into_owned());
-        let words: Vec<_> = words.filter(|word| word != "--shrink").collect();
+        let mut words = typed_words();
+        words.retain(|word| word != "--shrink");
         let headless = if self.seeds.is_none() && self.display.format().is_none() {
             " --headless"
         } else {

@@ -39,8 +39,8 @@ pub(crate) struct Description {
     /// write it.
     #[serde(default)]
     origin: Option<Fingerprint>,
-    /// The values of `--protocol`. They only remind the user: a directory may come from anyone, so
-    /// nothing in it is ever run.
+    /// The values of `--protocol` in the last run. The user must give them again: a directory may
+    /// come from anyone, so nothing in it is ever run.
     #[serde(default)]
     pub protocols: Vec<String>,
     /// The preset arguments of the command that created the cluster. Releases up to 0.1.6 don't

@@ -182,6 +182,23 @@ impl Protocols {
         self.programs.iter().map(|program| program.command.clone()).collect()
     }
 
+    /// Returns the `earlier` command lines whose protocols aren't among these programs. Protocols
+    /// are compared by name, so a program may move, or get other arguments.
+    pub(crate) fn omitted<'a>(&self, earlier: &'a [String]) -> Vec<&'a str> {
+        let mut unmatched: Vec<_> =
+            self.programs.iter().map(|program| protocol_name(&program.command)).collect();
+
+        let mut omitted = Vec::new();
+        for command in earlier {
+            let name = protocol_name(command);
+            match unmatched.iter().position(|given| *given == name) {
+                Some(position) => _ = unmatched.swap_remove(position),
+                None => omitted.push(command.as_str()),
+            }
+        }
+        omitted
+    }
+
     /// Whether a program of a cluster couldn't be started.
     pub(crate) fn has_failed_to_start(&self) -> bool {
         self.failure.get().is_some()
@@ -307,6 +324,11 @@ impl Protocols {
         }
         (!self.programs.is_empty()).then(|| format!("{:016x}", hasher.finish()))
     }
+}
+
+/// Returns the name that a command line gives its protocol, before any number is appended to it.
+fn protocol_name(command: &str) -> Option<&'static str> {
+    Some(command.parse::<Program>().ok()?.name)
 }
 
 /// Returns the programs with unique names, by appending a number to each name that is taken.

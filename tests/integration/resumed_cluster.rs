@@ -392,22 +392,28 @@ fn refused_start_leaves_nothing_behind() {
 }
 
 #[test]
-fn forgotten_protocol_gets_a_warning_in_every_run() {
+fn cluster_resumes_without_its_protocol_only_on_request() {
     let home = home_with_preset();
     let home = home.path();
-    fs::write(home.join("idle.sh"), r#"while read -r line; do echo '{"do":"done"}'; done"#)
-        .unwrap();
-    let warns = |arguments: &str| {
-        let (code, _, errors) = run_in(
-            home,
-            &format!("cluster --data-dir lab quiet.toml --headless --duration 1s {arguments}"),
-        );
-        assert_ne!(code, Some(2), "{errors}");
-        errors.contains("warning: this cluster ran with `--protocol 'sh idle.sh'`")
+    for script in ["idle.sh", "other.sh"] {
+        fs::write(home.join(script), r#"while read -r line; do echo '{"do":"done"}'; done"#)
+            .unwrap();
+    }
+    let resume = "cluster --data-dir lab quiet.toml --headless --duration 1s";
+    let refusal = |options: &str| {
+        let (code, _, errors) = run_in(home, &format!("{resume} {options}"));
+        (code == Some(2)).then_some(errors)
     };
+    assert_eq!(refusal("--protocol 'sh idle.sh'"), None);
 
-    let protocol = "--protocol 'sh idle.sh'";
-    assert_eq!([protocol, "", "", protocol].map(warns), [false, true, true, false]);
+    let error = refusal("").expect("the protocol is missing");
+    assert!(error.contains(&format!("{resume} --protocol 'sh idle.sh'`")), "{error}");
+    assert!(error.contains("--forget-protocols"), "{error}");
+    assert!(refusal("--protocol 'sh other.sh'").is_some(), "another protocol is no substitute");
+    assert_eq!(refusal("--protocol 'sh ./idle.sh 5'"), None, "the command may change");
+
+    assert_eq!(refusal("--forget-protocols"), None);
+    assert_eq!(refusal(""), None, "the protocol is forgotten for good");
 }
 
 /// All nodes mine, until n0 stops and n1 gets three times the rate of n2. Then n0 and n1 restart,

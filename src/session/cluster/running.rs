@@ -61,11 +61,7 @@ impl RunningCluster {
         {
             warn(&session, text);
         }
-        let protocols = settings.protocols.commands();
-        if let Some(text) = site.forgotten_protocols(&protocols) {
-            warn(&session, text);
-        }
-        if let Err(error) = site.remember(protocols) {
+        if let Err(error) = site.remember(settings.protocols.commands()) {
             warn(
                 &session,
                 format!("the cluster's --port and --protocol aren't saved yet: {error}"),

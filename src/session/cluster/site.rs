@@ -3,8 +3,6 @@
 use super::{ClusterSettings, ports};
 use crate::error::CliError;
 use crate::session::cluster_directory::ClusterDirectory;
-use rumormill_node::util::sanitize;
-use rumormill_scenario::values::shell;
 use rumormill_scenario::{Preset, SavedNetwork};
 use std::path::Path;
 use std::sync::Arc;
@@ -46,33 +44,10 @@ impl Site {
         ports::forget(&ports::vacated(&earlier.ports(), self.first_port, preset.transport), path);
     }
 
-    /// Returns a warning if the cluster ran with more `--protocol` commands before than are `given`
-    /// this time.
-    pub(super) fn forgotten_protocols(&self, given: &[String]) -> Option<String> {
-        let earlier = self.directory.as_ref()?.description().protocols;
-        if earlier.len() <= given.len() {
-            return None;
-        }
-
-        let missing = earlier.iter().filter(|command| !given.contains(command));
-        let options: Vec<&str> = missing.flat_map(|command| ["--protocol", command]).collect();
-        let options = sanitize(&shell::join(&options));
-        Some(format!(
-            "this cluster ran with `{options}` before, and now runs without it. If that's a \
-             mistake, stop it and pass that again"
-        ))
-    }
-
     /// Saves the settings that later runs need to know.
     pub(super) fn remember(&self, protocols: Vec<String>) -> Result<(), String> {
         let Some(directory) = &self.directory else { return Ok(()) };
         let stored = directory.description();
-        // Keep the protocols that the user has omitted, so that the next run warns of them too.
-        let protocols = if protocols.len() < stored.protocols.len() {
-            stored.protocols.clone()
-        } else {
-            protocols
-        };
         if self.first_port == stored.first_port && protocols == stored.protocols {
             return Ok(());
         }
