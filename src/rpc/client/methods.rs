@@ -233,11 +233,20 @@ impl Client {
         Ok(if_known(answer)?.flatten())
     }
 
+    /// Looks up a payment like [`Self::chain_payment`], but fails if the node is too old to track
+    /// payments.
+    pub(crate) async fn tracked_payment(
+        &self,
+        id: &TxId,
+    ) -> Result<Option<PaymentInfo>, CallError> {
+        self.try_call("chain_payment", json!({ "id": id })).await
+    }
+
     /// Looks up a payment like [`Self::chain_payment`], but a node that is too old to track
     /// payments still reports whether it is pending or in a block.
     pub(crate) async fn locate_payment(&self, id: &TxId) -> Result<Option<PaymentInfo>, CallError> {
-        if let Some(payment) = self.chain_payment(&id.to_string()).await? {
-            return Ok(Some(payment));
+        if let Some(payment) = if_known(self.tracked_payment(id).await)? {
+            return Ok(payment);
         }
         let found: Option<TransactionInfo> =
             self.try_call("chain_transaction", json!({ "id": id })).await?;

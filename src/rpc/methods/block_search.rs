@@ -1,4 +1,5 @@
-//! Reads the latest blocks of the main chain, for the methods that search them.
+//! Reads blocks of the main chain, for the methods that search them. A search skips the blocks
+//! whose headers show that they can't contain what it wants.
 
 use super::RpcError;
 use crate::rpc::limits::SEARCHED_BLOCKS;
@@ -7,14 +8,14 @@ use rumormill_node::net::NodeClient;
 use rumormill_node::proto::State;
 use std::sync::Arc;
 
-/// Searches the last blocks up to the height `tip` for a transaction. Returns it with the header of
-/// its block.
+/// Searches the last blocks with transactions, up to the height `tip`, for a transaction. Returns
+/// it with the header of its block.
 pub(super) async fn find_in_blocks(
     client: &NodeClient,
     tip: u64,
     id: &TxId,
 ) -> Result<Option<(Header, Transaction)>, RpcError> {
-    let mut blocks = Blocks::below(client, tip + 1).await?;
+    let mut blocks = Blocks::with_transactions(client, tip + 1).await?;
     while let Some(block) = blocks.next().await? {
         if let Some(found) = block.transactions.iter().find(|transaction| transaction.id() == *id) {
             return Ok(Some((block.header, *found)));
@@ -45,12 +46,13 @@ struct Listed {
 }
 
 impl<'a> Blocks<'a> {
-    /// Lists the latest main-chain blocks below a height.
-    pub(super) async fn below(client: &'a NodeClient, height: u64) -> Result<Self, RpcError> {
+    /// Lists the latest main-chain blocks below a height that have transactions.
+    pub(super) async fn with_transactions(
+        client: &'a NodeClient,
+        height: u64,
+    ) -> Result<Self, RpcError> {
         let list = move |state: &State| {
-            let ledger = state.ledger();
-            let heights = (0..height.min(ledger.tip().height + 1)).rev();
-            list(ledger, heights.filter_map(|height| Some((height, ledger.at_height(height)?))))
+            list(state.ledger(), state.ledger().blocks_with_transactions(height))
         };
         let (unread, first_unlisted) = client.query(list).await?;
         Ok(Self { client, unread, first_unlisted, highest_missing: 0 })

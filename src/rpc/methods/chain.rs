@@ -45,7 +45,7 @@ pub(super) fn add(methods: &mut Registry) {
 }
 
 const TRANSACTION: &str =
-    "Finds a transaction in the mempool or the last 1,000 blocks, or returns null.";
+    "Finds a transaction in the mempool or the last 1,000 non-empty blocks, or returns null.";
 const HISTORY: &str = "Lists an account's transactions and rewards, newest first. Each call reads \
                        up to 1,000 blocks.";
 

@@ -28,7 +28,8 @@ pub(super) fn add(methods: &mut Registry) {
 }
 
 const PAYMENT: &str = "Shows what became of a payment, even if it was replaced or reversed. \
-                       Returns null for an unknown one.";
+                       Returns null unless the node tracks the payment, or finds it in the \
+                       mempool or the last 1,000 non-empty blocks.";
 const PAYMENTS: &str = "Lists up to 1,000 of an account's payments that aren't in a block: \
                         pending, replaced and reversed ones.";
 
@@ -188,7 +189,7 @@ pub struct Matches {
     /// peers.
     pub accounts: Vec<String>,
     /// Pending, kept and recently replaced payments. If nothing else matches, those in the last
-    /// 1,000 blocks.
+    /// 1,000 non-empty blocks.
     pub payments: Vec<String>,
 }
 

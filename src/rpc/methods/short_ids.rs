@@ -165,7 +165,7 @@ pub(super) async fn recent_payments(client: &NodeClient, text: &str) -> Result<V
 /// slower than searching the mempool.
 pub(super) async fn mined_payments(client: &NodeClient, text: &str) -> Result<Vec<Id>, RpcError> {
     let mut search = Search::new(text);
-    let mut blocks = Blocks::below(client, client.tip().await?.height + 1).await?;
+    let mut blocks = Blocks::with_transactions(client, u64::MAX).await?;
     while search.found.is_empty()
         && let Some(block) = blocks.next().await?
     {

@@ -337,3 +337,31 @@ fn mistakes_with_the_wallet_get_a_remedy() {
     }
     assert!(!command(home, &["balance", "--wallet", notes.to_str().unwrap()]).2.contains("chmod"));
 }
+
+#[test]
+fn old_payment_is_found_behind_empty_blocks() {
+    let home = tempfile::tempdir().unwrap();
+    let home = home.path();
+    let _node = quiet_node(home, &[]);
+    fund(home);
+    let id = wait_for(home, &["pay", &"ab".repeat(32), "1"], "\n");
+    let id = id.trim();
+    for _ in 0..11 {
+        mine(home, 100);
+    }
+
+    for typed in [id, &id[..8]] {
+        let payment = call(home, "chain_payment", json!({ "id": typed }));
+        assert_eq!(payment["confirmations"], 1_100, "{payment}");
+        let transaction = call(home, "chain_transaction", json!({ "id": typed }));
+        assert_eq!(transaction["height"], 2, "{transaction}");
+
+        for replacement in ["bump", "cancel"] {
+            let (code, _, errors) = command(home, &[replacement, typed]);
+            assert_eq!(code, Some(1), "{errors}");
+            assert!(errors.contains("it is too late"), "{errors}");
+        }
+    }
+    let (code, _, errors) = command(home, &["bump", id, "--wait"]);
+    assert_eq!(code, Some(0), "{errors}");
+}

@@ -1,4 +1,4 @@
-//! Finds the blocks that may concern an account, without reading any.
+//! Finds the blocks that may concern an account or a transaction, without reading any.
 
 use super::Ledger;
 use crate::chain::block::transaction_root;
@@ -29,6 +29,21 @@ impl Ledger {
             entry.header.tx_root != no_transactions || entry.header.miner == account
         });
         concerning.map(|entry| (entry.header.height, entry.id))
+    }
+
+    /// Iterates over the height and id of each main-chain block below `below` that has
+    /// transactions, the highest first. The node may lack some of these blocks.
+    pub fn blocks_with_transactions(
+        &self,
+        below: u64,
+    ) -> impl Iterator<Item = (u64, BlockId)> + '_ {
+        let no_transactions = transaction_root(&[]);
+        (1..below.min(self.height() + 1))
+            .rev()
+            .filter_map(|height| self.main.at(height))
+            .map(|index| self.tree.get(index))
+            .filter(move |entry| entry.header.tx_root != no_transactions)
+            .map(|entry| (entry.header.height, entry.id))
     }
 
     /// Returns whether the state at a height of the main chain is kept, and the account doesn't
