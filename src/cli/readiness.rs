@@ -2,7 +2,8 @@
 //!
 //! The server judges whether a node has caught up, as it does for `/ready`. Unlike that page, the
 //! wait accepts a node that is alone or has paused its sync, and insists on the blocks that a node
-//! was first seen to lack. Later blocks don't count, because a busy network is never at rest.
+//! was first seen to lack. Later blocks don't count, because a busy network is never at rest. A
+//! node that was given peers must have reached a peer, or it can't know what it lacks.
 
 use crate::error::CliError;
 use crate::lookup::unreachable;
@@ -16,8 +17,8 @@ use std::time::Duration;
 use tokio::time::{Instant, sleep, timeout};
 
 const POLL: Duration = Duration::from_millis(100);
-/// How long `status --wait` gives a node without peers to find its first one, which may have blocks
-/// for it.
+/// How long `status --wait` gives a lone node that wasn't given any peers to find one, which may
+/// have blocks for it.
 const FIRST_PEER: Duration = Duration::from_secs(2);
 /// The maximum number of unready nodes that the timeout message of `status --wait` lists.
 const REASONS: usize = 3;
@@ -112,7 +113,7 @@ impl Wait {
     /// Returns whether a running node is usable. The first call for a node also records the height
     /// that it has to reach.
     fn is_usable(&mut self, node: &Readiness) -> bool {
-        if node.failure.is_some() {
+        if node.failure.is_some() || node.stranded {
             return false;
         }
 
@@ -138,6 +139,7 @@ fn describe(node: &Readiness) -> String {
     let name = &node.name;
     match (&node.failure, node.catch_up) {
         (Some(failure), _) => format!("{name} ({failure})"),
+        (None, _) if node.stranded => format!("{name} (it hasn't reached any of its peers)"),
         // The node's summary doesn't mention a lag this small, so state it here.
         (None, CatchUp::InSync) => {
             format!("{name} ({} behind)", format::plural(node.missing, "block", "blocks"))

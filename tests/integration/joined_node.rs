@@ -16,6 +16,15 @@ fn visit(home: &Path, arguments: &str, height: u64) -> Value {
     status
 }
 
+/// Runs a node whose cluster is stopped, so that it never becomes usable. Returns its status once
+/// that is the wanted one.
+fn visit_stopped(home: &Path, arguments: &str, is_wanted: impl Fn(&Value) -> bool) -> Value {
+    let _node = start_in(home, &format!("node 0 --name guest --no-mine {arguments}"));
+    let status = result_when(home, "node_status --node guest", is_wanted);
+    output_of(home, "stop guest");
+    status
+}
+
 fn has_problem(status: &Value, words: &str) -> bool {
     status["problems"]
         .as_array()
@@ -36,7 +45,8 @@ fn key_and_chain_stay_with_their_cluster() {
     output_of(home, "rpc mining_mine blocks=2 --node lab");
     let first = visit(home, "--cluster lab --data-dir own", 2);
     output_of(home, "stop lab");
-    assert_eq!(visit(home, "--cluster lab --data-dir own", 2)["id"], first["id"]);
+    let alone = visit_stopped(home, "--cluster lab --data-dir own", |status| status["height"] == 2);
+    assert_eq!(alone["id"], first["id"]);
     assert!(output_of(home, "store check own").contains("up to height 2"));
 
     let _copy = up(home, "copy", "");
@@ -85,10 +95,9 @@ fn no_node_is_created_among_the_files_of_a_cluster() {
             );
         }
     }
-    assert!(has_problem(
-        &visit(home, "--cluster lab --data-dir lab", 0),
-        "it belongs to a cluster"
-    ));
+    visit_stopped(home, "--cluster lab --data-dir lab", |status| {
+        has_problem(status, "it belongs to a cluster")
+    });
     assert_eq!(["lab", "lab/n0"].map(entries), before);
 
     output_of(home, "node 0 --print-id --data-dir lab/guest");

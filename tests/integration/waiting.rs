@@ -64,6 +64,39 @@ fn node_with_a_paused_sync_is_usable_until_it_lacks_blocks() {
 }
 
 #[test]
+fn node_that_was_given_peers_is_usable_once_it_has_reached_one() {
+    let home = lab::home();
+    let home = home.path();
+    let start = |directory: &str, peer: &str| {
+        start_in(home, &format!("node 0 {peer} --data-dir {directory} --rpc-port 0 --no-mine"))
+    };
+    // The port is bound, so no other test can take it, but no node answers there.
+    let silent = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    let _second = start("second", &silent.local_addr().unwrap().to_string());
+    result_when(home, "node_readiness --node second", |nodes| {
+        nodes[0]["uptime"].as_u64() >= Some(2)
+    });
+    let error = error_of(home, "status second --wait=3s", 1);
+    assert!(error.contains("hasn't reached any of its peers"), "{error}");
+
+    let first = start("first", "");
+    let address = json_of(home, "status first --wait --json")["address"].clone();
+    output_of(home, &format!("rpc net_connect address={address} --node second"));
+    output_of(home, "status second --wait");
+
+    // Losing its peers again doesn't strand a node.
+    output_of(home, "stop first");
+    drop(first);
+    result_when(home, "node_readiness --node second", |nodes| nodes[0]["catch_up"] == "alone");
+    output_of(home, "status second --wait");
+
+    // Nor does remembering an address that the user didn't give in this run.
+    output_of(home, "stop second");
+    let _restarted = start("second", "");
+    output_of(home, "status second --wait");
+}
+
+#[test]
 fn time_may_follow_a_space() {
     let home = lab::home();
     let home = home.path();

@@ -45,8 +45,9 @@ pub(super) struct StatusArguments {
     /// Wait up to this long for the node, or all of a cluster's running nodes, to answer and catch
     /// up [default: 1m]
     ///
-    /// A node has caught up once it has the blocks that it lacked at first. A node without peers
-    /// gets two seconds to find one. In a cluster, adversaries don't have to catch up.
+    /// A node has caught up once it has the blocks that it lacked at first. A node that you gave
+    /// peers must first reach a peer, and any other lone node gets two seconds to find one. In a
+    /// cluster, adversaries don't have to catch up.
     #[arg(
         long,
         value_name = "TIME",

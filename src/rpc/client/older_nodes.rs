@@ -76,6 +76,7 @@ async fn readiness_of(member: &Client, node: NodeSummary) -> Result<Readiness, C
         height: node.height,
         missing: 0,
         uptime: None,
+        stranded: false,
     };
     if !is_running {
         return Ok(readiness);

@@ -2,6 +2,8 @@
 
 use super::Access::Read;
 use super::{Call, NoParameters, Registry, RpcError};
+use crate::rpc::Context;
+use rumormill_node::proto::State;
 use rumormill_scenario::state::diagnosis::{self, CatchUp};
 use rumormill_scenario::state::model::{Node, NodeState, Snapshot};
 use schemars::JsonSchema;
@@ -23,7 +25,8 @@ pub(crate) struct Readiness {
     /// `in-sync`, `first` (a network's first node, still without peers), `alone` (no peers),
     /// `sync-paused`, `incomplete` (it lacks blocks, or can't get new ones) or `not-running`.
     /// `/ready` accepts only `in-sync` and `first`. `rumormill status --wait` also accepts `alone`
-    /// and `sync-paused`, which mean that the node lacks no block that it knows of.
+    /// and `sync-paused`, which mean that the node lacks no block that it knows of, unless the node
+    /// is `stranded`.
     ///
     /// A first node starts without any addresses, and stops being `first` once a peer has joined
     /// it. A peer has joined if it sends a new header, or if it accepts connections and claims no
@@ -43,10 +46,15 @@ pub(crate) struct Readiness {
     pub starting: bool,
     /// Whether the node is acting as an adversary, which has a chain of its own choosing.
     pub adversary: bool,
+    /// Whether the node was given peers or DNS seeds, and has had no peer since it started, so that
+    /// it can't know what it lacks. It's false in a cluster, where `missing` compares the nodes.
+    // Earlier releases omit this field.
+    #[serde(default)]
+    pub stranded: bool,
 }
 
 impl Readiness {
-    fn of(snapshot: &Snapshot, node: &Node, joins_later: bool) -> Self {
+    fn of(snapshot: &Snapshot, node: &Node, joins_later: bool, stranded: bool) -> Self {
         let summary = if node.is_running() {
             diagnosis::describe_sync(snapshot, node)
         } else {
@@ -62,6 +70,7 @@ impl Readiness {
             uptime: super::overview::uptime(node, snapshot.clock.elapsed),
             starting: node.state == NodeState::Starting && !joins_later,
             adversary: node.adversary.is_some() && !node.is_paused,
+            stranded,
         }
     }
 
@@ -73,9 +82,25 @@ impl Readiness {
 async fn readiness(call: Call<NoParameters>) -> Result<Vec<Readiness>, RpcError> {
     let run = &call.server.run;
     let snapshot = run.snapshot();
-    Ok(snapshot
-        .nodes
-        .iter()
-        .map(|node| Readiness::of(&snapshot, node, run.is_late(node.index)))
-        .collect())
+
+    let mut nodes = Vec::new();
+    for node in &snapshot.nodes {
+        let stranded = is_stranded(&call.server, node).await;
+        nodes.push(Readiness::of(&snapshot, node, run.is_late(node.index), stranded));
+    }
+    Ok(nodes)
+}
+
+/// Returns whether a node outside a cluster was given peers, and has had none since it started.
+async fn is_stranded(server: &Context, node: &Node) -> bool {
+    let is_in_cluster = server.commands.is_some();
+    let has_had_peer =
+        node.alone_since > node.started_at || node.peers.iter().any(|peer| peer.is_ready);
+    // A paused node wouldn't answer the query below.
+    if is_in_cluster || has_had_peer || node.is_paused {
+        return false;
+    }
+
+    let Some(client) = server.nodes.get(node.index) else { return false };
+    client.query(State::was_given_peers).await.unwrap_or(false)
 }

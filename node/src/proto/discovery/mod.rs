@@ -109,6 +109,11 @@ impl Discovery {
         self.book.has_bootstrap() || !self.hosts.is_empty()
     }
 
+    /// Returns whether the user told the node where to find peers: at bootstrap peers or DNS seeds.
+    pub(crate) fn was_given_peers(&self) -> bool {
+        self.has_bootstrap() || !self.seeds.is_empty()
+    }
+
     /// Returns whether this node may dial an address: it is within the configured scope and not the
     /// node's own.
     pub(crate) fn is_wanted(&self, cx: &Context, address: &SocketAddr) -> bool {

@@ -230,6 +230,12 @@ impl State {
         self.discovery.given_hosts()
     }
 
+    /// Returns whether the user has given the node an address, a host name or a DNS seed. Addresses
+    /// that the node has learned, or kept from an earlier run, don't count.
+    pub fn was_given_peers(&self) -> bool {
+        self.discovery.was_given_peers()
+    }
+
     /// Returns the result of the last [`Command::LookUp`].
     pub fn looked_up(&self) -> Option<LookedUp> {
         self.discovery.kademlia.result
