@@ -26,11 +26,7 @@ static CALLER: LazyLock<Caller> = LazyLock::new(|| {
         set_log_level: None,
         is_readonly: false,
     };
-    Caller {
-        methods: Arc::new(Methods::new(Arc::new(context))),
-        access: Access::Write,
-        session: None,
-    }
+    Caller::new(Arc::new(Methods::new(Arc::new(context))), Access::Write)
 });
 
 fuzz_target!(|data: &[u8]| {

@@ -44,6 +44,7 @@ mod remote;
 mod replay;
 mod results;
 mod resumed_cluster;
+mod rpc_requests;
 mod rumors;
 mod scripting;
 mod slow_readers;

@@ -52,16 +52,15 @@ struct Subscription {
 
 pub(super) fn add(methods: &mut Registry) {
     let names = methods.describe::<Filter, u64>(SUBSCRIBE, Access::Read, DESCRIPTION);
-    methods
-        .entries
-        .insert(SUBSCRIBE, RegisteredMethod { access: Access::Read, names, method: None });
+    let entry = RegisteredMethod { access: Access::Read, needs_turn: false, names, method: None };
+    methods.entries.insert(SUBSCRIBE, entry);
     methods.describe::<Subscription, bool>(UNSUBSCRIBE, Access::Read, "Ends a subscription.");
 }
 
 impl Methods {
     /// Parses the parameters of `events_subscribe` into the selection of events that the subscriber
     /// wants.
-    pub fn selection(&self, params: Option<&str>) -> Result<Selection, RpcError> {
+    pub(crate) fn selection(&self, params: Option<&str>) -> Result<Selection, RpcError> {
         let (node, filter) = parameters::parse(SUBSCRIBE, params, &self.entry(SUBSCRIBE)?.names)?;
         let mut filter =
             parameters::convert(&self.subscribe, &filter, |filter| Filter::deserialize(filter))?;
@@ -84,7 +83,7 @@ fn check_name(name: &str) -> Result<(), RpcError> {
 }
 
 /// The events that a subscriber wants.
-pub struct Selection {
+pub(crate) struct Selection {
     events: Option<BTreeSet<String>>,
     nodes: Option<BTreeSet<u32>>,
     state: bool,
@@ -121,20 +120,20 @@ impl Selection {
 
 /// The stream of events for one subscriber. It is opened before the subscription is confirmed, so
 /// that no event that the subscriber then causes is lost.
-pub struct Feed {
+pub(crate) struct Feed {
     selection: Selection,
     current: Vec<EventLine>,
     lines: Receiver<EventLine>,
 }
 
 impl Feed {
-    pub fn open(methods: &Methods, selection: Selection) -> Self {
+    pub(crate) fn open(methods: &Methods, selection: Selection) -> Self {
         let (current, lines) = methods.server.run.subscribe_with(selection.history);
         Self { selection, current, lines }
     }
 
     /// Sends events until the subscriber is too slow or the node stops. Returns the reason.
-    pub async fn forward(self, session: &Session, number: u64) -> &'static str {
+    pub(crate) async fn forward(self, session: &Session, number: u64) -> &'static str {
         let Self { selection, current, mut lines } = self;
         let send = async |line: &EventLine| {
             session.notify(number, line.json.get(), SUBSCRIBER_TIMEOUT).await

@@ -97,7 +97,8 @@ impl<P> Call<P> {
         let (sender, reply) = oneshot::channel();
         // Sending the answer fails if the client has left, which is harmless.
         run(CommandRequest::answering(command, move |answer| drop(sender.send(answer))));
-        reply.await.map_err(|_| RpcError::Rejected("the run has ended".to_owned()))
+        let answer = self.turn.hand_over(reply).await;
+        answer.map_err(|_| RpcError::Rejected("the run has ended".to_owned()))
     }
 
     /// Stops or resumes mining on the node that the call is about, or sets its hash rate. A cluster
@@ -131,12 +132,18 @@ impl<P> Call<P> {
 
     /// Has the node carry out a command.
     pub(super) async fn execute(&self, command: Command) -> Result<(), RpcError> {
-        self.client()?.execute(command.clone()).await?;
-        self.note(command);
-        Ok(())
+        let client = self.client()?;
+        let request = async {
+            client.command(command.clone());
+            // The cluster is told within the turn, so that it records the commands in their order.
+            self.note(command);
+            // A node handles requests in order, so its answer shows that the command is done.
+            client.query(|_| ()).await
+        };
+        Ok(self.turn.hand_over(request).await?)
     }
 
-    /// Tells the cluster, if there is one, about a command that one of its nodes has carried out,
+    /// Tells the cluster, if there is one, about a command that one of its nodes was given,
     /// so that `:save`, a restart and a later run take it into account.
     pub(super) fn note(&self, command: Command) {
         if let Some(run) = &self.server.commands
@@ -366,8 +373,8 @@ struct Depth {
 async fn reorg(call: Call<Depth>) -> Result<String, RpcError> {
     let client = call.client()?;
     let depth = call.parameters.depth;
-    let description =
-        rumormill_scenario::run::reorg(&client, depth).await.map_err(RpcError::Rejected)?;
+    let request = rumormill_scenario::run::reorg(&client, depth);
+    let description = call.turn.hand_over(request).await.map_err(RpcError::Rejected)?;
     if let Some(run) = &call.server.commands {
         run(CommandRequest::omitted("the reorgs that were made on request"));
     }

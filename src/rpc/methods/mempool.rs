@@ -82,5 +82,6 @@ async fn submit(call: Call<SignedTransfer>) -> Result<String, RpcError> {
     let transfer = Transfer { chain, from, to, amount, fee, nonce };
     let _reservation =
         if only_next_nonce { Some(nonces::reserve(&client, &transfer).await?) } else { None };
-    Ok(client.submit(Transaction { transfer, signature }).await?.to_string())
+    let id = call.turn.hand_over(client.submit(Transaction { transfer, signature })).await?;
+    Ok(id.to_string())
 }

@@ -23,6 +23,7 @@ mod positions;
 pub(super) mod readiness;
 mod sending;
 mod short_ids;
+mod turns;
 
 pub use documentation::documentation;
 pub(crate) use documentation::{summary, works_on};
@@ -30,6 +31,7 @@ pub(crate) use error::RpcError;
 pub(crate) use events::SUBSCRIBE;
 pub(super) use events::{Feed, UNSUBSCRIBE};
 pub(crate) use parameters::parameter_names;
+pub(super) use turns::Turns;
 
 use super::Context;
 use super::server::access::Access;
@@ -49,6 +51,7 @@ use serde_json::value::{RawValue, to_raw_value};
 use serde_json::{Map, Value, json};
 use std::pin::Pin;
 use std::sync::Arc;
+use turns::Turn;
 
 /// Parameters of a method that has none.
 #[derive(Deserialize, JsonSchema)]
@@ -61,6 +64,9 @@ struct Call<P> {
     /// The name of the node that the call is about. `None` means the first node.
     node: Option<String>,
     parameters: P,
+    /// A command must pass its request to the node through [`Turn::hand_over`]. Otherwise, the
+    /// connection's next command for that node waits for this one's answer.
+    turn: Turn,
 }
 
 impl<P> Call<P> {
@@ -71,10 +77,7 @@ impl<P> Call<P> {
     }
 
     fn find_node<'a>(&self, snapshot: &'a Snapshot) -> Result<&'a Node, RpcError> {
-        match &self.node {
-            Some(name) => find_node(snapshot, name),
-            None => snapshot.nodes.first().ok_or_else(|| RpcError::NodeDown("the node".to_owned())),
-        }
+        named_or_first(snapshot, self.node.as_deref())
     }
 
     /// Returns a client for the node that the call is about, which must run on sockets in this
@@ -110,6 +113,14 @@ impl<P> Call<P> {
     }
 }
 
+/// Returns the node that a call's `node` parameter names, or the first node if there is none.
+fn named_or_first<'a>(snapshot: &'a Snapshot, name: Option<&str>) -> Result<&'a Node, RpcError> {
+    match name {
+        Some(name) => find_node(snapshot, name),
+        None => snapshot.nodes.first().ok_or_else(|| RpcError::NodeDown("the node".to_owned())),
+    }
+}
+
 /// Collects the RPC methods and their OpenRPC descriptions.
 struct Registry {
     entries: SmallMap<&'static str, RegisteredMethod>,
@@ -121,15 +132,17 @@ struct Registry {
 /// against.
 struct RegisteredMethod {
     access: Access,
+    /// Whether the method is a command that goes straight to a node, and so needs a [`Turn`].
+    needs_turn: bool,
     /// The names of the method's parameters, in positional order.
     names: Vec<String>,
     /// The method's handler, or `None` if the method needs a WebSocket.
     method: Option<Method>,
 }
 
-/// The handler of an RPC method. It takes the server's context, the name of the node and the
-/// parameters.
-type Method = Arc<dyn Fn(Arc<Context>, Option<String>, Value) -> MethodFuture + Send + Sync>;
+/// The handler of an RPC method. It takes the server's context, the name of the node, the
+/// parameters and the call's turn.
+type Method = Arc<dyn Fn(Arc<Context>, Option<String>, Value, Turn) -> MethodFuture + Send + Sync>;
 type MethodFuture = Pin<Box<dyn Future<Output = Result<Box<RawValue>, RpcError>> + Send>>;
 
 impl Registry {
@@ -150,15 +163,15 @@ impl Registry {
     {
         let names = self.describe::<P, R>(name, access, description);
         let described = self.methods.last().cloned().unwrap_or_default();
-        let method = move |server, node, given| -> MethodFuture {
+        let method = move |server, node, given, turn| -> MethodFuture {
             let parameters = parameters::convert(&described, &given, |given| P::deserialize(given));
             Box::pin(async move {
-                let result = method(Call { server, node, parameters: parameters? }).await?;
+                let result = method(Call { server, node, parameters: parameters?, turn }).await?;
                 to_raw_value(&result).map_err(|error| RpcError::Rejected(error.to_string()))
             })
         };
-        self.entries
-            .insert(name, RegisteredMethod { access, names, method: Some(Arc::new(method)) });
+        let method: Option<Method> = Some(Arc::new(method));
+        self.entries.insert(name, RegisteredMethod { access, needs_turn: false, names, method });
     }
 
     /// Registers a method that calls [`Call::client`], and documents that it needs nodes on sockets
@@ -176,6 +189,7 @@ impl Registry {
     {
         self.add(name, access, description, method);
         self.mark_last(documentation::SOCKETS);
+        self.require_turn_if_command(name);
     }
 
     /// Registers a method that calls [`Call::any_client`], and documents that it needs the nodes in
@@ -193,6 +207,13 @@ impl Registry {
     {
         self.add(name, access, description, method);
         self.mark_last(documentation::IN_PROCESS);
+        self.require_turn_if_command(name);
+    }
+
+    fn require_turn_if_command(&mut self, name: &str) {
+        if let Some(entry) = self.entries.get_mut(name) {
+            entry.needs_turn = entry.access == Access::Write;
+        }
     }
 
     fn mark_last(&mut self, extension: &str) {
@@ -319,13 +340,14 @@ impl Methods {
         let mut described = document["methods"].as_array().into_iter().flatten();
         let subscribe =
             described.find(|method| method["name"] == SUBSCRIBE).cloned().unwrap_or_default();
-        let discover = move |_, _, _| -> MethodFuture {
+        let discover = move |_, _, _, _| -> MethodFuture {
             let document =
                 to_raw_value(&document).map_err(|error| RpcError::Rejected(error.to_string()));
             Box::pin(std::future::ready(document))
         };
         let discover = RegisteredMethod {
             access: Access::Read,
+            needs_turn: false,
             names: Vec::new(),
             method: Some(Arc::new(discover)),
         };
@@ -345,10 +367,16 @@ impl Methods {
         })
     }
 
-    /// Calls a method with the JSON of its parameters.
-    pub async fn call(
+    /// Returns whether the method with this name changes something.
+    pub(super) fn is_command(&self, name: &str) -> bool {
+        self.entries.get(name).is_some_and(|entry| entry.access == Access::Write)
+    }
+
+    /// Calls a method with the JSON of its parameters. `turns` are those of the connection.
+    pub(super) async fn call(
         &self,
         access: Access,
+        turns: &Turns,
         name: &str,
         params: Option<&str>,
     ) -> Result<Box<RawValue>, RpcError> {
@@ -362,7 +390,24 @@ impl Methods {
         let (node, parameters) = parameters::parse(name, params, &entry.names)?;
         let method =
             entry.method.as_ref().ok_or(RpcError::Unsupported("this method needs a WebSocket"))?;
-        method(Arc::clone(&self.server), node, parameters).await
+
+        let turn = if entry.needs_turn {
+            turns.take(self.node_index(node.as_deref())).await
+        } else {
+            Turn::default()
+        };
+        method(Arc::clone(&self.server), node, parameters, turn).await
+    }
+
+    /// Returns the index of the node that a call is about. An unknown name gets an index that no
+    /// node has, and is left for the method to report.
+    fn node_index(&self, name: Option<&str>) -> u32 {
+        // A single node can be found without the cost of a snapshot.
+        if self.server.commands.is_none() {
+            return 0;
+        }
+        let snapshot = self.server.run.snapshot();
+        named_or_first(&snapshot, name).map_or(u32::MAX, |node| node.index)
     }
 }
 

@@ -403,7 +403,7 @@ async fn connect(call: Call<Address>) -> Result<bool, RpcError> {
         return Ok(true);
     };
     if let Some(id) = peer.id {
-        client.execute(Command::Pin(address, id)).await?;
+        client.command(Command::Pin(address, id));
     }
     call.execute(Command::Connect(address)).await?;
     Ok(true)

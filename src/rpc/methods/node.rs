@@ -315,20 +315,18 @@ async fn pay(call: Call<NewPayment>) -> Result<String, RpcError> {
     let client = call.any_client()?;
     let NewPayment { amount, fee, replaces, .. } = call.parameters;
     let to = call.recipient(&call.parameters.to).await?;
+    let fee = fee.unwrap_or(DEFAULT_FEE);
 
     if let Some(nonce) = replaces {
-        return Ok(client
-            .replace_transfer(to, amount, fee.unwrap_or(DEFAULT_FEE), nonce)
-            .await?
-            .to_string());
+        let id = call.turn.hand_over(client.replace_transfer(to, amount, fee, nonce)).await?;
+        return Ok(id.to_string());
     }
     if amount == 0 {
         return Err(RpcError::Parameters(
             "amount is 0: the smallest one is 1, a hundredth of a coin".to_owned(),
         ));
     }
-    let fee = fee.unwrap_or(DEFAULT_FEE);
-    let id = client.transfer(to, amount, fee).await?;
+    let id = call.turn.hand_over(client.transfer(to, amount, fee)).await?;
     call.note(Command::Transfer { to, amount, fee });
     Ok(id.to_string())
 }
@@ -459,12 +457,12 @@ async fn mine(call: Call<Blocks>) -> Result<Vec<String>, RpcError> {
     for _ in 0..count {
         call.note(Command::MineBlock);
     }
-    mine_in_turn(count, || mine_one(&client)).await
+    call.turn.hand_over(mine_one_by_one(count, || mine_one(&client))).await
 }
 
 /// Mines one block after the other. Each gets its own time limit, so a busy machine only makes the
 /// call slower.
-async fn mine_in_turn<F>(count: u32, mine_one: impl Fn() -> F) -> Result<Vec<String>, RpcError>
+async fn mine_one_by_one<F>(count: u32, mine_one: impl Fn() -> F) -> Result<Vec<String>, RpcError>
 where
     F: Future<Output = Result<String, RpcError>>,
 {
@@ -503,11 +501,11 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn mining_goes_on_as_long_as_blocks_come() {
         let in_time = MINING_TIMEOUT - Duration::from_secs(1);
-        let ids = mine_in_turn(MINED_BLOCKS, || block_after(in_time)).await.unwrap();
+        let ids = mine_one_by_one(MINED_BLOCKS, || block_after(in_time)).await.unwrap();
         assert_eq!(ids.len(), MINED_BLOCKS as usize);
 
         let too_late = MINING_TIMEOUT + Duration::from_secs(1);
-        let error = mine_in_turn(3, || block_after(too_late)).await.unwrap_err().to_string();
+        let error = mine_one_by_one(3, || block_after(too_late)).await.unwrap_err().to_string();
         assert!(error.contains("block 1 of 3 was not found within 30 s"), "{error}");
     }
 }

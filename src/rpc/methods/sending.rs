@@ -69,8 +69,15 @@ struct DirectMessage {
     data: String,
 }
 
-/// Decodes a message's `data` parameter, which is text, or `0x` and hexadecimal digits.
-fn decode(text: &str) -> Result<Vec<u8>, RpcError> {
+/// Checks that a message isn't too long, and decodes its `data` parameter, which is text, or `0x`
+/// and hexadecimal digits.
+fn checked_data(protocol: &str, kind: &str, text: &str) -> Result<Vec<u8>, RpcError> {
+    if protocol.len().max(kind.len()) > MAX_TEXT {
+        return Err(RpcError::Parameters(format!(
+            "protocol and kind are limited to {MAX_TEXT} bytes each"
+        )));
+    }
+
     let data = match text.strip_prefix("0x") {
         Some(digits) => {
             let mut data = vec![0; digits.len() / 2];
@@ -96,7 +103,7 @@ fn decode(text: &str) -> Result<Vec<u8>, RpcError> {
 /// that publishes it.
 async fn paced_command(call: &Call<Publication>) -> Result<Command, RpcError> {
     let Publication { protocol, kind, data } = &call.parameters;
-    let data = decode(data)?;
+    let data = checked_data(protocol, kind, data)?;
     call.client()?.pace_publishing(data.len()).await;
     Ok(Command::Publish { topic: protocol.clone(), kind: kind.clone(), data })
 }
@@ -108,11 +115,8 @@ async fn publish(call: Call<Publication>) -> Result<bool, RpcError> {
 
 async fn broadcast(call: Call<Publication>) -> Result<String, RpcError> {
     let command = paced_command(&call).await?;
-    let Some(id) = call.client()?.originate(command.clone()).await? else {
-        return Err(RpcError::Parameters(format!(
-            "protocol and kind are limited to {MAX_TEXT} bytes each"
-        )));
-    };
+    let id = call.turn.hand_over(call.client()?.originate(command.clone())).await?;
+    let id = id.ok_or_else(|| RpcError::Rejected("the node didn't publish it".to_owned()))?;
 
     call.note(command);
     Ok(id.to_string())
@@ -121,6 +125,7 @@ async fn broadcast(call: Call<Publication>) -> Result<String, RpcError> {
 async fn send(call: Call<DirectMessage>) -> Result<bool, RpcError> {
     let client = call.client()?;
     let DirectMessage { peer, protocol, kind, data } = &call.parameters;
+    let data = checked_data(protocol, kind, data)?;
     let to = call.peer(peer)?;
     if !client.peers().await?.contains(&to) {
         return Err(RpcError::Rejected(format!(
@@ -128,13 +133,8 @@ async fn send(call: Call<DirectMessage>) -> Result<bool, RpcError> {
             to.short()
         )));
     }
-    call.execute(Command::Send {
-        to,
-        protocol: protocol.clone(),
-        kind: kind.clone(),
-        data: decode(data)?,
-    })
-    .await?;
+    call.execute(Command::Send { to, protocol: protocol.clone(), kind: kind.clone(), data })
+        .await?;
     Ok(true)
 }
 
@@ -160,13 +160,9 @@ impl ConfirmedMessage {
     fn delivery(&self) -> Result<Delivery, RpcError> {
         let protocol = self.protocol.as_deref().unwrap_or_default();
         let kind = self.kind.as_deref().unwrap_or("message");
-        if protocol.len().max(kind.len()) > MAX_TEXT {
-            return Err(RpcError::Parameters(format!(
-                "protocol and kind are limited to {MAX_TEXT} bytes each"
-            )));
-        }
+        let data = checked_data(protocol, kind, &self.data)?;
 
-        let mut delivery = Delivery::new(NodeId::default(), protocol, kind, decode(&self.data)?);
+        let mut delivery = Delivery::new(NodeId::default(), protocol, kind, data);
         if let Some(seconds) = self.timeout {
             if !DELIVERY_TIMEOUT.contains(&seconds) {
                 let (shortest, longest) = DELIVERY_TIMEOUT.into_inner();
@@ -223,7 +219,7 @@ async fn deliver(call: Call<ConfirmedMessage>) -> Result<Vec<Receipt>, RpcError>
         delivery.to = *peer;
         pending.push(client.deliver(delivery.clone()));
     }
-    let results = try_join_all(pending).await?;
+    let results = call.turn.hand_over(try_join_all(pending)).await?;
 
     Ok(peers
         .into_iter()

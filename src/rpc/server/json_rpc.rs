@@ -1,14 +1,19 @@
 //! JSON-RPC 2.0: reads requests, notifications and batches, and writes the answers.
+//!
+//! A *command* is a request that changes something. It runs in a task of its own, so it's carried
+//! out even if its client leaves. Any other request runs only while somebody awaits its answer.
 
 use super::access::Access;
+use super::connections::ConnectionSlot;
 use super::websocket::Session;
 use crate::rpc::limits::{BATCH, RESPONSE_BYTES};
-use crate::rpc::methods::{Methods, RpcError, SUBSCRIBE, UNSUBSCRIBE};
+use crate::rpc::methods::{Methods, RpcError, SUBSCRIBE, Turns, UNSUBSCRIBE};
+use futures_util::FutureExt;
+use futures_util::future::BoxFuture;
 use serde::de::IgnoredAny;
 use serde::{Deserialize, Deserializer};
 use serde_json::json;
 use serde_json::value::{RawValue, to_raw_value};
-use std::borrow::Cow;
 use std::sync::Arc;
 
 // The first three codes are those of the specification. Servers define the others.
@@ -20,85 +25,179 @@ const LONG_REQUEST: i32 = -32_007;
 const LONG_RESPONSE: i32 = -32_008;
 const LONG_BATCH: i32 = -32_010;
 
-/// The client behind JSON-RPC requests: the methods it can call, its access, and its WebSocket
-/// session.
+/// The response to a request or a batch, once it's ready. It's `None` if there are only
+/// notifications, or if the response has been sent already.
+type Answer = BoxFuture<'static, Option<String>>;
+
+/// The client behind the JSON-RPC requests of one connection.
 #[derive(Clone)]
 pub struct Caller {
-    pub methods: Arc<Methods>,
-    pub access: Access,
-    /// The WebSocket session, which subscriptions need. It is `None` over plain HTTP.
-    pub session: Option<Arc<Session>>,
+    methods: Arc<Methods>,
+    access: Access,
+    turns: Arc<Turns>,
+    /// The connection's slot in the server's pool, if there is a server.
+    slot: Option<Arc<ConnectionSlot>>,
+    /// The WebSocket session, which subscriptions need. It is `None` over plain HTTP and within a
+    /// batch.
+    session: Option<Arc<Session>>,
+}
+
+impl Caller {
+    /// Creates a client whose `access` decides which of the `methods` it may call.
+    pub fn new(methods: Arc<Methods>, access: Access) -> Self {
+        Self { methods, access, turns: Arc::default(), slot: None, session: None }
+    }
+
+    pub(super) fn with_slot(self, slot: Arc<ConnectionSlot>) -> Self {
+        Self { slot: Some(slot), ..self }
+    }
+
+    pub(super) fn with_session(self, session: Arc<Session>) -> Self {
+        Self { session: Some(session), ..self }
+    }
 }
 
 #[derive(Deserialize)]
-struct Request<'a> {
-    #[serde(borrow)]
-    jsonrpc: Cow<'a, str>,
+struct Request {
+    jsonrpc: String,
     /// The request's id as the client wrote it: a string, any number or `null`. A request without
     /// one is a notification.
-    #[serde(borrow, default, deserialize_with = "present")]
-    id: Option<&'a RawValue>,
-    #[serde(borrow)]
-    method: Cow<'a, str>,
-    #[serde(borrow, default)]
-    params: Option<&'a RawValue>,
+    #[serde(default, deserialize_with = "present")]
+    id: Option<Box<RawValue>>,
+    method: String,
+    #[serde(default)]
+    params: Option<Box<RawValue>>,
+}
+
+impl Request {
+    /// Reads a request, or returns the error response for an invalid one.
+    fn parse(text: &[u8]) -> Result<Self, String> {
+        match serde_json::from_slice::<Self>(text) {
+            Ok(request) if is_object(text) && request.is_valid() => Ok(request),
+            _ => Err(invalid_request(text)),
+        }
+    }
+
+    fn is_valid(&self) -> bool {
+        self.jsonrpc == "2.0"
+            && self.id.as_deref().is_none_or(is_id)
+            && self.params.as_deref().is_none_or(|params| params.get().starts_with(['{', '[']))
+    }
 }
 
 /// Deserializes a field as `Some` even if it is `null`, to tell a `null` id from a missing one.
-fn present<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<&'de RawValue>, D::Error> {
+fn present<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Box<RawValue>>, D::Error> {
     Deserialize::deserialize(deserializer).map(Some)
+}
+
+/// Returns whether JSON text is an object. Serde would also read a struct from an array.
+fn is_object(text: &[u8]) -> bool {
+    text.trim_ascii_start().starts_with(b"{")
 }
 
 fn is_id(value: &RawValue) -> bool {
     matches!(value.get().as_bytes().first(), Some(b'"' | b'-' | b'0'..=b'9' | b'n'))
 }
 
-/// Executes a JSON-RPC request or batch, and returns the response. Returns `None` if there are only
-/// notifications, or if the response has been sent already.
-pub async fn answer(caller: &Caller, text: &[u8]) -> Option<String> {
-    if text.trim_ascii_start().first() != Some(&b'[') {
-        return answer_one(caller, text, caller.session.as_ref()).await;
+/// Starts a JSON-RPC request or batch in the current runtime, and returns its future response.
+///
+/// Commands have started when this function returns, so they start in the order of its calls.
+/// Dropping the future cancels only what doesn't change anything.
+pub fn answer(caller: &Caller, text: &[u8]) -> Answer {
+    if text.trim_ascii_start().starts_with(b"[") {
+        return start_batch(caller, text);
     }
-    let requests: Vec<&RawValue> = match serde_json::from_slice(text) {
+    match Request::parse(text) {
+        Ok(request) => start(caller, request),
+        Err(response) => ready(Some(response)),
+    }
+}
+
+fn ready(response: Option<String>) -> Answer {
+    Box::pin(std::future::ready(response))
+}
+
+/// Runs a request until it first has to wait, and returns its future response.
+fn start(caller: &Caller, request: Request) -> Answer {
+    let is_command = caller.methods.is_command(&request.method);
+    let mut answer: Answer = Box::pin(execute(caller.clone(), request));
+    if let Some(response) = (&mut answer).now_or_never() {
+        return ready(response);
+    }
+    if !is_command {
+        return answer;
+    }
+
+    // The command keeps its connection's slot, so clients that come and go can't pile up more work
+    // than clients that stay.
+    let slot = caller.slot.clone();
+    let task = tokio::spawn(async move {
+        let _busy = slot.as_deref().map(ConnectionSlot::busy);
+        answer.await
+    });
+    Box::pin(async { task.await.ok().flatten() })
+}
+
+fn start_batch(caller: &Caller, text: &[u8]) -> Answer {
+    let requests = match parse_batch(text) {
         Ok(requests) => requests,
-        Err(reason) => return Some(parse_error(&reason)),
+        Err(response) => return ready(Some(response)),
     };
-    match requests.len() {
-        0 => return Some(error("null", INVALID_REQUEST, "the batch is empty")),
-        length if length > BATCH => {
-            let message = format!("the batch has {length} requests, the limit is {BATCH}");
-            return Some(error("null", LONG_BATCH, &message));
-        }
-        _ => {}
+    let caller = Caller { session: None, ..caller.clone() };
+    let is_command = |request: &Request| caller.methods.is_command(&request.method);
+    let first_command = requests.iter().position(|request| request.as_ref().is_ok_and(is_command));
+
+    let mut answers: Vec<Answer> = Vec::new();
+    for (position, request) in requests.into_iter().enumerate() {
+        let precedes_commands = first_command.is_some_and(|first| position < first);
+        answers.push(match request {
+            Ok(request) if is_command(&request) || precedes_commands => start(&caller, request),
+            // Any other query starts once the elements before it are answered. So it sees their
+            // effect, and the batch can stop when its response gets too long.
+            Ok(request) => Box::pin(execute(caller.clone(), request)),
+            Err(response) => ready(Some(response)),
+        });
     }
-    let mut answers = String::new();
-    for request in requests {
-        if let Some(answer) = answer_one(caller, request.get().as_bytes(), None).await {
-            answers.push(if answers.is_empty() { '[' } else { ',' });
-            answers.push_str(&answer);
+    Box::pin(join_responses(answers))
+}
+
+/// Reads the elements of a batch, or returns the error response for the batch as a whole.
+fn parse_batch(text: &[u8]) -> Result<Vec<Result<Request, String>>, String> {
+    let elements: Vec<&RawValue> =
+        serde_json::from_slice(text).map_err(|reason| parse_error(&reason))?;
+    if elements.is_empty() {
+        return Err(error("null", INVALID_REQUEST, "the batch is empty"));
+    }
+    if elements.len() > BATCH {
+        let message = format!("the batch has {} requests, the limit is {BATCH}", elements.len());
+        return Err(error("null", LONG_BATCH, &message));
+    }
+    Ok(elements.iter().map(|element| Request::parse(element.get().as_bytes())).collect())
+}
+
+/// Awaits the answers of a batch one after the other, and returns them as a JSON array.
+async fn join_responses(answers: Vec<Answer>) -> Option<String> {
+    let mut responses = String::new();
+    for answer in answers {
+        if let Some(response) = answer.await {
+            responses.push(if responses.is_empty() { '[' } else { ',' });
+            responses.push_str(&response);
         }
-        if answers.len() > RESPONSE_BYTES {
+        if responses.len() > RESPONSE_BYTES {
             return Some(too_long("null"));
         }
     }
-    (!answers.is_empty()).then(|| answers + "]")
+    (!responses.is_empty()).then(|| responses + "]")
 }
 
-/// Executes one request, and returns its response, if one remains to be sent. `session` is `None`
-/// over plain HTTP and within a batch, where subscriptions don't work.
-async fn answer_one(
-    caller: &Caller,
-    text: &[u8],
-    session: Option<&Arc<Session>>,
-) -> Option<String> {
-    let request = match serde_json::from_slice::<Request>(text) {
-        Ok(request) if request.jsonrpc == "2.0" && request.id.is_none_or(is_id) => request,
-        _ => return Some(invalid_request(text)),
-    };
-    let Request { id, method, params, .. } = request;
-    let params = params.map(RawValue::get);
+/// Executes one request, and returns its response, if one remains to be sent.
+async fn execute(caller: Caller, request: Request) -> Option<String> {
+    let method = request.method.as_str();
+    let id = request.id.as_deref();
+    let params = request.params.as_deref().map(RawValue::get);
+    let session = caller.session.as_ref();
 
-    let result = match (&*method, session, id) {
+    let result = match (method, session, id) {
         // Ignore a subscription that is sent as a notification, because the client would never
         // learn its number.
         (SUBSCRIBE, _, None) => return None,
@@ -121,7 +220,7 @@ async fn answer_one(
             };
             to_raw_value(&has_ended).map_err(|error| RpcError::Rejected(error.to_string()))
         }
-        _ => caller.methods.call(caller.access, &method, params).await,
+        _ => caller.methods.call(caller.access, &caller.turns, method, params).await,
     };
 
     // A notification has no id, and gets no response.
@@ -178,11 +277,12 @@ fn invalid_request(text: &[u8]) -> String {
     if let Err(reason) = serde_json::from_slice::<IgnoredAny>(text) {
         return parse_error(&reason);
     }
-    let id = serde_json::from_slice::<Identified>(text)
-        .ok()
-        .and_then(|request| request.id)
-        .filter(|id| is_id(id));
-    let message = "Invalid request: it needs \"jsonrpc\": \"2.0\", a method, and an id that is a \
-                   string or a number";
-    error(id.map_or("null", RawValue::get), INVALID_REQUEST, message)
+
+    let id = match serde_json::from_slice(text) {
+        Ok(Identified { id: Some(id) }) if is_object(text) && is_id(id) => id.get(),
+        _ => "null",
+    };
+    let message = "Invalid request: it must be an object with \"jsonrpc\": \"2.0\" and a method. \
+                   Its id must be a string or a number, and its params an object or an array";
+    error(id, INVALID_REQUEST, message)
 }

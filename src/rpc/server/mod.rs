@@ -7,6 +7,7 @@
 
 pub(super) mod access;
 mod binding;
+mod client_stream;
 pub(super) mod connections;
 mod json_rpc;
 pub(super) mod metrics;
@@ -23,6 +24,7 @@ use crate::output::write_stderr;
 use crate::timer;
 use access::{AccessControl, Response, allow_origin, response};
 use binding::{Binding, MOVE};
+use client_stream::ClientStream;
 use connections::{ConnectionSlot, Connections, max_connections};
 use http::header::{CONTENT_TYPE, HeaderValue, ORIGIN, SEC_WEBSOCKET_VERSION, UPGRADE};
 use http::{Method, Request, StatusCode};
@@ -232,7 +234,8 @@ fn spawn_connection(
         let slot = Arc::clone(&respond_slot);
         async move { Ok::<_, Infallible>(service.respond(request, slot).await) }
     });
-    let connection = http.serve_connection(TokioIo::new(stream), respond).with_upgrades();
+    let stream = TokioIo::new(ClientStream(stream));
+    let connection = http.serve_connection(stream, respond).with_upgrades();
 
     tokio::spawn(async move {
         let mut connection = pin!(connection);
@@ -335,7 +338,7 @@ impl Service {
             );
         }
 
-        let caller = Caller { methods: Arc::clone(&self.methods), access, session: None };
+        let caller = Caller::new(Arc::clone(&self.methods), access).with_slot(Arc::clone(&slot));
         if offers_websocket(&request) {
             return self.binding.identify(self.upgrade(request, caller, Arc::clone(&slot)));
         }

@@ -32,10 +32,12 @@ const READ_BYTES: usize = 2 * REQUEST_BYTES;
 const BUFFER: usize = 8 << 10;
 
 type Socket = WebSocketStream<TokioIo<Upgraded>>;
+/// When something last arrived from a client, or `None` while the server isn't reading.
+type LastHeard = Mutex<Option<Instant>>;
 
 /// The state of one WebSocket connection that its requests share: the outgoing queue and the
 /// subscriptions.
-pub struct Session {
+pub(crate) struct Session {
     messages: mpsc::Sender<String>,
     slot: Arc<ConnectionSlot>,
     subscriptions: Mutex<Subscriptions>,
@@ -51,13 +53,13 @@ struct Subscriptions {
 
 impl Session {
     /// Queues a message for the client. It is lost if the connection has ended.
-    pub async fn send(&self, message: String) {
+    pub(crate) async fn send(&self, message: String) {
         let _ = self.messages.send(message).await;
     }
 
     /// Queues an event for a subscription. Returns false if the client hasn't made room for it
     /// within `timeout`.
-    pub async fn notify(&self, number: u64, event: &str, timeout: Duration) -> bool {
+    pub(crate) async fn notify(&self, number: u64, event: &str, timeout: Duration) -> bool {
         let message = format!(
             "{{\"jsonrpc\":\"2.0\",\"method\":\"events\",\"params\":{{\"subscription\":{number},\
              \"result\":{event}}}}}"
@@ -67,7 +69,7 @@ impl Session {
 
     /// Validates the parameters of a new subscription, and returns its number and its feed of
     /// events.
-    pub fn subscribe(
+    pub(crate) fn subscribe(
         &self,
         methods: &Methods,
         params: Option<&str>,
@@ -85,7 +87,7 @@ impl Session {
     }
 
     /// Sends the events of a subscription until it ends.
-    pub fn start(self: &Arc<Self>, number: u64, feed: Feed) {
+    pub(crate) fn start(self: &Arc<Self>, number: u64, feed: Feed) {
         let session = Arc::clone(self);
         let task = tokio::spawn(async move {
             let _busy = session.slot.busy();
@@ -96,13 +98,15 @@ impl Session {
                 .await;
             lock(&session.subscriptions).open.remove(&number);
         });
-        if let Some(open) = lock(&self.subscriptions).open.get_mut(&number) {
-            *open = Some(task.abort_handle());
+        match lock(&self.subscriptions).open.get_mut(&number) {
+            Some(open) => *open = Some(task.abort_handle()),
+            // The subscription was cancelled meanwhile, or its connection has ended.
+            None => task.abort(),
         }
     }
 
     /// Cancels a subscription, and returns whether it existed.
-    pub fn unsubscribe(&self, number: u64) -> bool {
+    pub(crate) fn unsubscribe(&self, number: u64) -> bool {
         let Some(task) = lock(&self.subscriptions).open.remove(&number) else { return false };
         if let Some(task) = task {
             task.abort();
@@ -125,14 +129,14 @@ pub(crate) async fn serve(
 
     let (messages, queued) = mpsc::channel(CONNECTION_MESSAGES);
     let session = Arc::new(Session { messages, slot, subscriptions: Mutex::default() });
-    let caller = Caller { session: Some(Arc::clone(&session)), ..caller };
+    let caller = caller.with_session(Arc::clone(&session));
 
     let closed = async {
         stopped(&mut stop).await;
         // Wait a moment before closing, so that subscribers learn why their subscriptions end.
         sleep(CLOSE_TIMEOUT).await;
     };
-    let heard = Mutex::new(Instant::now());
+    let heard = Mutex::new(Some(Instant::now()));
     let code = tokio::select! {
         code = read(receiver, &caller, &session, &heard) => code,
         () = write(&mut sender, queued, &heard) => CloseCode::Away,
@@ -154,17 +158,18 @@ pub(crate) async fn serve(
     }
 }
 
-/// Executes the requests that arrive. Returns why the connection ends.
+/// Starts the requests in the order in which they arrive. Returns why the connection ends. Nobody
+/// waits for their answers after that, so only the commands among them go on.
 async fn read(
     mut receiver: SplitStream<Socket>,
     caller: &Caller,
     session: &Arc<Session>,
-    heard: &Mutex<Instant>,
+    heard: &LastHeard,
 ) -> CloseCode {
     let mut requests = JoinSet::new();
     loop {
         let received = receiver.next().await;
-        *lock(heard) = Instant::now();
+        *lock(heard) = Some(Instant::now());
         let text = match received {
             Some(Ok(message)) if message.len() > REQUEST_BYTES => {
                 session.send(long_request(REQUEST_BYTES)).await;
@@ -187,16 +192,20 @@ async fn read(
             None => return CloseCode::Normal,
         };
 
-        // Stop reading while too many requests are running, and then discard those that have ended.
+        // Stop reading while too many requests are running. The client's pongs go unread too, so
+        // that time doesn't count as silence.
+        *lock(heard) = None;
         while requests.len() >= REQUESTS {
             requests.join_next().await;
         }
         while requests.try_join_next().is_some() {}
-        let caller = caller.clone();
+        *lock(heard) = Some(Instant::now());
+
+        let answer = answer(caller, &text);
         let session = Arc::clone(session);
         requests.spawn(async move {
             let _busy = session.slot.busy();
-            if let Some(answer) = answer(&caller, &text).await {
+            if let Some(answer) = answer.await {
                 session.send(answer).await;
             }
         });
@@ -204,18 +213,18 @@ async fn read(
 }
 
 /// Sends the queued messages and periodic pings over a WebSocket. Returns when the connection
-/// fails, or if nothing arrives for three ping intervals.
+/// is closing, or if nothing arrives for three ping intervals.
 async fn write(
     sender: &mut SplitSink<Socket, Message>,
     mut queued: mpsc::Receiver<String>,
-    heard: &Mutex<Instant>,
+    heard: &LastHeard,
 ) {
     let mut pings = timer::every(PING, Instant::now() + PING);
     loop {
         let sent = tokio::select! {
             Some(message) = queued.recv() => sender.feed(Message::text(message)).await,
             _ = pings.tick() => {
-                if lock(heard).elapsed() > PING * 3 {
+                if lock(heard).is_some_and(|heard| heard.elapsed() > PING * 3) {
                     return;
                 }
                 sender.feed(Message::Ping(Bytes::new())).await

@@ -107,7 +107,8 @@ async fn methods_that_need_sockets_are_marked() {
         is_readonly: false,
     };
     let methods = methods::Methods::new(Arc::new(context));
-    let document = methods.call(Access::Write, "rpc.discover", None).await.unwrap();
+    let turns = methods::Turns::default();
+    let document = methods.call(Access::Write, &turns, "rpc.discover", None).await.unwrap();
     let document: Value = serde_json::from_str(document.get()).unwrap();
     let mut checked = 0;
     for method in document["methods"].as_array().unwrap() {
@@ -120,7 +121,7 @@ async fn methods_that_need_sockets_are_marked() {
         if required || name.starts_with("events_") {
             continue;
         }
-        let result = methods.call(Access::Write, name, None).await;
+        let result = methods.call(Access::Write, &turns, name, None).await;
         let needs_sockets =
             matches!(&result, Err(error) if error.to_string().contains("needs nodes on sockets"));
         assert_eq!(needs_sockets, method["x-sockets"] == true, "{name}: {result:?}");

@@ -1,0 +1,48 @@
+//! Makes the commands of one connection reach a node in their order.
+//!
+//! Some commands must look something up first, such as a short id or a host name, and a later
+//! command could overtake them meanwhile. So a command holds a turn until it has been handed to the
+//! node, but not while it waits for the answer. Each node has its own turns, so that a paused node
+//! holds up neither the other nodes nor the command that resumes it.
+
+use rumormill_node::small_map::SmallMap;
+use rumormill_node::util::lock;
+use std::future::poll_fn;
+use std::pin::pin;
+use std::sync::{Arc, Mutex};
+use tokio::sync::{Mutex as FairMutex, OwnedMutexGuard};
+use tokio::task::unconstrained;
+
+/// The queues in which one connection's commands wait for their turn, by the index of their node.
+#[derive(Default)]
+pub(crate) struct Turns(Mutex<SmallMap<u32, Arc<FairMutex<()>>>>);
+
+/// A command's right to go to its node next. It ends with [`Self::hand_over`], or when it's
+/// dropped. The default value holds up nobody.
+#[derive(Default)]
+pub(super) struct Turn(Mutex<Option<OwnedMutexGuard<()>>>);
+
+impl Turns {
+    /// Waits until the earlier commands for a node have been handed to it. The first poll of this
+    /// future decides its place in the queue.
+    pub(super) async fn take(&self, node: u32) -> Turn {
+        let queue = Arc::clone(lock(&self.0).get_or_default(node));
+        // A task that has used up its budget would otherwise yield before it joins the queue.
+        let guard = unconstrained(queue.lock_owned()).await;
+        Turn(Mutex::new(Some(guard)))
+    }
+}
+
+impl Turn {
+    /// Sends a request, ends the turn, and then waits for the answer. `request` must do its sending
+    /// when it's first polled, as the methods of a node's client do.
+    pub(super) async fn hand_over<F: Future>(&self, request: F) -> F::Output {
+        let mut request = pin!(request);
+        poll_fn(|context| {
+            let progress = request.as_mut().poll(context);
+            *lock(&self.0) = None;
+            progress
+        })
+        .await
+    }
+}
