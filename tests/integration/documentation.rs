@@ -1,5 +1,6 @@
 //! The documentation matches the program.
 
+use rumormill::rpc::limits as rpc;
 use rumormill_node::proto::limits as proto;
 use rumormill_node::wire::limits as wire;
 use rumormill_scenario::recording::limits as recording;
@@ -124,10 +125,10 @@ fn numbers_are_those_of_the_code() {
             "docs/reference/protocol-programs.md",
             format!("pass on {} messages a second", proto::PUBLISH_RATE),
         ),
-        (
-            "docs/reference/deploy.md",
-            format!("at least {} characters", rumormill::rpc::limits::MIN_TOKEN),
-        ),
+        ("docs/reference/deploy.md", format!("at least {} characters", rpc::MIN_TOKEN)),
+        ("docs/reference/rpc.md", format!("up to {} requests at a time", rpc::REQUESTS)),
+        ("docs/reference/rpc.md", format!("up to {} connections", exact(rpc::CONNECTIONS as u64))),
+        ("docs/guide/nodes.md", format!("until it's {} blocks deep", proto::KEPT_CONFIRMATIONS)),
         ("docs/reference/deploy.md", format!("--tag rumormill:{version} .")),
         ("docs/reference/deploy.md", format!("--tag rumormill:{version} --platform")),
         (
