@@ -29,6 +29,11 @@ pub const REQUESTS: usize = 64;
 /// The maximum number of concurrent connections to the RPC server: enough for a class of students,
 /// and monitoring.
 pub const CONNECTIONS: usize = 1_000;
+/// The maximum number of connections that may send commands to nodes, counting closed connections
+/// whose commands haven't ended. It bounds the work that clients can leave behind, and open
+/// connections alone never reach it.
+#[cfg(feature = "rpc")]
+pub(super) const COMMAND_SENDERS: usize = 2 * CONNECTIONS;
 /// The maximum number of subscriptions on one connection.
 pub const SUBSCRIPTIONS: usize = 16;
 /// The capacity of a connection's queue of outgoing messages. A subscriber that is too slow for it

@@ -215,6 +215,29 @@ fn no_command_waits_for_an_earlier_answer() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run runs it"]
+fn commands_that_clients_leave_behind_are_limited_and_lock_nobody_out() {
+    let home = lab::home();
+    let home = home.path();
+    let _cluster = lab::up(home, "lab", "lab.toml");
+    output_of(home, "rpc lab_fault fault=pause=n2 --node lab");
+
+    // The paused node leaves the first command waiting. The second one shows whether the
+    // connection's commands are accepted.
+    let is_refused = || {
+        let mut socket = Socket::open(home);
+        socket
+            .send(&[request("sync_resume", json!(["n2"])), request("sync_resume", json!(["n0"]))]);
+        socket.receive()["error"]["code"] == -32_003
+    };
+    let limit = 2 * rumormill::rpc::limits::CONNECTIONS;
+    assert_eq!((0..=limit).position(|_| is_refused()), Some(limit));
+
+    output_of(home, "rpc lab_undo --node lab");
+    result_when(home, "sync_resume --node lab", |result| result == true);
+}
+
+#[test]
 fn queries_in_a_batch_see_the_commands_before_them() {
     let home = lab::home();
     let home = home.path();

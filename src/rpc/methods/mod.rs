@@ -34,6 +34,7 @@ pub(crate) use parameters::parameter_names;
 pub(super) use turns::Turns;
 
 use super::Context;
+use super::limits::COMMAND_SENDERS;
 use super::server::access::Access;
 use names::find_node;
 use positions::{AFTER_NODE, NODE};
@@ -51,6 +52,7 @@ use serde_json::value::{RawValue, to_raw_value};
 use serde_json::{Map, Value, json};
 use std::pin::Pin;
 use std::sync::Arc;
+use tokio::sync::Semaphore;
 use turns::Turn;
 
 /// Parameters of a method that has none.
@@ -332,6 +334,8 @@ pub struct Methods {
     entries: SmallMap<&'static str, RegisteredMethod>,
     /// The description of the method that subscribes to events.
     subscribe: Value,
+    /// The permits that keep the number of connections with commands within [`COMMAND_SENDERS`].
+    command_senders: Arc<Semaphore>,
 }
 
 impl Methods {
@@ -352,7 +356,8 @@ impl Methods {
             method: Some(Arc::new(discover)),
         };
         entries.insert("rpc.discover", discover);
-        Self { server, entries, subscribe }
+        let command_senders = Arc::new(Semaphore::new(COMMAND_SENDERS));
+        Self { server, entries, subscribe, command_senders }
     }
 
     fn entry(&self, name: &str) -> Result<&RegisteredMethod, RpcError> {
@@ -392,7 +397,7 @@ impl Methods {
             entry.method.as_ref().ok_or(RpcError::Unsupported("this method needs a WebSocket"))?;
 
         let turn = if entry.needs_turn {
-            turns.take(self.node_index(node.as_deref())).await
+            turns.take(self.node_index(node.as_deref()), &self.command_senders).await?
         } else {
             Turn::default()
         };

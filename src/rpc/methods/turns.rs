@@ -5,17 +5,24 @@
 //! node, but not while it waits for the answer. Each node has its own turns, so that a paused node
 //! holds up neither the other nodes nor the command that resumes it.
 
+use super::RpcError;
 use rumormill_node::small_map::SmallMap;
 use rumormill_node::util::lock;
 use std::future::poll_fn;
 use std::pin::pin;
 use std::sync::{Arc, Mutex};
-use tokio::sync::{Mutex as FairMutex, OwnedMutexGuard};
+use tokio::sync::{Mutex as FairMutex, OwnedMutexGuard, OwnedSemaphorePermit, Semaphore};
 use tokio::task::unconstrained;
 
-/// The queues in which one connection's commands wait for their turn, by the index of their node.
+/// The queues in which one connection's commands wait for their turn. They outlive the connection
+/// until its last command has ended.
 #[derive(Default)]
-pub(crate) struct Turns(Mutex<SmallMap<u32, Arc<FairMutex<()>>>>);
+pub(crate) struct Turns {
+    /// The queue for each node, by its index.
+    queues: Mutex<SmallMap<u32, Arc<FairMutex<()>>>>,
+    /// The connection's place among those that may send commands, from its first command on.
+    permit: Mutex<Option<OwnedSemaphorePermit>>,
+}
 
 /// A command's right to go to its node next. It ends with [`Self::hand_over`], or when it's
 /// dropped. The default value holds up nobody.
@@ -24,12 +31,28 @@ pub(super) struct Turn(Mutex<Option<OwnedMutexGuard<()>>>);
 
 impl Turns {
     /// Waits until the earlier commands for a node have been handed to it. The first poll of this
-    /// future decides its place in the queue.
-    pub(super) async fn take(&self, node: u32) -> Turn {
-        let queue = Arc::clone(lock(&self.0).get_or_default(node));
+    /// future decides its place in the queue. Fails if the connection has no permit from `senders`
+    /// yet, and none is left.
+    pub(super) async fn take(&self, node: u32, senders: &Arc<Semaphore>) -> Result<Turn, RpcError> {
+        self.admit(senders)?;
+
+        let queue = Arc::clone(lock(&self.queues).get_or_default(node));
         // A task that has used up its budget would otherwise yield before it joins the queue.
         let guard = unconstrained(queue.lock_owned()).await;
-        Turn(Mutex::new(Some(guard)))
+        Ok(Turn(Mutex::new(Some(guard))))
+    }
+
+    fn admit(&self, senders: &Arc<Semaphore>) -> Result<(), RpcError> {
+        let mut permit = lock(&self.permit);
+        if permit.is_none() {
+            *permit = Arc::clone(senders).try_acquire_owned().ok();
+        }
+        if permit.is_none() {
+            let reason = "too many commands of earlier connections are still waiting: try again \
+                          later, and resume any paused node";
+            return Err(RpcError::Rejected(reason.to_owned()));
+        }
+        Ok(())
     }
 }
 

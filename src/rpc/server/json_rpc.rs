@@ -4,7 +4,6 @@
 //! out even if its client leaves. Any other request runs only while somebody awaits its answer.
 
 use super::access::Access;
-use super::connections::ConnectionSlot;
 use super::websocket::Session;
 use crate::rpc::limits::{BATCH, RESPONSE_BYTES};
 use crate::rpc::methods::{Methods, RpcError, SUBSCRIBE, Turns, UNSUBSCRIBE};
@@ -35,8 +34,6 @@ pub struct Caller {
     methods: Arc<Methods>,
     access: Access,
     turns: Arc<Turns>,
-    /// The connection's slot in the server's pool, if there is a server.
-    slot: Option<Arc<ConnectionSlot>>,
     /// The WebSocket session, which subscriptions need. It is `None` over plain HTTP and within a
     /// batch.
     session: Option<Arc<Session>>,
@@ -45,11 +42,7 @@ pub struct Caller {
 impl Caller {
     /// Creates a client whose `access` decides which of the `methods` it may call.
     pub fn new(methods: Arc<Methods>, access: Access) -> Self {
-        Self { methods, access, turns: Arc::default(), slot: None, session: None }
-    }
-
-    pub(super) fn with_slot(self, slot: Arc<ConnectionSlot>) -> Self {
-        Self { slot: Some(slot), ..self }
+        Self { methods, access, turns: Arc::default(), session: None }
     }
 
     pub(super) fn with_session(self, session: Arc<Session>) -> Self {
@@ -128,13 +121,7 @@ fn start(caller: &Caller, request: Request) -> Answer {
         return answer;
     }
 
-    // The command keeps its connection's slot, so clients that come and go can't pile up more work
-    // than clients that stay.
-    let slot = caller.slot.clone();
-    let task = tokio::spawn(async move {
-        let _busy = slot.as_deref().map(ConnectionSlot::busy);
-        answer.await
-    });
+    let task = tokio::spawn(answer);
     Box::pin(async { task.await.ok().flatten() })
 }
 

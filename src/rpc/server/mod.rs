@@ -338,7 +338,7 @@ impl Service {
             );
         }
 
-        let caller = Caller::new(Arc::clone(&self.methods), access).with_slot(Arc::clone(&slot));
+        let caller = Caller::new(Arc::clone(&self.methods), access);
         if offers_websocket(&request) {
             return self.binding.identify(self.upgrade(request, caller, Arc::clone(&slot)));
         }
