@@ -408,9 +408,8 @@ async fn versions(client: &Client, id: &TxId) -> Result<(PaymentInfo, PaymentInf
         Ok(Some(named)) => named,
         Ok(None) => {
             return Err(CliError::Runtime(format!(
-                "the payment {} isn't pending on this node, or in its recent blocks. If it's \
-                 older, it can't be replaced, and `rumormill history` lists it. Otherwise, use \
-                 --node with the node that it was sent through",
+                "the payment {} isn't pending on this node, or in any block that the node has. \
+                 Check the id, or use --node with the node that it was sent through",
                 id.short()
             )));
         }

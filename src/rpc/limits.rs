@@ -54,7 +54,7 @@ pub const ACCEPT_RETRY: Duration = Duration::from_millis(100);
 pub const PING: Duration = Duration::from_secs(20);
 /// The maximum number of entries in a list that an RPC method returns.
 pub const ENTRIES: usize = 1_000;
-/// The maximum number of blocks that one RPC call reads to find transactions.
+/// The most blocks that a search lists at a time, and that one call for an account's history reads.
 pub const SEARCHED_BLOCKS: u64 = 1_000;
 /// The maximum number of blocks that one RPC call mines.
 pub const MINED_BLOCKS: u32 = rumormill_scenario::limits::MAX_MINED_BLOCKS;

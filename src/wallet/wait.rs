@@ -14,8 +14,8 @@ use rumormill_node::util::sanitize;
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
-/// The most confirmations that one can wait for. A node finds a transaction in its last 1,000
-/// non-empty blocks, and several can come between two polls.
+/// The most confirmations that one can wait for. Each poll may read all the blocks after the
+/// payment's.
 pub(crate) const MAX_CONFIRMATIONS: u64 = 500;
 /// The interval at which the node is polled for the state of a payment.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);

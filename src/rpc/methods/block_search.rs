@@ -8,20 +8,40 @@ use rumormill_node::net::NodeClient;
 use rumormill_node::proto::State;
 use std::sync::Arc;
 
-/// Searches the last blocks with transactions, up to the height `tip`, for a transaction. Returns
-/// it with the header of its block.
+/// Searches the main chain up to the height `tip` for a transaction. Returns it with the header of
+/// its block.
 pub(super) async fn find_in_blocks(
     client: &NodeClient,
     tip: u64,
     id: &TxId,
 ) -> Result<Option<(Header, Transaction)>, RpcError> {
-    let mut blocks = Blocks::with_transactions(client, tip + 1).await?;
+    let mut blocks = TransactionBlocks::below(client, tip + 1).await?;
     while let Some(block) = blocks.next().await? {
         if let Some(found) = block.transactions.iter().find(|transaction| transaction.id() == *id) {
             return Ok(Some((block.header, *found)));
         }
     }
     Ok(None)
+}
+
+/// An iterator over all of a node's main-chain blocks that have transactions, the highest first. It
+/// lists them a page at a time, so that the node's other work goes on meanwhile.
+pub(super) struct TransactionBlocks<'a>(Blocks<'a>);
+
+impl<'a> TransactionBlocks<'a> {
+    pub(super) async fn below(client: &'a NodeClient, height: u64) -> Result<Self, RpcError> {
+        Ok(Self(Blocks::with_transactions(client, height).await?))
+    }
+
+    pub(super) async fn next(&mut self) -> Result<Option<Arc<Block>>, RpcError> {
+        loop {
+            if let Some(block) = self.0.next().await? {
+                return Ok(Some(block));
+            }
+            let Some(below) = self.0.rest() else { return Ok(None) };
+            self.0 = Blocks::with_transactions(self.0.client, below).await?;
+        }
+    }
 }
 
 /// An iterator over up to [`SEARCHED_BLOCKS`] blocks of the main chain, the highest first, which
@@ -47,10 +67,7 @@ struct Listed {
 
 impl<'a> Blocks<'a> {
     /// Lists the latest main-chain blocks below a height that have transactions.
-    pub(super) async fn with_transactions(
-        client: &'a NodeClient,
-        height: u64,
-    ) -> Result<Self, RpcError> {
+    async fn with_transactions(client: &'a NodeClient, height: u64) -> Result<Self, RpcError> {
         let list = move |state: &State| {
             list(state.ledger(), state.ledger().blocks_with_transactions(height))
         };

@@ -44,8 +44,7 @@ pub(super) fn add(methods: &mut Registry) {
     );
 }
 
-const TRANSACTION: &str =
-    "Finds a transaction in the mempool or the last 1,000 non-empty blocks, or returns null.";
+const TRANSACTION: &str = "Finds a transaction in the mempool or the main chain, or returns null.";
 const HISTORY: &str = "Lists an account's transactions and rewards, newest first. Each call reads \
                        up to 1,000 blocks.";
 

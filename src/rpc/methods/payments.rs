@@ -28,8 +28,7 @@ pub(super) fn add(methods: &mut Registry) {
 }
 
 const PAYMENT: &str = "Shows what became of a payment, even if it was replaced or reversed. \
-                       Returns null unless the node tracks the payment, or finds it in the \
-                       mempool or the last 1,000 non-empty blocks.";
+                       Returns null for an unknown one.";
 const PAYMENTS: &str = "Lists up to 1,000 of an account's payments that aren't in a block: \
                         pending, replaced and reversed ones.";
 
@@ -188,8 +187,8 @@ pub struct Matches {
     /// Accounts on the chain, recipients of pending payments, and the accounts of the node and its
     /// peers.
     pub accounts: Vec<String>,
-    /// Pending, kept and recently replaced payments. If nothing else matches, those in the last
-    /// 1,000 non-empty blocks.
+    /// Pending, kept and recently replaced payments. If nothing else matches, those in the main
+    /// chain.
     pub payments: Vec<String>,
 }
 

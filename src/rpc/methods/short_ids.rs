@@ -2,7 +2,7 @@
 //! them.
 
 use super::RpcError;
-use super::block_search::Blocks;
+use super::block_search::TransactionBlocks;
 use super::parameters::abbreviated;
 use crate::rpc::limits::{ENTRIES, SHORT_ID_DIGITS};
 use rumormill_node::chain::{AccountId, BlockId, Hash256, Ledger, TxId};
@@ -161,11 +161,11 @@ pub(super) async fn recent_payments(client: &NodeClient, text: &str) -> Result<V
     Ok(query.await?)
 }
 
-/// Returns the ids that begin with `text` among the transactions of the latest blocks. This is much
-/// slower than searching the mempool.
+/// Returns the ids that begin with `text` in the latest block that has any. This is much slower
+/// than searching the mempool.
 pub(super) async fn mined_payments(client: &NodeClient, text: &str) -> Result<Vec<Id>, RpcError> {
     let mut search = Search::new(text);
-    let mut blocks = Blocks::with_transactions(client, u64::MAX).await?;
+    let mut blocks = TransactionBlocks::below(client, u64::MAX).await?;
     while search.found.is_empty()
         && let Some(block) = blocks.next().await?
     {

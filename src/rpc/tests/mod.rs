@@ -18,6 +18,7 @@ mod mining;
 mod mistakes;
 mod older_nodes;
 mod protocol;
+mod searches;
 mod sending;
 
 const TIMEOUT: Duration = Duration::from_secs(60);

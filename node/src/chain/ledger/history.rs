@@ -32,18 +32,18 @@ impl Ledger {
         concerning.map(|entry| (entry.header.height, entry.id))
     }
 
-    /// Iterates over the height and id of each main-chain block below `below` that has
-    /// transactions, the highest first. The node may lack some of these blocks.
+    /// Iterates over the height and id of each available main-chain block below `below` that has
+    /// transactions, the highest first.
     pub fn blocks_with_transactions(
         &self,
         below: u64,
     ) -> impl Iterator<Item = (u64, BlockId)> + '_ {
         let no_transactions = transaction_root(&[]);
-        (1..below.min(self.height() + 1))
+        (self.first_kept_block()..below.min(self.height() + 1))
             .rev()
             .filter_map(|height| self.main.at(height))
             .map(|index| self.tree.get(index))
-            .filter(move |entry| entry.header.tx_root != no_transactions)
+            .filter(move |entry| entry.has_body() && entry.header.tx_root != no_transactions)
             .map(|entry| (entry.header.height, entry.id))
     }
 
