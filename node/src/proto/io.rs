@@ -48,8 +48,8 @@ pub enum Command {
         /// The miner's fee.
         fee: u64,
     },
-    /// Signs the transfers of [`Command::SampleTransfer`] again after a restart, lowest nonce first.
-    /// They don't count as new submissions, and any whose nonce is taken are ignored.
+    /// Signs the transfers of [`Command::SampleTransfer`] again after a restart, lowest nonce
+    /// first. They don't count as new submissions, and any whose nonce is taken are ignored.
     RestoreSampleTransfers(Vec<Transfer>),
     /// [`Command::Transfer`] with a given nonce, to replace the waiting transfer that has it.
     ReplaceTransfer {

@@ -20,8 +20,8 @@ pub(crate) const ALL_OUTBOXES_BYTES: usize = OUTBOX_BYTES + (4 << 20);
 /// The bytes that an outbox may always hold besides blocks, however full the others are: a full
 /// list of headers, and the transactions of a compact block.
 pub(crate) const OUTBOX_SHARE: usize = 512 << 10;
-/// The size in bytes up to which a message is queued even beyond [`OUTBOX_SHARE`], so that pings and
-/// requests for blocks get through. [`OUTBOX_MESSAGES`] limits these messages.
+/// The size in bytes up to which a message is queued even beyond [`OUTBOX_SHARE`], so that pings
+/// and requests for blocks get through. [`OUTBOX_MESSAGES`] limits these messages.
 pub(crate) const TINY_MESSAGE: usize = 256;
 /// The bytes of requested blocks that may wait in all outboxes together before each peer has to
 /// keep to [`BLOCKS_SHARE`]. The rest of [`ALL_OUTBOXES_BYTES`] is for other messages.

@@ -36,8 +36,8 @@ pub(super) struct Storage {
     barrier: Barrier,
     /// Final blocks that are not reported yet, each with the change that makes it durable.
     final_blocks: Vec<(u64, Tip)>,
-    /// Whether the store has yet to confirm the headers before the snapshot. They're sent only once,
-    /// because the driver keeps a batch until it is stored.
+    /// Whether the store has yet to confirm the headers before the snapshot. They're sent only
+    /// once, because the driver keeps a batch until it is stored.
     lacks_headers: bool,
     /// Whether the last write to the store failed and [`Timer::StoreRetry`] is set.
     pub(super) waits_for_retry: bool,

@@ -65,8 +65,8 @@ pub struct Batch {
     pub tip: BlockId,
     /// The state after the tip. The store writes the difference to the last batch.
     pub state: State,
-    /// The height below which the node prunes blocks. If it has risen, the store removes the earlier
-    /// ones. A store removes no other block.
+    /// The height below which the node prunes blocks. If it has risen, the store removes the
+    /// earlier ones. A store removes no other block.
     pub first_block: u64,
     /// The newest snapshot of the state, or `None` to keep the stored one.
     pub snapshot: Option<Snapshot>,

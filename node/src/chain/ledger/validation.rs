@@ -138,7 +138,8 @@ impl Ledger {
             }
         }
 
-        // There is only one replay at a time, and one that waits for a peer's block keeps its place.
+        // There is only one replay at a time, and one that waits for a peer's block keeps its
+        // place.
         if awaits_replay {
             return Need::Nothing;
         }

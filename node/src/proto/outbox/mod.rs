@@ -228,7 +228,8 @@ impl<M: Clone> Outbox<M> {
     /// Queues a message like [`Outbox::push_and_report`], while the node's outboxes together hold
     /// too much. Besides requested blocks, this outbox then grows only up to [`OUTBOX_SHARE`].
     ///
-    /// Only messages of low priority make room, so a slow peer loses no block that it has requested.
+    /// Only messages of low priority make room, so a slow peer loses no block that it has
+    /// requested.
     #[cfg_attr(not(feature = "tcp"), allow(dead_code, reason = "a simulation encodes no frames"))]
     pub(crate) fn push_within_share(
         &mut self,

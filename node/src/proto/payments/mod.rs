@@ -295,7 +295,8 @@ impl Payments {
             self.track_if_new(cx, replaced, PaymentStatus::Pending);
         }
 
-        // Stored and generated payments are always tracked, and followed ones only within the limits.
+        // Stored and generated payments are always tracked, and followed ones only within the
+        // limits.
         let payment = self.submitted_payment(cx, id, &transaction, origin);
         let may_follow = has_room_for_rival && self.unkept_count() < FOLLOWED_PAYMENTS;
         let is_generated = origin == Origin::Traffic;

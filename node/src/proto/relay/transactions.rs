@@ -284,7 +284,8 @@ impl Relay {
     }
 
     /// Pairs the results of a check with the `ids` that were checked. A driver leaves out a
-    /// transaction whose check has panicked, and that one is dropped like any that can't be checked.
+    /// transaction whose check has panicked, and that one is dropped like any that can't be
+    /// checked.
     fn match_results(
         &mut self,
         cx: &mut Context,

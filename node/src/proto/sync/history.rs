@@ -30,8 +30,8 @@ impl Synchronizer {
         }
     }
 
-    /// Distributes the missing old blocks over the peers that have proved their chains. Each goes to
-    /// the peer with the most free request slots.
+    /// Distributes the missing old blocks over the peers that have proved their chains. Each goes
+    /// to the peer with the most free request slots.
     fn assign_history(&self, peers: &Peers) -> Vec<Assignment> {
         let mut free: SmallMap<ConnectionId, usize> = peers
             .ready()

@@ -66,7 +66,8 @@ pub enum Action {
     Control(u32, NodeAction),
     /// Makes a payment of the preset's generated traffic.
     Transfer(Payment),
-    /// Makes a single payment. The paying node stores it, which it doesn't do for generated traffic.
+    /// Makes a single payment. The paying node stores it, which it doesn't do for generated
+    /// traffic.
     Pay(Payment),
     /// Has the first node dial the second, now and whenever it has to reconnect.
     Connect(u32, u32),

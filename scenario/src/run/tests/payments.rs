@@ -185,7 +185,8 @@ expect = [{{ what = "transactions-mined" }}]
 #[test]
 fn generated_payments_survive_restarts_of_all_nodes() {
     check_traffic_is_mined(
-        r#"{ at = "31s", fault = { restart = "all" } }, { at = "32s", fault = { restart = "all" } }"#,
+        r#"{ at = "31s", fault = { restart = "all" } },
+           { at = "32s", fault = { restart = "all" } }"#,
     );
 }
 

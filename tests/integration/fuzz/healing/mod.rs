@@ -5,9 +5,9 @@
 //! that no lucky restart repairs anything. The core then has to keep the `promises` within
 //! [`Trial::healing_time`]. In some trials, nodes prune their blocks, or their `disk` fails to read
 //! them. In others, nodes come back from a long absence, jump to a snapshot, and are killed or
-//! restarted around the jump. Some end with a `flood` of published messages. In the trials of `load`, the lines are full
-//! and the traffic doesn't stop. Some have large blocks on shared uplinks, and `forks` has the
-//! extremes.
+//! restarted around the jump. Some end with a `flood` of published messages. In the trials of
+//! `load`, the lines are full and the traffic doesn't stop. Some have large blocks on shared
+//! uplinks, and `forks` has the extremes.
 //!
 //! `docs/internals/invariants.md` states the guarantee and its conditions. The trials also demand:
 //!

@@ -1,6 +1,6 @@
 //! The examples of `113ffc67`, and those that a later release changed, with its commit in their
 //! name. They only have to compile.
-#![allow(dead_code, missing_docs, reason = "nothing runs them")]
+#![allow(dead_code, missing_docs, unused_must_use, reason = "nothing runs them")]
 
 mod chat;
 mod epidemic;
