@@ -21,8 +21,7 @@ fn ledger_is_restored_from_stored_headers() {
     assert_eq!(ledger.tip().id, a.tip());
     assert_eq!(ledger.state().root(), a.state.root());
     assert!(a.blocks.iter().all(|block| ledger.has_body(&block.id())));
-    let mut node =
-        Node { ledger, store: stored.clone(), connected: Vec::new(), loads: 0, replays: 0 };
+    let mut node = Node { ledger, store: stored.clone(), ..Node::new(easy_spec()) };
     node.run();
     assert!(node.connected.is_empty() && node.loads == 0);
     // A reorg undoes blocks, and replays none.
@@ -34,7 +33,7 @@ fn ledger_is_restored_from_stored_headers() {
     let all = [headers(&a.blocks[1..]), headers(&b.blocks[31..])].concat();
     let ledger =
         Ledger::restore(easy_spec(), Stored::new(all.clone(), a.tip(), a.state.clone())).unwrap();
-    let mut node = Node { ledger, store: stored, connected: Vec::new(), loads: 0, replays: 0 };
+    let mut node = Node { ledger, store: stored, ..Node::new(easy_spec()) };
     node.run();
     assert_eq!(node.ledger.tip().id, b.tip());
 
