@@ -165,12 +165,15 @@ impl Ledger {
         self.validate_or_load(self.replay.blocks.iter().copied().take(LOAD_BATCH).collect())
     }
 
-    /// Returns whether the replay in progress leads to the state after `last`. One that lacks its
-    /// next block is given up once the blocks to undo have turned up instead.
+    /// Returns whether the replay in progress leads to the state after `last`, and should go on.
     fn has_replay_to(&self, last: Index) -> bool {
         let Some(&next) = self.replay.blocks.front() else { return false };
-        self.replay.last == last
-            && (self.tree.get(next).has_body() || !self.should_rewind_for(last))
+        let next = self.tree.get(next);
+
+        // While a replay waits for a block, the cache can drop the state that it has reached, or
+        // the blocks to undo can turn up instead.
+        let has_state = self.states.get(next.parent).is_some();
+        self.replay.last == last && has_state && (next.has_body() || !self.should_rewind_for(last))
     }
 
     /// Returns the step that validates the first of these blocks, or else the one that loads their

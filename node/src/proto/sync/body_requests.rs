@@ -43,6 +43,9 @@ pub(super) struct BodyRequest {
     /// Whether the peer is penalized if it doesn't answer this request. That holds for only a few
     /// requests, or a single outage with a large download window would get the peer banned.
     counts_against_peer: bool,
+    /// Whether the peer had announced the block when it was requested. A later announcement can
+    /// overtake the answer that the peer lacked the block.
+    was_announced: bool,
     /// Whether the peer has sent the block in compact form, which it may do only once per request.
     pub(super) has_compact: bool,
     /// The compact block, while transactions are missing.
@@ -128,6 +131,7 @@ impl Synchronizer {
             timeout,
             window: peer.sync.body_window.size(),
             counts_against_peer: peer.sync.bodies.len() < BODIES_PER_PEER,
+            was_announced: peer.sync.knows_block(&id),
             has_compact: false,
             partial: None,
         };
@@ -219,7 +223,7 @@ impl Synchronizer {
         id: BlockId,
     ) {
         let Some(peer) = peers.get_mut(&connection) else { return };
-        let was_announced = peer.sync.knows_block(&id);
+        let was_announced = self.requests.get(&id).is_some_and(|request| request.was_announced);
 
         // Without an announcement, this node only guessed from the peer's height that it has the
         // block. Each tip is penalized only once: the node asks again every few seconds, so a disk

@@ -256,3 +256,20 @@ fn peer_may_lack_the_body_of_its_tip_only_at_the_height_of_a_snapshot() {
         assert_eq!(test.reputation(1), expected);
     }
 }
+
+#[test]
+fn peer_may_lack_a_block_that_it_announces_after_the_request() {
+    let mut test = TestNode::new(Config::default());
+    let blocks = chain_of(&test, 3);
+    for block in &blocks {
+        test.handle(Input::Submitted(Arc::clone(block)));
+    }
+    let lost = blocks[2].id();
+    test.node.sync.ledger.forget_body(&lost);
+
+    test.complete_handshake(1);
+    assert!(test.take_sent(1).iter().any(|message| **message == Message::GetBlock { id: lost }));
+    test.receive(1, headers(&blocks[2..], false));
+    test.receive(1, Message::NotFound { ids: vec![Hash256(lost.0)] });
+    assert_eq!(test.reputation(1), 0);
+}

@@ -81,7 +81,8 @@ fn networks_heal() {
 #[test]
 #[ignore = "slow: .ci/run runs it"]
 fn more_networks_heal() {
-    check_seeds(0..60);
+    // In the last seed, a node jumps to a snapshot that has less work than its own tip.
+    check_seeds((0..60).chain([1_026]));
 }
 
 #[test]

@@ -60,6 +60,31 @@ fn block_that_the_store_has_lost_leaves_the_replay() {
 }
 
 #[test]
+fn replay_goes_on_however_long_it_has_waited_for_a_block() {
+    let mut chain = Builder::new(easy_spec());
+    chain.grow(400, 1);
+    let mut node = Node::new(easy_spec());
+    node.ledger.bodies.set_limits(50, usize::MAX);
+    node.add(&chain.blocks[1..]);
+
+    // Neither replaying from below the fork nor undoing from above it is possible.
+    for height in [198, 204] {
+        node.store.remove(&chain.blocks[height].id());
+    }
+    let mut fork = chain.fork_at(203);
+    fork.grow(350, 2);
+    node.headers(&fork.blocks[204..]);
+    node.add(&fork.blocks[204..=204]);
+    chain.grow(100, 1);
+    node.add(&chain.blocks[401..]);
+    assert_eq!(node.ledger.tip().id, chain.tip());
+
+    node.add(&chain.blocks[198..=198]);
+    node.add(&fork.blocks[204..]);
+    assert_eq!(node.ledger.tip().id, fork.tip());
+}
+
+#[test]
 fn only_the_best_branch_may_exceed_the_limit_in_a_search_for_a_snapshot() {
     let mut chain = Builder::new(easy_spec());
     let mut rival = chain.clone();
