@@ -355,6 +355,11 @@ impl Peers {
         peer.health.note_ping(true);
         peer.probes.note_round_trip(time);
         let has_rtt_changed = peer.ping.update_rtt(time);
+        if time >= ANSWER_TIMEOUT {
+            // The ping waited as long as the requests, so the peer was frozen or out of reach. Its
+            // answers may still have to be read from its disk.
+            peer.ping.unanswered = 0;
+        }
         self.has_new_round_trips |= has_rtt_changed;
         cx.event(Event::RoundTrip { connection, time });
 

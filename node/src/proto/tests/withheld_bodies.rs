@@ -273,3 +273,35 @@ fn peer_may_lack_a_block_that_it_announces_after_the_request() {
     test.receive(1, Message::NotFound { ids: vec![Hash256(lost.0)] });
     assert_eq!(test.reputation(1), 0);
 }
+
+#[test]
+fn peer_is_penalized_for_its_timeouts_unless_its_pong_was_as_late() {
+    for (frozen, is_penalized) in [(Duration::ZERO, true), (2 * limits::ANSWER_TIMEOUT, false)] {
+        let timing = Timing { ping: 3_600 * SECOND, pong: 3_600 * SECOND, ..Timing::PUBLIC };
+        let mut test = TestNode::new(Config { timing, ..Config::default() });
+        test.complete_handshake(1);
+        answer_pings(&mut test, 1);
+        let blocks = chain_of(&test, 1);
+        test.receive(1, headers(&blocks, false));
+
+        // The node pings the peer once its request has timed out.
+        while !test.sent.iter().any(|(_, message)| matches!(**message, Message::Ping { .. })) {
+            test.wait(SECOND);
+            test.receive(1, Message::Heartbeat);
+        }
+        test.wait(frozen);
+        answer_pings(&mut test, 1);
+        assert_eq!(test.reputation(1) < 0, is_penalized, "after {frozen:?}");
+    }
+}
+
+/// Answers a node's pings until it sends no more.
+fn answer_pings(test: &mut TestNode, n: u8) {
+    let pong = |message: &Arc<Message>| match **message {
+        Message::Ping { nonce, time } => Some(Message::Pong { nonce, time }),
+        _ => None,
+    };
+    while let Some(pong) = test.take_sent(n.into()).iter().find_map(pong) {
+        test.receive(n.into(), pong);
+    }
+}
