@@ -65,9 +65,9 @@ struct Payer {
     nonce: u64,
     /// The first nonce that is neither on the main chain nor in the mempool.
     gap: u64,
-    /// Whether the account can't afford one of the payments checked so far, which blocks its later
-    /// ones too.
-    lacks_funds: bool,
+    /// The nonce of the first payment so far that the account can't afford. That blocks its later
+    /// ones too, unless it can afford a rival with that nonce.
+    unaffordable: Option<u64>,
     /// Whether a payment that a reorg returned to the mempool will bring the account coins.
     awaits_funds: bool,
 }
@@ -120,7 +120,7 @@ impl Payments {
                 account,
                 nonce: chain_nonce(ledger, &account),
                 gap: mempool.next_nonce(&account),
-                lacks_funds: false,
+                unaffordable: None,
                 awaits_funds: receivers.contains(&account),
             };
             for &(key @ (_, nonce, id), mut payment) in of_account {
@@ -232,17 +232,18 @@ impl Payments {
             return payment.status;
         }
 
-        if payer.lacks_funds {
+        if payer.unaffordable.is_some_and(|first| first < nonce) {
             return payer.status_without_funds(payment);
         }
         match mempool.restore(id, payment.transaction, now) {
             Ok(()) => {
                 added.push(id);
+                payer.unaffordable = None;
                 payer.gap = mempool.next_nonce(&payer.account);
                 payer.status_in_mempool(payment)
             }
             Err(PoolError::Unaffordable) => {
-                payer.lacks_funds = true;
+                payer.unaffordable = Some(nonce);
                 payer.status_without_funds(payment)
             }
             // The mempool has no room at the moment.

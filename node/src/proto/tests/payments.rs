@@ -351,3 +351,31 @@ fn peer_cannot_make_the_node_follow_ever_more_rivals() {
     test.submit(own).unwrap();
     assert!(test.node.payments().any(|(id, payment)| id == own.id() && payment.is_kept));
 }
+
+#[test]
+fn unaffordable_payment_does_not_keep_its_rival_out_of_the_mempool() {
+    // Rivals are reviewed in the order of their ids, so several amounts cover both orders.
+    for amount in 1..=4 {
+        let (mut test, mut chain) = start();
+        let own = test.node.id().account();
+        chain.mine(vec![transfer(0, own, 0, 100, 1)], 1);
+        let mut other = chain.clone();
+        chain.mine(vec![transfer(1, own, 0, 1_000, 1)], 1);
+        test.adopt(&chain);
+
+        let to = AccountId([1; 32]);
+        test.handle(Input::Command(Command::SampleTransfer { to, amount: 1_000, fee: 1 }));
+        chain.mine(test.node.mempool().transactions().copied().collect(), 1);
+        test.adopt(&chain);
+
+        // The new chain takes the coins for the large payment away for good.
+        other.mine(vec![pay(1, 0, 5, 1)], 2);
+        other.grow(3, 2);
+        test.adopt(&other);
+        test.handle(Input::Command(Command::SampleTransfer { to, amount, fee: 1 }));
+
+        test.wait(Duration::from_millis(2 * POOL_EXPIRY_MS));
+        let pending = test.node.mempool().with_nonce(&own, 0);
+        assert_eq!(pending.map(|(_, payment)| payment.transfer.amount), Some(amount));
+    }
+}
