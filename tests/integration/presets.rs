@@ -24,7 +24,7 @@ const TRACE_HASHES: [(&str, &str); 5] = [
     ("hello", "3b972b0a6f014dcaf6b2fd34616ce26ba7bede60e82a179d121a25e3f992edb0"),
     ("partition-heal", "a96767e6508582280c628b3f45f9ae72c1b9efcb7c47fccd48cd74ea8f8897ad"),
     ("double-spend", "d19af73404ebeea04c7f93e43ce579f0a956c60cfa91961da61234aa3c44a046"),
-    ("churn", "55af5e29baf5a2192900f17508cbdc5fa55feccc0e5276832c23a914ec71eef9"),
+    ("churn", "6c857bf53f0c0a877dfcce0b6f87e2fe5bd4e10ce9894cc0ee8a141417334954"),
     ("chaos", "3fb0bec57da6be5f5ebf55838adb833fc26abae7f2146c32d4b2ed6d29db00d2"),
 ];
 

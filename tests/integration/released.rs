@@ -660,7 +660,7 @@ fn node_that_had_practice_peers_keeps_its_chain_and_its_recording() {
     stop_and_check_journal(home, "091d053f", "node");
 
     let events = end_of(&released("091d053f/practice.jsonl.gz")).events;
-    assert!(events.iter().any(|event| event.text.contains("practice peer p1")), "{events:?}");
+    assert!(events.iter().any(|event| event.text == "p1 and p2 joined"), "{events:?}");
 }
 
 #[test]

@@ -21,12 +21,12 @@ struct GeneratedPayment {
 
 /// The generated payments that aren't deep in the chain yet, by paying node and nonce.
 #[derive(Default)]
-pub(super) struct GeneratedPayments(BTreeMap<u32, BTreeMap<u64, GeneratedPayment>>);
+pub struct GeneratedPayments(BTreeMap<u32, BTreeMap<u64, GeneratedPayment>>);
 
 impl GeneratedPayments {
     /// Follows what the nodes report about their payments. `is_own` tells whether an account
     /// belongs to the event's node.
-    pub(super) fn on_event(&mut self, event: &NodeEvent, is_own: impl FnOnce(AccountId) -> bool) {
+    pub fn on_event(&mut self, event: &NodeEvent, is_own: impl FnOnce(AccountId) -> bool) {
         let Event::Payment { transfer, status, is_kept, .. } = event.event else { return };
         if !is_own(transfer.from) {
             return;
@@ -52,7 +52,7 @@ impl GeneratedPayments {
     }
 
     /// Returns the commands that restore a node's payments after its start.
-    pub(super) fn restoring(&self, node: u32) -> Vec<Command> {
+    pub fn restoring(&self, node: u32) -> Vec<Command> {
         let payments = self.0.get(&node).into_iter().flat_map(BTreeMap::values);
         let transfers: Vec<Transfer> = payments.map(|payment| payment.transfer).collect();
         let batches = transfers.chunks(TRANSFERS_PER_COMMAND);

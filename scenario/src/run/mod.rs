@@ -59,6 +59,8 @@ pub use backend::{
 pub use browser_host::BrowserHost;
 pub use commands::CommandRequest;
 pub use faults::{FaultScheduler, OwnFaults};
+#[doc(hidden)]
+pub use generated_payments::GeneratedPayments;
 pub use genesis::genesis_spec;
 pub use listener::RunListener;
 pub use live_simulation::{LiveSimulation, SaveRun, SaveRunAs};

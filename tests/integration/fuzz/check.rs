@@ -6,7 +6,7 @@ use rumormill_node::chain::{Hash256, NodeId};
 use rumormill_node::proto::{Command, DisconnectReason, Event, EventSink, NodeEvent, State};
 use rumormill_node::sim::Simulation;
 use rumormill_node::store::SharedStore;
-use rumormill_scenario::run::{FaultScheduler, NodeAction};
+use rumormill_scenario::run::{Action, FaultScheduler, GeneratedPayments, NodeAction};
 use rumormill_scenario::{Backend, NodeFactory, Plan, SimulationBackend, node_keys};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
@@ -231,6 +231,7 @@ pub(super) fn describe_tips(simulation: &Simulation, honest: &[u32]) -> String {
 pub(super) struct Player {
     backend: SimulationBackend,
     faults: FaultScheduler,
+    generated: Arc<Mutex<GeneratedPayments>>,
 }
 
 impl Player {
@@ -245,8 +246,17 @@ impl Player {
 
     pub(super) fn of(factory: &NodeFactory, events: EventSink) -> Self {
         let mut backend = SimulationBackend::new(factory);
-        backend.set_events(events);
-        let mut player = Self { backend, faults: FaultScheduler::new(&Plan::new(&factory.preset)) };
+        let generated = Arc::new(Mutex::new(GeneratedPayments::default()));
+        let remembered = Arc::clone(&generated);
+        let ids = Arc::clone(&factory.ids);
+        backend.set_events(Arc::new(move |event| {
+            let is_own = |account| ids[event.node as usize].account() == account;
+            remembered.lock().unwrap().on_event(&event, is_own);
+            events(event);
+        }));
+
+        let faults = FaultScheduler::new(&Plan::new(&factory.preset));
+        let mut player = Self { backend, faults, generated };
         player.faults.start();
         player.apply_actions();
         player
@@ -290,6 +300,12 @@ impl Player {
     fn apply_actions(&mut self) {
         for action in std::mem::take(&mut self.faults.actions) {
             self.backend.apply(&action).expect("a node with a store in memory starts");
+            if let Action::Control(node, NodeAction::Start) = action {
+                let commands = self.generated.lock().unwrap().restoring(node);
+                for command in commands {
+                    self.command(node, command);
+                }
+            }
         }
     }
 }

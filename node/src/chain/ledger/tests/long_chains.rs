@@ -45,7 +45,16 @@ fn pruned_node_follows_any_reorg_within_its_blocks_after_a_restart() {
 fn reorg_after_a_restart_reads_only_the_blocks_that_it_removes() {
     let chain = busy_chain(400);
     let mut node = restarted(&chain, 1);
-    assert!(follows_reorg(&mut node, &chain, 300));
+    let mut fork = chain.fork_at(300);
+    fork.grow(101, 2);
+
+    // All bodies are there at once, or the node would compute snapshots while it waits for them.
+    node.headers(&fork.blocks[301..]);
+    for block in &fork.blocks[301..] {
+        node.ledger.insert_body(block.id(), Arc::clone(block));
+    }
+    node.run();
+    assert_eq!(node.ledger.tip().id, fork.tip());
     assert_eq!(node.until_reorg, (100, 0));
 }
 
