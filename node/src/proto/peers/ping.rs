@@ -355,9 +355,9 @@ impl Peers {
         peer.health.note_ping(true);
         peer.probes.note_round_trip(time);
         let has_rtt_changed = peer.ping.update_rtt(time);
-        if time >= ANSWER_TIMEOUT {
-            // The ping waited as long as the requests, so the peer was frozen or out of reach. Its
-            // answers may still have to be read from its disk.
+        if time >= ANSWER_TIMEOUT && !peer.has_sent_chunk(ping.at) {
+            // The ping waited as long as the requests, and not behind a long message, so the peer
+            // was frozen or out of reach. It may still have to read its answers from its disk.
             peer.ping.unanswered = 0;
         }
         self.has_new_round_trips |= has_rtt_changed;
