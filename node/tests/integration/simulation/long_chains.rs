@@ -1,6 +1,6 @@
 //! Honest chains that outgrow the limits of the ledger and of the synchronization.
 
-use super::snapshot::{height, joining, warnings};
+use super::snapshot::{add_without_snapshots, height, joining, warnings};
 use super::*;
 use rumormill_node::chain::Snapshot;
 use rumormill_node::chain::limits::{
@@ -98,7 +98,7 @@ fn snapshot_join_survives_peers_that_come_and_go() {
 fn blocks_follow_more_headers_than_the_limit_if_no_peer_offers_a_snapshot() {
     let (_, chain) = long_chain(UNVALIDATED_HEADERS + MAX_HEADERS);
     let mut net = network_after(&chain, 1);
-    net.sim.add(config(&[], false), keys(0), stored(&chain)).unwrap();
+    add_without_snapshots(&mut net, &chain);
     let node = net.add(joining(&[0]));
     assert!(net.sim.run_until(TIMEOUT, SECOND / 10, |sim| height(sim, node) > 0));
     assert_eq!(warnings(&net, "no peer offers a snapshot"), 1);

@@ -104,7 +104,7 @@ fn interrupted_start_continues_after_a_restart() {
 }
 
 /// Adds a node with a whole chain, which answers that it lacks any snapshot.
-fn add_without_snapshots(net: &mut Net, chain: &Builder) {
+pub(super) fn add_without_snapshots(net: &mut Net, chain: &Builder) {
     fn deny_state(message: &mut Message) {
         if let Message::StatePart { block, .. } = message {
             *message = Message::NotFound { ids: vec![Hash256(block.0)] };
