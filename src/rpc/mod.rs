@@ -29,7 +29,7 @@ mod without_server;
 pub use crate::compat::moved_from_rpc::*;
 #[cfg(feature = "rpc")]
 pub use client::is_server;
-pub(crate) use files::{AddressFile, NodeIdentity, TOKEN_FILE};
+pub(crate) use files::{ADDRESS_FILE, AddressFile, NodeIdentity, TOKEN_FILE, is_private};
 pub use files::{
     Endpoint, RpcDirectory, TOKEN_VARIABLE, new_token, reachable, read_line, token_variable,
 };

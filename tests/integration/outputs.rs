@@ -201,7 +201,19 @@ fn manual_pages_replace_only_manual_pages() {
 
 #[test]
 fn new_data_directory_loses_none_of_its_files() {
-    for name in ["lock", "journal.jsonl", "running", "identity.key.new"] {
+    let names = [
+        "lock",
+        "running",
+        "journal.jsonl",
+        "rpc-address",
+        "identity.key.new",
+        "chain.redb.new",
+        "addresses.json.new",
+        "journal.jsonl.new",
+        "rpc-address.new",
+        "rpc-token.new",
+    ];
+    for name in names {
         let directory = Directory::new();
         directory.write(name, "my notes");
         directory.refuses("plot --size 1MiB --data-dir .", name, "choose another directory");
@@ -210,6 +222,41 @@ fn new_data_directory_loses_none_of_its_files() {
 
     // Files with other names are no obstacle.
     Directory::new().succeeds("plot --size 1MiB --data-dir .");
+}
+
+#[cfg(unix)]
+#[test]
+fn new_data_directory_may_have_a_token_only_if_the_node_will_keep_it() {
+    use std::os::unix::fs::PermissionsExt;
+
+    let directory = Directory::new();
+    directory.write("rpc-token", "the token of the whole fleet");
+    let set_mode = |mode| {
+        let path = directory.0.path().join("rpc-token");
+        fs::set_permissions(path, fs::Permissions::from_mode(mode)).unwrap();
+    };
+
+    set_mode(0o644);
+    directory.refuses("plot --size 1MiB --data-dir .", "rpc-token", "other users can read");
+    set_mode(0o600);
+    directory.succeeds("plot --size 1MiB --data-dir .");
+}
+
+#[test]
+fn new_cluster_takes_over_only_what_an_interrupted_start_has_left() {
+    let start = "cluster p.toml --engine sockets --headless --duration 1s --data-dir lab";
+    for name in ["lab/lock", "lab/cluster-network", "lab/cluster.json.new"] {
+        let directory = Directory::new();
+        fs::create_dir(directory.0.path().join("lab")).unwrap();
+        directory.write(name, "my notes");
+        directory.refuses(start, name, "Choose a new or empty directory");
+    }
+
+    let directory = Directory::new();
+    fs::create_dir(directory.0.path().join("lab")).unwrap();
+    directory.write("lab/lock", "4711\n");
+    directory.write("lab/cluster-network", "source,tar");
+    directory.succeeds(start);
 }
 
 #[test]

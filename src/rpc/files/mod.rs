@@ -8,6 +8,7 @@
 mod publish;
 
 pub use publish::RpcDirectory;
+pub(crate) use publish::is_private;
 
 use super::Fingerprint;
 use rumormill_node::chain::Hash256;
@@ -24,7 +25,7 @@ use std::path::{Path, PathBuf};
 /// The environment variable with the RPC token. It overrides the token in the file, so that many
 /// nodes can share one.
 pub const TOKEN_VARIABLE: &str = "RUMORMILL_RPC_TOKEN";
-const ADDRESS_FILE: &str = "rpc-address";
+pub(crate) const ADDRESS_FILE: &str = "rpc-address";
 pub(crate) const TOKEN_FILE: &str = "rpc-token";
 const LOCK_FILE: &str = "lock";
 /// The name of the file with the node's address on its first line, and its data directory on the

@@ -250,7 +250,7 @@ impl Drop for RpcDirectory {
 }
 
 /// Returns whether only the owner can read a file.
-fn is_private(path: &Path) -> bool {
+pub(crate) fn is_private(path: &Path) -> bool {
     #[cfg(unix)]
     return std::fs::metadata(path)
         .is_ok_and(|metadata| std::os::unix::fs::MetadataExt::mode(&metadata) & 0o077 == 0);

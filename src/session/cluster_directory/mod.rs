@@ -10,6 +10,7 @@ use crate::error::CliError;
 use crate::lookup::description::{DESCRIPTION_FILE, Description, PresetArguments};
 use crate::lookup::{ClusterPath, node_directories, resume_command};
 use crate::rpc::TOKEN_FILE;
+use crate::session::data_directory::has_own_lock;
 use rumormill_node::store::directory::replace_file;
 use rumormill_node::store::limits::{KEY_FILE, LOCK_FILE};
 use rumormill_node::store::{DataDirectory, StoreError};
@@ -18,6 +19,7 @@ use rumormill_scenario::run::DeletionWatch;
 use rumormill_scenario::values::{is_system_file, shell};
 use rumormill_scenario::{DEFAULT, Preset};
 use same_cluster::check_same_cluster;
+use std::ffi::OsString;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::Mutex;
@@ -206,11 +208,11 @@ fn check_is_empty(path: &Path) -> Result<(), CliError> {
         format!("{NETWORK_FILE}.new"),
         format!("{DESCRIPTION_FILE}.new"),
     ];
+    let is_leftover =
+        |name: &OsString| own.iter().any(|own| name == own.as_str()) && has_own_lock(path);
+
     let names = fs::read_dir(path).into_iter().flatten().flatten().map(|entry| entry.file_name());
-    match names
-        .filter(|name| !is_system_file(name) && !own.iter().any(|own| name == own.as_str()))
-        .min()
-    {
+    match names.filter(|name| !is_system_file(name) && !is_leftover(name)).min() {
         None => Ok(()),
         Some(name) => Err(CliError::Usage(format!(
             "--data-dir {}: it isn't the directory of a cluster, and has other files, such as \
