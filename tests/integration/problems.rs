@@ -157,14 +157,13 @@ fn case(kind: &ProblemKind) -> Case {
             topology = { kind = "line" }
             timeline = [{ at = "20s", fault = { kill = "fast", for = "60s" } }]"#,
         ),
-        // After its restart, n1 uses the nonces of payments that n0 mines meanwhile.
+        // The warning lasts for an hour.
         ProblemKind::PaymentReversed(_) => Case {
             preset: r#"
             duration = "2m"
-            nodes = { count = 2, mining = { nodes = "all", block_time = "2s" } }
-            topology = { kind = "line" }
-            traffic = { transactions_per_second = 10 }
-            timeline = [{ at = "20s", fault = { partition = ["n0"], for = "30s" } }, { at = "20s", fault = { kill = "n1", for = "15s" } }]"#,
+            nodes = { count = 2, mining = { nodes = "all", block_time = "2s" }, group = [{ name = "thief", count = 1, hash_power = "80%" }] }
+            topology = { kind = "mesh" }
+            adversary = [{ nodes = "thief", behavior = "double-spend", victim = "n0", amount = 10, confirmations = 1 }]"#,
             ends: false,
         },
         ProblemKind::CannotFollow | ProblemKind::ClockDiffers => ends(

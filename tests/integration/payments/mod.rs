@@ -339,6 +339,7 @@ fn mistakes_with_the_wallet_get_a_remedy() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run runs it"]
 fn old_payment_is_found_behind_empty_blocks() {
     let home = tempfile::tempdir().unwrap();
     let home = home.path();
