@@ -4,7 +4,8 @@
 //! frame that goes to several peers is in memory only once, and it counts until the last connection
 //! has written it.
 
-use crate::proto::limits::{ALL_OUTBOXES_BYTES, TINY_MESSAGE};
+use super::limits::ALL_OUTBOXES_BYTES;
+use crate::proto::limits::TINY_MESSAGE;
 use bytes::Bytes;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};

@@ -22,6 +22,12 @@ pub const FLUSH_TIMEOUT: Duration = Duration::from_secs(1);
 /// How long the state machine may take to close a connection after a malformed frame.
 pub const MALFORMED_TIMEOUT: Duration = Duration::from_secs(5);
 
+/// The bytes that all outboxes of a node may hold together before each has to keep to its
+/// [share](crate::proto::limits::OUTBOX_SHARE). More than one outbox holds, so that neither a
+/// single slow peer nor a burst of gossip to all peers reaches it.
+#[cfg(feature = "tcp")]
+pub(super) const ALL_OUTBOXES_BYTES: usize = crate::proto::limits::OUTBOX_BYTES + (4 << 20);
+
 /// How long a shutdown waits for blocks in validation: the time of the largest block on a busy
 /// machine. Part of [`STATE_SHUTDOWN`].
 pub const VALIDATION_SHUTDOWN: Duration = Duration::from_millis(400);

@@ -13,10 +13,6 @@ pub const OUTBOX_MESSAGES: usize = 1_000;
 /// The maximum number of bytes queued for one peer. A message above 12 MiB counts as 12 MiB, so
 /// that the largest block fits.
 pub const OUTBOX_BYTES: usize = 16 << 20;
-/// The bytes that all outboxes of a node may hold together before each has to keep to
-/// [`OUTBOX_SHARE`]. More than one outbox holds, so that neither a single slow peer nor a burst of
-/// gossip to all peers reaches it.
-pub(crate) const ALL_OUTBOXES_BYTES: usize = OUTBOX_BYTES + (4 << 20);
 /// The bytes that an outbox may always hold besides blocks, however full the others are: a full
 /// list of headers, and the transactions of a compact block.
 pub(crate) const OUTBOX_SHARE: usize = 512 << 10;
@@ -24,7 +20,7 @@ pub(crate) const OUTBOX_SHARE: usize = 512 << 10;
 /// and requests for blocks get through. [`OUTBOX_MESSAGES`] limits these messages.
 pub(crate) const TINY_MESSAGE: usize = 256;
 /// The bytes of requested blocks that may wait in all outboxes together before each peer has to
-/// keep to [`BLOCKS_SHARE`]. The rest of [`ALL_OUTBOXES_BYTES`] is for other messages.
+/// keep to [`BLOCKS_SHARE`]. The driver's limit on all outboxes leaves room for other messages.
 pub(super) const ALL_QUEUED_BLOCKS: usize = 8 << 20;
 /// The bytes of requested blocks that may always wait in an outbox, or one block if it is larger:
 /// enough for a write to the socket.
