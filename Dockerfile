@@ -21,7 +21,7 @@ ARG PROCESSOR=""
 ARG NATIVE=linux
 
 # This stage cross-compiles, so it needs no emulator. For scripts/dist, it ends at the next empty line.
-FROM --platform=${BUILDPLATFORM:-$NATIVE} docker.io/library/rust:1.95-slim-bookworm AS build
+FROM --platform=${BUILDPLATFORM:-$NATIVE} docker.io/library/rust:1.100-slim-bookworm AS build
 RUN apt-get update -qq && apt-get install -y -qq --no-install-recommends git make musl python3
 WORKDIR /source
 # In a layer of its own, a change to the source doesn't compile it again.

@@ -10,7 +10,7 @@ permissions:
 
 env:
   # The minimum version, which is the one that the lints are written for.
-  RUSTUP_TOOLCHAIN: "1.95.0"
+  RUSTUP_TOOLCHAIN: "1.100.1"
   CARGO_DENY_VERSION: "0.22.3"
 
 defaults:
@@ -38,6 +38,9 @@ jobs:
           # tests/system/older_relay.sh builds an earlier release.
           fetch-depth: 0
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --no-self-update
+      - uses: actions/setup-node@8fccf151e3ba8038c300f83b40c8fd1e94f9c5ce # v7.2.0
+        with:
+          node-version: 26
       # Ubuntu's AppArmor restricts them, but Chromium's sandbox, .ci/like-macos and tests/system/readme.sh need them.
       - name: Allow unprivileged user namespaces
         run: sudo sysctl --write kernel.apparmor_restrict_unprivileged_userns=0
