@@ -101,7 +101,7 @@ where
         let (left, task) = (Arc::clone(&left), task.clone());
         tasks.spawn(async move {
             while left
-                .fetch_update(Ordering::Relaxed, Ordering::Relaxed, |left| left.checked_sub(1))
+                .try_update(Ordering::Relaxed, Ordering::Relaxed, |left| left.checked_sub(1))
                 .is_ok()
             {
                 task().await;

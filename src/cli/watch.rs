@@ -108,7 +108,7 @@ fn topology(text: &str) -> Result<ClassTopology, String> {
 /// Parses a web origin into the form that browsers send: without a path, and without the default
 /// port of its scheme.
 fn origin(text: &str) -> Result<String, &'static str> {
-    let text = text.strip_suffix('/').unwrap_or(text);
+    let text = text.trim_suffix('/');
     let (host, default_port) = match text.split_once("://") {
         Some(("https", host)) => (host, ":443"),
         Some(("http", host)) => (host, ":80"),
@@ -118,7 +118,7 @@ fn origin(text: &str) -> Result<String, &'static str> {
         return Err("write the scheme and the host of the page without a path, as in \
                     https://class.example.org");
     }
-    Ok(text.strip_suffix(default_port).unwrap_or(text).to_owned())
+    Ok(text.trim_suffix(default_port).to_owned())
 }
 
 /// Validates a node argument of `watch`, and returns the name to connect by. A stopped node has no

@@ -14,6 +14,7 @@ use rumormill_node::sim::Simulation;
 use rumormill_node::store::MemoryStore;
 use rumormill_scenario::testing::random_settings::random_table;
 use rumormill_scenario::{SHARED_TABLES, schema};
+use std::assert_matches;
 use std::panic::AssertUnwindSafe;
 use std::path::Path;
 use std::time::Duration;
@@ -36,7 +37,7 @@ fn load_in(
     let data_dir = |_: Option<&NetworkName>, port: u16| Some(home.join(port.to_string()));
     let (arguments, matches) = parse_arguments(words);
     Configuration::load(arguments, &matches, variables, data_dir).map_err(|error| {
-        assert!(matches!(error, CliError::Usage(_)), "{error:?}");
+        assert_matches!(error, CliError::Usage(_));
         error.to_string()
     })
 }

@@ -130,7 +130,7 @@ impl FromStr for NodeName {
 pub(crate) fn listen_address(text: &str) -> Result<IpAddr, String> {
     const FORMAT: &str =
         "write an address of this machine, as in 127.0.0.1, 0.0.0.0 (all IPv4) or :: (all)";
-    let address = text.strip_prefix('[').and_then(|rest| rest.strip_suffix(']')).unwrap_or(text);
+    let address = text.strip_circumfix('[', ']').unwrap_or(text);
     let without_interface = address.split('%').next().unwrap_or(address);
     if without_interface.parse::<Ipv6Addr>().is_ok_and(|address| address.is_unicast_link_local()) {
         return Err("a link-local address belongs to one interface: write :: to listen on all \

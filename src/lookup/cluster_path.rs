@@ -89,7 +89,7 @@ pub(crate) fn node_directories(cluster: &Path) -> Vec<PathBuf> {
 /// Returns whether a directory holds a cluster. Any file can be named `cluster.json`, so an
 /// unreadable one counts only beside node directories without keys, which only a cluster has.
 fn has_cluster(directory: &Path) -> bool {
-    if directory.as_os_str().is_empty() || !directory.join(DESCRIPTION_FILE).is_file() {
+    if directory.is_empty() || !directory.join(DESCRIPTION_FILE).is_file() {
         return false;
     }
     Description::read(directory).is_ok()

@@ -70,7 +70,7 @@ pub(crate) fn replace(
 
 /// Returns the directory that contains `path`, which is `.` for a bare name.
 pub(super) fn directory_of(path: &Path) -> &Path {
-    path.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."))
+    path.parent().filter(|parent| !parent.is_empty()).unwrap_or(Path::new("."))
 }
 
 /// A temporary file that is renamed over an existing one once it is complete.

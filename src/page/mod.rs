@@ -18,7 +18,6 @@ use qrcode::render::unicode::Dense1x2;
 use qrcode::{EcLevel, QrCode};
 use rumormill_node::net::bind_tcp;
 use rumormill_scenario::values::shell;
-use std::convert::Infallible;
 use std::net::{IpAddr, Ipv4Addr};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -196,7 +195,7 @@ pub(crate) async fn serve(listener: TcpListener, site: Site) {
 }
 
 /// Answers a request with a file of the page, and adds the content security policy.
-async fn respond(request: Request<Incoming>, site: Site) -> Result<files::Answer, Infallible> {
+async fn respond(request: Request<Incoming>, site: Site) -> Result<files::Answer, !> {
     let host = request.headers().get(HOST).and_then(|host| host.to_str().ok());
     let policy = site.policy(host);
 

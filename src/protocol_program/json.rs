@@ -69,7 +69,7 @@ pub(super) fn canonical(json: &str) -> String {
         };
         format!("{{{}}}", joined(fields.into_iter().map(field).collect()))
     } else {
-        json.strip_suffix(".0").unwrap_or(json).to_owned()
+        json.trim_suffix(".0").to_owned()
     }
 }
 

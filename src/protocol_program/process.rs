@@ -107,7 +107,7 @@ fn watch(watched: &Weak<WatchedChild>, stderr: &File) {
         let ticks_before =
             watched
                 .ticks_left
-                .fetch_update(Ordering::Relaxed, Ordering::Relaxed, |left| left.checked_sub(1));
+                .try_update(Ordering::Relaxed, Ordering::Relaxed, |left| left.checked_sub(1));
         let has_timed_out = ticks_before == Ok(1);
         // The file can also have up to `MAX_STDERR` bytes from earlier events.
         let is_flooding = stderr.metadata().is_ok_and(|file| file.len() > 2 * MAX_STDERR);
@@ -244,7 +244,7 @@ impl Process {
             self.stderr.set_len(0).and_then(|()| self.stderr.rewind()).map_err(unreadable)?;
             self.stderr_read = 0;
         }
-        Ok(String::from_utf8_lossy(&new).into_owned())
+        Ok(String::from_utf8_lossy_owned(new))
     }
 
     pub(super) fn write(&mut self, value: &impl serde::Serialize) -> Result<(), String> {
@@ -344,7 +344,7 @@ impl Process {
         // A read error is ignored, since the failure message is useful without this text.
         let _ =
             self.stderr.seek(start).and_then(|_| (&self.stderr).take(TAIL).read_to_end(&mut tail));
-        String::from_utf8_lossy(&tail).into_owned()
+        String::from_utf8_lossy_owned(tail)
     }
 }
 

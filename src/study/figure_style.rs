@@ -75,7 +75,7 @@ pub(super) fn phrase(column: &str) -> String {
     if let Some((_, phrase)) = LEADS.iter().find(|(name, _)| *name == column) {
         return (*phrase).to_owned();
     }
-    match column.strip_prefix("values_").and_then(|rest| rest.strip_suffix("_mean")) {
+    match column.strip_circumfix("values_", "_mean") {
         Some(name) => format!("the mean of \"{name}\""),
         None => format!("\"{}\"", title(column)),
     }

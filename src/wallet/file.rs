@@ -35,7 +35,7 @@ impl WalletFile {
         if path.symlink_metadata().is_ok() {
             return Ok(None);
         }
-        if let Some(parent) = path.parent().filter(|parent| !parent.as_os_str().is_empty()) {
+        if let Some(parent) = path.parent().filter(|parent| !parent.is_empty()) {
             create_private(parent).map_err(|error| not_writable(parent, &error))?;
         }
 

@@ -50,9 +50,9 @@ fn generated_tables_are_up_to_date() {
 fn code_spans(cell: &str) -> Vec<&str> {
     let parts: Vec<&str> = cell.split('`').collect();
     let mut spans = Vec::new();
-    for pair in parts.chunks_exact(2) {
-        if !pair[0].ends_with('[') {
-            spans.push(pair[1]);
+    for &[before, span] in parts.as_chunks().0 {
+        if !before.ends_with('[') {
+            spans.push(span);
         }
     }
     spans

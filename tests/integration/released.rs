@@ -16,6 +16,7 @@ use rumormill_scenario::recording::Player;
 use rumormill_scenario::state::model::{Glossary, LogLevel, RelayKind, Snapshot};
 use rumormill_scenario::{Plan, Preset};
 use serde_json::{Value, json};
+use std::assert_matches;
 use std::fs::{self, File};
 use std::net::TcpListener;
 use std::path::Path;
@@ -813,7 +814,7 @@ fn captured_messages_of_a_recording_are_decoded() {
         // Of a long frame, only the start is kept.
         if frame.start.len() == frame.size as usize {
             let message = decode(frame.start[LENGTH_BYTES], &frame.start[FRAME_HEADER..]);
-            assert!(matches!(message, Ok(Some(_))), "{frame:?}: {message:?}");
+            assert_matches!(message, Ok(Some(_)), "{frame:?}: {message:?}");
             decoded += 1;
         }
     }

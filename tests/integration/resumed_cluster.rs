@@ -7,6 +7,7 @@ use crate::released::unpack;
 use rand::rngs::ChaCha8Rng;
 use rand::{RngExt, SeedableRng};
 use serde_json::{Value, json};
+use std::assert_matches;
 use std::collections::BTreeMap;
 use std::fs;
 use std::net::TcpListener;
@@ -369,7 +370,7 @@ fn refused_start_leaves_nothing_behind() {
                 home,
                 &format!("cluster quiet.toml --data-dir {directory} --headless {arguments}"),
             );
-            assert!(matches!(code, Some(1 | 2)), "{arguments}: {errors}");
+            assert_matches!(code, Some(1 | 2), "{arguments}: {errors}");
             let entries = [home, &home.join("empty")]
                 .map(|directory| fs::read_dir(directory).unwrap().count());
             assert_eq!(

@@ -2,6 +2,7 @@
 
 use crate::common::{rumormill, run};
 use serde_json::Value;
+use std::assert_matches;
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::Path;
@@ -329,10 +330,7 @@ fn spammer_lasts_longer_the_more_messages_are_allowed() {
 
     let times = column(directory.path(), "runs.csv", "bans_first_us");
     let times: Vec<Option<u64>> = times.iter().map(|time| time.parse().ok()).collect();
-    assert!(
-        matches!(times[..], [Some(strict), Some(lenient), None] if strict < lenient),
-        "{times:?}"
-    );
+    assert_matches!(times[..], [Some(strict), Some(lenient), None] if strict < lenient);
 }
 
 /// A limit for the size of files takes the place of a full disk.

@@ -7,6 +7,7 @@ use rumormill_scenario::state::model::{RunCommand, RunSnapshot, UserCommand};
 use rumormill_scenario::testing::snapshots;
 use rumormill_scenario::values::LinkChange;
 use rumormill_ui::{ColorDepth, GlyphSet, Options, Switching, ThemeName};
+use std::assert_matches;
 use std::io::{Read as _, Write};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Condvar, Mutex, mpsc};
@@ -272,7 +273,7 @@ fn palette_suits_the_background_however_late_the_answer_is() {
         [("ffff/ffff/ffff", "0000/0000/0000"), ("0000/0000/0000", "ffff/ffff/ffff")].map(
             |(text, background)| {
                 let mut session = Session::start(80, 24, "rgb");
-                assert!(matches!(status_color(&session), vt100::Color::Idx(..16)));
+                assert_matches!(status_color(&session), vt100::Color::Idx(..16));
                 session.press(&answer(text, background));
                 let brightness = palette_brightness(&session);
 

@@ -106,7 +106,7 @@ impl ConnectionLog {
         for entry in self.first.drain(limits.first.min(self.first.len())..).rev() {
             self.latest.push_front(entry);
         }
-        self.latest.drain(..self.latest.len().saturating_sub(limits.latest));
+        self.latest.retain_back(limits.latest);
         self.first.shrink_to_fit();
         self.latest.shrink_to_fit();
     }

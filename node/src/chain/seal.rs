@@ -311,6 +311,7 @@ mod tests {
     use crate::testing::chain::*;
     use rand::rngs::ChaCha8Rng;
     use rand::{RngExt, SeedableRng};
+    use std::assert_matches;
     use std::sync::Arc;
 
     fn spec(seal: SealKind, weights: &[u64]) -> Arc<ChainSpec> {
@@ -484,7 +485,7 @@ mod tests {
         );
         // A miner with a fast clock gains at most a block time.
         let late = error(&mut ledger, &|header| header.time = time + BLOCK_TIME + 1);
-        assert!(matches!(late, HeaderError::FromTheFuture { allowed: BLOCK_TIME, .. }), "{late}");
+        assert_matches!(late, HeaderError::FromTheFuture { allowed: BLOCK_TIME, .. }, "{late}");
     }
 
     #[test]

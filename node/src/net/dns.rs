@@ -70,7 +70,7 @@ impl DnsResolver {
     /// At most [`CONCURRENT_LOOKUPS`] lookups run concurrently; each is limited to
     /// [`LOOKUP_TIMEOUT`].
     pub async fn look_up(&self, name: &str) -> Result<Vec<IpAddr>, NameError> {
-        let bare = name.strip_prefix('[').and_then(|rest| rest.strip_suffix(']')).unwrap_or(name);
+        let bare = name.strip_circumfix('[', ']').unwrap_or(name);
         if let Ok(address) = bare.parse() {
             return Ok(vec![address]);
         }

@@ -331,6 +331,7 @@ mod tests {
     use super::*;
     use crate::chain::{AccountId, ChainSpec, Ledger, Plot, PlotEntry, SealKind};
     use crate::proto::Time;
+    use std::assert_matches;
 
     const TIMEOUT: Duration = Duration::from_secs(20);
 
@@ -395,7 +396,7 @@ mod tests {
         miner.set(None);
         drop(miner);
         // The thread has ended once its sender is dropped.
-        assert!(matches!(found.recv_timeout(TIMEOUT), Err(RecvTimeoutError::Disconnected)));
+        assert_matches!(found.recv_timeout(TIMEOUT), Err(RecvTimeoutError::Disconnected));
     }
 
     #[test]

@@ -75,7 +75,7 @@ impl ReceiveLimits {
             Message::HandshakeAck { .. } if direction == Direction::Outbound => self.establish(),
             Message::Block { .. } | Message::CompactBlock { answer: true, .. } => {
                 // The count stays at zero if no block was requested.
-                let _ = self.requested_blocks.fetch_update(
+                let _ = self.requested_blocks.try_update(
                     Ordering::AcqRel,
                     Ordering::Acquire,
                     |count| count.checked_sub(1),

@@ -167,6 +167,7 @@ mod tests {
     use super::*;
     use crate::chain::NodeId;
     use crate::store::{AddressSource, SavedAddress};
+    use std::assert_matches;
     use std::fs;
     use std::net::SocketAddr;
 
@@ -298,7 +299,7 @@ mod tests {
             let file = file.with_disk(disk.clone());
             file.save(&book(2)).unwrap();
             disk.set_full(true);
-            assert!(matches!(file.save(&book(3)), Err(StoreError::Full { .. })));
+            assert_matches!(file.save(&book(3)), Err(StoreError::Full { .. }));
             assert_eq!(file.load(), (Some(book(2)), None));
             disk.set_full(false);
             file.save(&book(3)).unwrap();
@@ -306,7 +307,7 @@ mod tests {
         }
         let missing = AddressFile::in_directory(&directory.path().join("missing"));
         let error = missing.save(&book(1)).unwrap_err();
-        assert!(matches!(error, StoreError::NotWritable { .. }), "{error}");
+        assert_matches!(error, StoreError::NotWritable { .. }, "{error}");
         // A crash may leave a partial temporary file.
         fs::write(directory.path().join("addresses.json.new"), "half").unwrap();
         let file = AddressFile::in_directory(directory.path());
@@ -326,7 +327,7 @@ mod tests {
         let (saved, warning) = file.load();
         assert_eq!(saved, None);
         assert!(warning.unwrap().contains("cannot read"));
-        assert!(matches!(file.clone().save(&book(3)), Err(StoreError::NotWritable { .. })));
+        assert_matches!(file.clone().save(&book(3)), Err(StoreError::NotWritable { .. }));
         assert_eq!(file_names(directory.path()), ["addresses.json"]);
         assert!(fs::symlink_metadata(&path).unwrap().is_symlink());
         // Once it can be read, it is used again.

@@ -142,7 +142,7 @@ fn create_and_sync(
     // The last ancestor of a relative path is empty and stands for the working directory.
     let missing: Vec<PathBuf> = path
         .ancestors()
-        .take_while(|directory| !directory.as_os_str().is_empty() && !directory.exists())
+        .take_while(|directory| !directory.is_empty() && !directory.exists())
         .map(Path::to_owned)
         .collect();
     let mut builder = std::fs::DirBuilder::new();
@@ -152,7 +152,7 @@ fn create_and_sync(
     builder.create(path)?;
     // A new directory survives a crash once its parent is synced.
     for created in missing.iter().rev() {
-        let parent = created.parent().filter(|parent| !parent.as_os_str().is_empty());
+        let parent = created.parent().filter(|parent| !parent.is_empty());
         sync(parent.unwrap_or(Path::new(".")))?;
     }
     Ok(())
@@ -231,6 +231,7 @@ pub(super) fn lock_holder(path: &Path) -> Option<u32> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use std::assert_matches;
 
     #[test]
     #[cfg(unix)]
@@ -299,7 +300,7 @@ mod tests {
         // A restarted node finds its data.
         let first = locked.remove(0).path().to_owned();
         assert_eq!(DataDirectory::open_first(&paths).unwrap().path(), first);
-        assert!(matches!(DataDirectory::open_first(&paths[1..3]), Err(StoreError::Locked { .. })));
+        assert_matches!(DataDirectory::open_first(&paths[1..3]), Err(StoreError::Locked { .. }));
     }
 
     #[test]

@@ -109,6 +109,7 @@ fn create(path: &Path) -> Result<KeyPair, StoreError> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use std::assert_matches;
 
     #[cfg(unix)]
     fn set_mode(path: &Path, mode: u32) {
@@ -163,7 +164,7 @@ mod tests {
         for bytes in invalid {
             write_private(&path, bytes);
             let error = load_or_create(&path).err().unwrap();
-            assert!(matches!(error, StoreError::KeyDamaged { .. }), "{error}");
+            assert_matches!(error, StoreError::KeyDamaged { .. }, "{error}");
             assert!(!error.to_string().contains("abab"), "the error does not contain the key");
             assert_eq!(std::fs::read(&path).unwrap(), bytes);
         }
@@ -207,7 +208,7 @@ mod tests {
         for mode in [0o604, 0o666, 0o601] {
             set_mode(&path, mode);
             let error = load_or_create(&path).err().unwrap();
-            assert!(matches!(error, StoreError::KeyExposed { .. }), "{error}");
+            assert_matches!(error, StoreError::KeyExposed { .. }, "{error}");
         }
         set_mode(&path, 0o400);
         assert!(load_or_create(&path).is_ok());

@@ -16,6 +16,7 @@ use rumormill_node::proto::{
 use rumormill_node::store::{Batch, MemoryStore, SharedStore, Store};
 use rumormill_node::testing::chain::{Builder, easy_spec};
 use rumormill_node::testing::nodes::{EventLog, Lab, TIMEOUT, address, config, keys, stop};
+use std::assert_matches;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::io::AsyncReadExt;
@@ -156,7 +157,7 @@ async fn port_in_use_is_reported_and_free_after_a_stop() {
     let Err(error) = builder.listen(taken).spawn().await else {
         panic!("two nodes listen on one port")
     };
-    assert!(matches!(&error, StartError::Listen { address, .. } if *address == taken));
+    assert_matches!(&error, StartError::Listen { address, .. } if *address == taken);
     assert!(error.to_string().contains("choose another port"), "{error}");
     stop(first, &events).await;
     let (builder, events) = lab.node(2, Config::default());

@@ -78,7 +78,7 @@ impl Choice {
                 // The title is cut out of the text, because parsing all presets would hold up the
                 // picker. A test checks that both give the same titles.
                 let (_, text) = BUILT_IN.iter().find(|(known, _)| *known == name)?;
-                text.lines().find_map(|line| line.strip_prefix("title = \"")?.strip_suffix('"'))
+                text.lines().find_map(|line| line.strip_circumfix("title = \"", '"'))
             }
             Self::Lesson(number) => Some(Lesson::find(number)?.title),
         }

@@ -362,6 +362,7 @@ mod tests {
         NamedCount, OutboxStats, PeerDownloads, PeerTraffic, ReputationReason, Requested,
         SubmitError, SyncPhase,
     };
+    use std::assert_matches;
 
     const START: Time = Time(1_700_000_000_000_000);
 
@@ -777,7 +778,7 @@ mod tests {
             "{\"at\":\"2026\",\"event\":\"started\"}",
             "{\"rumormill\":\"preset\",\"version\":1}",
         ] {
-            assert!(matches!(error(text), RecordingError::NotARecording), "{text}");
+            assert_matches!(error(text), RecordingError::NotARecording, "{text}");
         }
         // Other fields may have changed in a newer version.
         for (version, hint) in

@@ -85,7 +85,7 @@ pub fn csv_line(cells: impl IntoIterator<Item: AsRef<[u8]>>) -> String {
     let mut writer = csv::Writer::from_writer(Vec::new());
     // Writing to memory cannot fail.
     let _ = writer.write_record(cells);
-    String::from_utf8_lossy(&writer.into_inner().unwrap_or_default()).into_owned()
+    String::from_utf8_lossy_owned(writer.into_inner().unwrap_or_default())
 }
 
 #[cfg(test)]

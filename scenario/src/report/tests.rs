@@ -8,6 +8,7 @@ use crate::values::Speed;
 use rumormill_node::chain::{BlockId, Hash256};
 use rumormill_node::proto::Time;
 use serde_json::{Value, json};
+use std::assert_matches;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
@@ -183,10 +184,10 @@ fn reports_name_the_build() {
 #[test]
 fn texts_without_a_run_are_no_reports() {
     for text in ["{}", "[]", "[[]]", "{\"figures\":[]}"] {
-        assert!(matches!(from_json(text), Err(ReadError::NoRun)), "{text}");
+        assert_matches!(from_json(text), Err(ReadError::NoRun), "{text}");
     }
     for text in ["{", "{\"figures\":{\"stale\":\"many\"}}"] {
-        assert!(matches!(from_json(text), Err(ReadError::Invalid(_))), "{text}");
+        assert_matches!(from_json(text), Err(ReadError::Invalid(_)), "{text}");
     }
     let runs = from_json("[{\"figures\":{}},{\"figures\":{\"stale\":2},\"of_a_later_version\":1}]")
         .unwrap();

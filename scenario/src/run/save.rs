@@ -172,7 +172,7 @@ pub fn save_preset_as(
 /// # Errors
 /// A message for the user if it is a path, or would look like an option in a command.
 pub(super) fn preset_name(typed: &str) -> Result<&str, String> {
-    let name = typed.strip_suffix(".toml").unwrap_or(typed);
+    let name = typed.trim_suffix(".toml");
     let is_name = name.starts_with(char::is_alphanumeric)
         && name.chars().all(is_in_name)
         && name.chars().count() <= MAX_NAME;

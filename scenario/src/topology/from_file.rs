@@ -210,7 +210,7 @@ impl NetworkFile {
     /// `n3` or `3` is prefixed with the node's real index if the two numbers differ.
     pub fn name(&self, node: u32) -> Option<String> {
         let name = &self.node(node)?.name;
-        Some(match name.strip_prefix('n').unwrap_or(name).parse::<u32>() {
+        Some(match name.trim_prefix('n').parse::<u32>() {
             Ok(number) if number == node => format!("n{node}"),
             Ok(_) => format!("n{node}:{name}"),
             Err(_) => name.clone(),

@@ -33,7 +33,7 @@ pub(super) fn random_cycles(nodes: &[u32], degree: u32, rng: &mut ChaCha8Rng) ->
     }
     if degree % 2 == 1 {
         shuffle(&mut order, rng);
-        edges.extend(order.chunks_exact(2).map(|pair| (pair[0], pair[1])));
+        edges.extend(order.as_chunks().0.iter().map(|&[a, b]| (a, b)));
     }
     edges
 }
@@ -121,7 +121,7 @@ pub(super) fn with_degrees(count: u32, degrees: &[DegreeShare], seed: u64) -> Ve
     }
 
     shuffle(&mut ends, &mut rng);
-    let edges = ends.chunks_exact(2).map(|pair| (pair[0], pair[1])).collect();
+    let edges = ends.as_chunks().0.iter().map(|&[a, b]| (a, b)).collect();
     connect_components(edges, count, &mut rng)
 }
 

@@ -52,7 +52,7 @@ pub(crate) fn time_unit(name: &str) -> Option<Decimal> {
 /// others.
 pub(crate) fn size_unit(name: &str) -> Option<Decimal> {
     let lower = name.to_ascii_lowercase();
-    let singular = lower.strip_suffix('s').unwrap_or(&lower);
+    let singular = lower.trim_suffix('s');
     let (prefix, bytes) = match singular.strip_suffix("bit") {
         Some(prefix) => (prefix, Decimal::new(125, -3)),
         None if name.ends_with('B') => (lower.strip_suffix('b')?, Decimal::new(1, 0)),

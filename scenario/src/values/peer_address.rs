@@ -75,7 +75,7 @@ impl FromStr for PeerAddress {
         }
 
         // A bare port means this machine, as does `:8080`, which is the dashboard's name for it.
-        let port = text.strip_prefix(':').unwrap_or(text);
+        let port = text.trim_prefix(':');
         if !port.is_empty() && port.bytes().all(|byte| byte.is_ascii_digit()) {
             return format!("{}:{port}", Ipv4Addr::LOCALHOST).parse();
         }
@@ -89,7 +89,7 @@ impl FromStr for PeerAddress {
         };
         let port = parse_port(port)?;
 
-        if let Some(bracketed) = host.strip_prefix('[').and_then(|rest| rest.strip_suffix(']')) {
+        if let Some(bracketed) = host.strip_circumfix('[', ']') {
             return ipv6_peer(bracketed, port);
         }
         check_host(host)?;

@@ -65,8 +65,8 @@ impl FromStr for Speed {
         if text == "max" {
             return Ok(Self::FULL);
         }
-        let factor = text.strip_suffix('x').unwrap_or(text);
-        let factor = Decimal::parse(factor.strip_prefix('+').unwrap_or(factor)).ok_or(ERROR)?;
+        let factor = text.trim_suffix('x');
+        let factor = Decimal::parse(factor.trim_prefix('+')).ok_or(ERROR)?;
         let percent = factor.times(Decimal::new(1, 2)).round();
         percent.filter(|percent| (SLOWEST..=FASTEST).contains(percent)).map(Self).ok_or(ERROR)
     }

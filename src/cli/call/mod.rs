@@ -134,8 +134,7 @@ fn tip(method: &Value, words: &[String]) -> String {
     // The user has probably written the keys of the fault as separate parameters, which they look
     // like.
     if is_made_up && method["name"] == "lab_fault" {
-        let keys: Vec<&str> =
-            words.iter().map(|word| word.strip_prefix("fault=").unwrap_or(word)).collect();
+        let keys: Vec<&str> = words.iter().map(|word| word.trim_prefix("fault=")).collect();
         let fault = shell::quote(&format!("fault={}", sanitize(&keys.join(" ")))).to_string();
         return format!(
             "\n\n  tip: the whole fault is one parameter: {} rpc lab_fault {fault}",

@@ -277,6 +277,7 @@ async fn serve(mut socket: WebSocketStream<TcpStream>, mut calls: mpsc::Receiver
 #[cfg(test)]
 mod tests {
     use super::*;
+    use std::assert_matches;
 
     #[tokio::test(start_paused = true)]
     async fn only_mining_may_take_longer_than_the_timeout() {
@@ -290,7 +291,7 @@ mod tests {
 
         let connection = Connection { calls };
         assert!(connection.call("mining_mine", Value::Null).await.is_ok());
-        assert!(matches!(connection.call("chain_tip", Value::Null).await, Err(CallError::Timeout)));
+        assert_matches!(connection.call("chain_tip", Value::Null).await, Err(CallError::Timeout));
     }
 
     #[tokio::test]
@@ -307,7 +308,7 @@ mod tests {
         while let Ok(event) = subscription
             .next()
             .await
-            .inspect_err(|error| assert!(matches!(error, CallError::FellBehind), "{error}"))
+            .inspect_err(|error| assert_matches!(error, CallError::FellBehind, "{error}"))
         {
             assert_eq!(event.get(), "1");
         }

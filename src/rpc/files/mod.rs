@@ -176,7 +176,7 @@ impl Endpoint {
     /// restart.
     pub fn name(&self) -> String {
         match (&self.node, &self.directory) {
-            (Some(node), _) => node.strip_prefix("127.0.0.1:").unwrap_or(node).to_owned(),
+            (Some(node), _) => node.trim_prefix("127.0.0.1:").to_owned(),
             (None, Some(directory)) => directory.display().to_string(),
             (None, None) => self.address.clone(),
         }

@@ -35,7 +35,6 @@ use hyper::service::service_fn;
 use hyper_util::rt::{TokioIo, TokioTimer};
 use rumormill_node::net::limits::ACCEPT_RECOVERY;
 use rumormill_node::util::lock;
-use std::convert::Infallible;
 use std::io;
 use std::io::ErrorKind;
 use std::net::SocketAddr;
@@ -232,7 +231,7 @@ fn spawn_connection(
     let respond = service_fn(move |request| {
         let service = Arc::clone(&service);
         let slot = Arc::clone(&respond_slot);
-        async move { Ok::<_, Infallible>(service.respond(request, slot).await) }
+        async move { Ok::<_, !>(service.respond(request, slot).await) }
     });
     let stream = TokioIo::new(ClientStream(stream));
     let connection = http.serve_connection(stream, respond).with_upgrades();

@@ -9,6 +9,7 @@ use rumormill_scenario::state::RunInfo;
 use rumormill_scenario::state::diagnosis::CatchUp;
 use rumormill_scenario::system_time;
 use serde_json::{Value, json};
+use std::assert_matches;
 use std::time::Duration;
 use tempfile::TempDir;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -235,10 +236,7 @@ async fn node_is_controlled_at_run_time() {
         ("127.0.0.1:0", "out of range"),
     ] {
         let rejected = client.call::<bool>("net_connect", json!({ "address": address })).await;
-        assert!(
-            matches!(&rejected, Err(ClientError::Failed(text)) if text.contains(error)),
-            "{rejected:?}"
-        );
+        assert_matches!(&rejected, Err(ClientError::Failed(text)) if text.contains(error));
     }
     let address = format!("{}@localhost:{}", "ab".repeat(32), server.rpc.address().port());
     assert!(client.call::<bool>("net_connect", json!({ "address": address })).await.unwrap());
@@ -258,10 +256,7 @@ async fn node_is_controlled_at_run_time() {
         assert!(client.call::<Value>(method, parameters).await.is_err(), "{method}");
     }
     let unsupported = client.call::<Value>("lab_kill", json!({})).await;
-    assert!(
-        matches!(&unsupported, Err(ClientError::Failed(error)) if error.contains("single node")),
-        "{unsupported:?}"
-    );
+    assert_matches!(&unsupported, Err(ClientError::Failed(error)) if error.contains("single node"));
     server.stop().await;
 }
 
@@ -277,10 +272,7 @@ async fn blocks_on_request_raise_the_difficulty_only_if_wanted() {
     assert_eq!(mine(json!({ "blocks": 2 })).await.unwrap().len(), 2);
     let refused = mine(json!({ "blocks": 50 })).await;
     let reason = "50 blocks at once would raise the difficulty";
-    assert!(
-        matches!(&refused, Err(ClientError::Failed(error)) if error.contains(reason)),
-        "{refused:?}"
-    );
+    assert_matches!(&refused, Err(ClientError::Failed(error)) if error.contains(reason));
     let tip: Value = client.call("chain_tip", json!({})).await.unwrap();
     assert_eq!(tip["height"], 2, "none of them is mined");
     assert_eq!(mine(json!({ "blocks": 50, "raise_difficulty": true })).await.unwrap().len(), 50);
@@ -472,7 +464,7 @@ async fn malformed_and_excessive_requests_are_errors() {
         let (_, answer) = server.http("POST", "/", &[], body).await;
         let found =
             serde_json::from_str::<Value>(&answer).map(|answer| answer["error"]["code"].as_i64());
-        assert!(matches!(&found, Ok(Some(found)) if *found == code), "{:.80}: {answer}", body);
+        assert_matches!(&found, Ok(Some(found)) if *found == code, "{:.80}: {answer}", body);
     }
     let batch = vec![request("chain_tip", &json!([])); 101].join(",");
     let (_, answer) = server.http("POST", "/", &[], &format!("[{batch}]")).await;

@@ -2,6 +2,7 @@ use super::*;
 use rumormill_node::chain::{AccountId, BlockId, ChainSpec, NodeId, PaymentStatus, Transfer, TxId};
 use rumormill_node::proto::{ConnectionId, DialError, Event, NodeEvent, Time};
 use rumormill_scenario::state::Names;
+use std::assert_matches;
 use std::cell::Cell;
 use std::io::Write;
 use std::time::Duration;
@@ -15,7 +16,7 @@ fn missing_directory_is_created_and_a_file_is_rejected() {
     let file = parent.path().join("file");
     std::fs::write(&file, "x").unwrap();
     let error = open(&file).unwrap_err();
-    assert!(matches!(error, LogError::Directory { directory, .. } if directory == file));
+    assert_matches!(error, LogError::Directory { directory, .. } if directory == file);
 }
 
 #[test]
@@ -47,7 +48,7 @@ fn filters_are_levels_or_lists() {
         assert!(filter.would_enable(current, &tracing::Level::DEBUG), "{earlier}");
     }
     let parsed = parse_filter("rumormill=loud");
-    assert!(matches!(parsed, Err(LogError::Filter { filter, .. }) if filter == "rumormill=loud"));
+    assert_matches!(parsed, Err(LogError::Filter { filter, .. }) if filter == "rumormill=loud");
 }
 
 #[test]
@@ -165,12 +166,12 @@ fn lost_records_are_a_failure_until_the_next_one_is_written() {
         (failure.has_changed().unwrap(), failure.borrow_and_update().clone().unwrap_or_default())
     };
     assert_eq!(write("12345"), (false, String::new()));
-    assert!(matches!(write("1234567"), (true, error) if error.contains("cannot be written")));
+    assert_matches!(write("1234567"), (true, error) if error.contains("cannot be written"));
     assert!(!write("1234567").0, "the same again");
     room.set(1_000);
     assert_eq!(write("12345"), (true, String::new()));
     let outcome = write("a record beyond the limit");
-    assert!(matches!(outcome, (true, error) if error.contains("nothing more until midnight")));
+    assert_matches!(outcome, (true, error) if error.contains("nothing more until midnight"));
     day.set(6);
     assert_eq!(write("next day"), (true, String::new()));
 }

@@ -51,7 +51,7 @@ pub(super) struct QueueWriter {
 impl Write for QueueWriter {
     fn write(&mut self, record: &[u8]) -> io::Result<usize> {
         let admit = |waiting| (waiting < self.priority.room()).then_some(waiting + 1);
-        if self.counts.waiting.fetch_update(Ordering::Relaxed, Ordering::Relaxed, admit).is_ok() {
+        if self.counts.waiting.try_update(Ordering::Relaxed, Ordering::Relaxed, admit).is_ok() {
             // The queue carries only bytes, so the first one is the priority.
             self.queue.write_all(&[&[self.priority as u8], record].concat())?;
         } else {

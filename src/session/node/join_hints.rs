@@ -6,7 +6,6 @@ use crate::config::Settings;
 use crate::session::Outputs;
 use crate::session::own_address::AddressWatcher;
 use rumormill_scenario::state::model::{HostReport, JoinHints};
-use std::convert::Infallible;
 use std::net::{IpAddr, SocketAddr};
 use std::path::Path;
 
@@ -19,7 +18,7 @@ pub(super) async fn keep_current(
     cluster: Option<&Path>,
     listening: Option<SocketAddr>,
     outputs: &Outputs,
-) -> Infallible {
+) -> ! {
     let dialed_ports = settings.peers.iter().map(|peer| peer.port).collect();
     let options = match cluster {
         Some(cluster) => vec!["--cluster".to_owned(), cluster.display().to_string()],

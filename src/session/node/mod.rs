@@ -110,7 +110,7 @@ async fn run_steps(
         outputs,
     );
     let reason = tokio::select! {
-        never = join_hints, if plan.session.has_dashboard() => match never {},
+        never = join_hints, if plan.session.has_dashboard() => never,
         reason = serve::serve(&plan, arguments.traffic, &mut running, outputs, shutdown) => reason,
     };
 

@@ -21,8 +21,7 @@ pub(super) const RESERVE: u64 = 1_000;
 
 /// Parses the value of `--traffic`: a rate in payments per second.
 pub(super) fn parse_rate(text: &str) -> Result<f64, String> {
-    let rate =
-        text.strip_suffix("/s").unwrap_or(text).parse().ok().filter(|rate| RATES.contains(rate));
+    let rate = text.trim_suffix("/s").parse().ok().filter(|rate| RATES.contains(rate));
     rate.ok_or_else(|| {
         format!(
             "write the payments a second, from {} to {}, as in --traffic 0.5",

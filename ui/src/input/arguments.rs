@@ -244,7 +244,7 @@ pub(super) fn parse_percent(text: &str, ui: &UiState) -> Option<u32> {
 /// Parses a data rate into bytes per second. `/s` is optional, and `50k` and `50kb` are short for
 /// `50kB`.
 pub(super) fn parse_rate(text: &str, _: &UiState) -> Option<u64> {
-    let size = text.strip_suffix("/s").unwrap_or(text);
+    let size = text.trim_suffix("/s");
     let has_unit = size.ends_with(char::is_alphabetic);
     if !has_unit {
         return None;
@@ -252,7 +252,7 @@ pub(super) fn parse_rate(text: &str, _: &UiState) -> Option<u64> {
 
     let rate = values::parse_size(size).or_else(|| {
         // Read `50k` and `50kb` as `50kB`.
-        let without_b = size.strip_suffix('b').unwrap_or(size);
+        let without_b = size.trim_suffix('b');
         values::parse_size(&format!("{without_b}B"))
     })?;
     (rate > 0).then_some(rate)

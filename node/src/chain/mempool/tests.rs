@@ -2,6 +2,7 @@ use super::*;
 use crate::chain::{Account, Signature, Transfer};
 use crate::testing::chain::{keys, pay};
 use proptest::prelude::*;
+use std::assert_matches;
 
 const HOUR: u64 = POOL_EXPIRY_MS;
 
@@ -91,7 +92,7 @@ fn replacement_needs_a_higher_fee() {
         let mut again = pay(0, 0, 0, fee);
         pool.insert(again, 0).unwrap();
         again.signature = Signature([1; 64]);
-        assert!(matches!(pool.insert(again, 0), Err(PoolError::FeeTooLowToReplace(_))));
+        assert_matches!(pool.insert(again, 0), Err(PoolError::FeeTooLowToReplace(_)));
     }
 }
 

@@ -102,8 +102,8 @@ fn bucket(accounts: Vec<(AccountId, Account)>) -> Node {
 /// Hashes a branch from the hashes of its children; zeros for missing ones.
 pub(super) fn branch_hash<'a>(children: impl Iterator<Item = &'a [u8; 32]>) -> [u8; 32] {
     let mut bytes = [0; FANOUT * 32];
-    for (place, hash) in bytes.chunks_exact_mut(32).zip(children) {
-        place.copy_from_slice(hash);
+    for (place, hash) in bytes.as_chunks_mut().0.iter_mut().zip(children) {
+        *place = *hash;
     }
     Sha256::new().chain_update(BRANCH_TAG).chain_update(bytes).finalize().into()
 }

@@ -75,6 +75,7 @@ mod tests {
     use crate::chain::{AccountId, ChainSpec, KeyPair, Transfer};
     use crate::proto::Config;
     use crate::store::MemoryStore;
+    use std::assert_matches;
     use std::sync::Arc;
 
     /// Serves the clients until a request has its answer.
@@ -122,7 +123,7 @@ mod tests {
 
         let without_coins =
             answer(&mut clients, &mut simulation, client.transfer(transfer.to, 5, 1)).await;
-        assert!(matches!(without_coins, Err(RequestError::Rejected(_))), "{without_coins:?}");
+        assert_matches!(without_coins, Err(RequestError::Rejected(_)));
 
         simulation.kill(0);
         assert_eq!(

@@ -13,6 +13,7 @@ use crate::store::{Batch, DiskSwitch, MemoryStore, SharedStore, Store};
 use crate::testing::gossip::noise;
 use crate::testing::nodes::TIMEOUT;
 use crate::wire::Message;
+use std::assert_matches;
 use std::path::PathBuf;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -79,9 +80,9 @@ async fn submitted_transactions_are_accepted_or_rejected() {
     let mempool: Vec<_> = node.mempool().await.unwrap().iter().map(Transaction::id).collect();
     assert_eq!(mempool, [paid, submitted]);
 
-    assert!(matches!(node.transfer(to, u64::MAX, 1).await, Err(RequestError::Rejected(_))));
+    assert_matches!(node.transfer(to, u64::MAX, 1).await, Err(RequestError::Rejected(_)));
     let forged = transfer.sign(&KeyPair::from_seed([9; 32]));
-    assert!(matches!(node.submit(forged).await, Err(RequestError::Rejected(_))));
+    assert_matches!(node.submit(forged).await, Err(RequestError::Rejected(_)));
     node.stop().await.unwrap();
 }
 
@@ -316,7 +317,7 @@ async fn stop_reports_a_failed_commit() {
     assert_eq!(result, Ok(()));
     disk.set_full(true);
     let (result, _) = stop_after(Output::Store(batch), store()).await;
-    assert!(matches!(&result, Err(error) if error.to_string().contains("no space")), "{result:?}");
+    assert_matches!(&result, Err(error) if error.to_string().contains("no space"));
 }
 
 #[tokio::test]

@@ -162,6 +162,7 @@ async fn refuse(stream: &mut impl ByteStream, refusal: Refusal) {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use std::assert_matches;
     use tokio::io::duplex;
 
     /// Reads `bytes` as a dialer that uses `ours`.
@@ -198,14 +199,14 @@ mod tests {
                     if parsed == theirs
             ));
         }
-        assert!(matches!(read(b"refused:f\n", Transport::Tls).await, Err(SecureError::Full)));
+        assert_matches!(read(b"refused:f\n", Transport::Tls).await, Err(SecureError::Full));
         for similar in [b"refused:x\n", b"refused:\x1b\n", b"refused:ff", b"reference\n"] {
             assert!(matches!(
                 read(similar, Transport::Tls).await,
                 Err(SecureError::UnknownProtocol(b'r', b'e'))
             ));
         }
-        assert!(matches!(read(b"refused:", Transport::Tls).await, Err(SecureError::Io(_))));
+        assert_matches!(read(b"refused:", Transport::Tls).await, Err(SecureError::Io(_)));
         assert_eq!(read(&[0, 192, 7], Transport::Noise).await.unwrap(), [0, 192]);
     }
 
@@ -232,7 +233,7 @@ mod tests {
                     assert_eq!(result.unwrap(), first_bytes(ours));
                     assert!(received.is_empty());
                 } else {
-                    assert!(matches!(result, Err(SecureError::Incompatible { .. })));
+                    assert_matches!(result, Err(SecureError::Incompatible { .. }));
                     assert_eq!(received, Refusal::Transport(ours).bytes());
                 }
             }
@@ -261,7 +262,7 @@ mod tests {
             };
             tokio::select! {
                 result = read_dialer(&mut near, Transport::Noise) => {
-                    assert!(matches!(result, Err(SecureError::Incompatible { .. })));
+                    assert_matches!(result, Err(SecureError::Incompatible { .. }));
                 }
                 () = sending => unreachable!(),
             }

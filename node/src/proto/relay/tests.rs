@@ -7,6 +7,7 @@ use crate::proto::testing::{Fixture, peer_keys};
 use crate::proto::{Config, Direction, DropReason, Event, Output, SubmitError};
 use crate::testing::chain::{Builder, easy_spec, pay};
 use crate::wire::{Capabilities, Message, MessageKind};
+use std::assert_matches;
 
 fn fixture(peers: u8) -> (Fixture, Relay, Ledger, Mempool) {
     let mut fixture = Fixture::new(Config::default());
@@ -53,7 +54,7 @@ fn requests_to_one_peer_are_limited() {
     }
     let requests = fixture.take_sent(connection(1));
     let [only] = &requests[..] else { panic!("{requests:?}") };
-    assert!(matches!(&**only, Message::GetData { ids } if ids.len() == TRANSACTIONS_IN_FLIGHT));
+    assert_matches!(&**only, Message::GetData { ids } if ids.len() == TRANSACTIONS_IN_FLIGHT);
     relay.on_announce(
         &mut fixture.cx,
         &mut fixture.peers,

@@ -3,6 +3,7 @@
 use super::*;
 use crate::proto::limits::{CLAIM_TIMEOUT, HEADERS_PATIENCE};
 use crate::wire::limits::MAX_HEADERS;
+use std::assert_matches;
 
 impl TestNode {
     /// Connects a peer that claims a chain of a billion blocks.
@@ -212,7 +213,7 @@ fn proven_chain_counts_until_one_of_its_blocks_is_invalid() {
     test.receive(2, Message::Headers { answer: false, headers });
     // Over a slow line, its first block takes long.
     for _ in 0..90 {
-        assert!(matches!(test.sync(), (SyncPhase::Blocks, 10)), "{:?}", test.sync());
+        assert_matches!(test.sync(), (SyncPhase::Blocks, 10));
         test.handle(Input::ReceivedChunk { connection: connection(2) });
         test.stay_connected(SECOND);
     }

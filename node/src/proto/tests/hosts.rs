@@ -1,6 +1,7 @@
 //! Peers with host names.
 
 use super::*;
+use std::assert_matches;
 use std::net::IpAddr;
 
 const NAME: &str = "peer.test";
@@ -343,6 +344,6 @@ fn host_is_forgotten_by_its_name_or_by_an_address() {
         );
         test.handle(Input::Command(command));
         let last = test.events.last();
-        assert!(matches!(last, Some(Event::Warning { text }) if text.starts_with("cannot forget")));
+        assert_matches!(last, Some(Event::Warning { text }) if text.starts_with("cannot forget"));
     }
 }

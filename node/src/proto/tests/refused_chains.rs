@@ -6,6 +6,7 @@ use crate::chain::limits::MAX_FUTURE_MS;
 use crate::proto::limits::{LOW_WORK_HEADERS, RIVAL_WEIGHING};
 use crate::testing::chain::BLOCK_TIME;
 use crate::wire::limits::MAX_HEADERS;
+use std::assert_matches;
 
 const PEER: u8 = 2;
 
@@ -243,7 +244,7 @@ fn long_light_chain_is_a_fault_only_with_a_claim_to_more_work() {
     assert_eq!(test.reputation(PEER), 0);
     let requests = test.take_sent(PEER.into());
     let [only] = &requests[..] else { panic!("{requests:?}") };
-    assert!(matches!(**only, Message::GetHeadersUntil { limit: 1, .. }), "{only:?}");
+    assert_matches!(**only, Message::GetHeadersUntil { limit: 1, .. }, "{only:?}");
 
     let (test, sent) = offer_endless_chain(|own| own + 1);
     assert_eq!(sent, limit);

@@ -1,6 +1,7 @@
 //! A peer's height is what the peer has told or shown the node, and is only for display.
 
 use super::*;
+use std::assert_matches;
 
 impl TestNode {
     fn connect_reporting_peer(&mut self, n: u8) {
@@ -48,8 +49,8 @@ fn only_a_peer_with_the_capability_gets_the_tip_in_its_pong() {
     for peer in [1, 2] {
         test.receive(peer, Message::Ping { nonce: 5, time: 0 });
     }
-    assert!(matches!(*test.take_sent(1)[0], Message::Pong { nonce: 5, .. }));
-    assert!(matches!(*test.take_sent(2)[0], Message::TipPong { nonce: 5, height: 1 }));
+    assert_matches!(*test.take_sent(1)[0], Message::Pong { nonce: 5, .. });
+    assert_matches!(*test.take_sent(2)[0], Message::TipPong { nonce: 5, height: 1 });
 }
 
 #[test]

@@ -71,6 +71,7 @@ mod tests {
     use super::*;
     use crate::store::layout::META;
     use redb::ReadableDatabase;
+    use std::assert_matches;
 
     #[test]
     fn database_without_a_full_sync_is_locked_and_is_an_ordinary_one() {
@@ -81,7 +82,7 @@ mod tests {
         let transaction = database.begin_write().unwrap();
         transaction.open_table(META).unwrap();
         transaction.commit().unwrap();
-        assert!(matches!(open(&path, false), Err(DatabaseError::DatabaseAlreadyOpen)));
+        assert_matches!(open(&path, false), Err(DatabaseError::DatabaseAlreadyOpen));
         drop(database);
         assert!(open(&path, false).unwrap().begin_read().unwrap().open_table(META).is_ok());
     }

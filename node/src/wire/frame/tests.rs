@@ -6,6 +6,7 @@ use crate::wire::{
 };
 use proptest::collection::vec;
 use proptest::prelude::*;
+use std::assert_matches;
 
 /// A frame that owns its bytes.
 #[derive(Clone, Debug, PartialEq)]
@@ -74,7 +75,7 @@ fn excessive_length_is_rejected_with_its_fourth_byte() {
     let mut input: &[u8] = &[0xff; 3];
     assert_eq!(reader.next(&mut input), Ok(None));
     let mut input: &[u8] = &[0xff];
-    assert!(matches!(reader.next(&mut input), Err(WireError::TooLong { max: MAX_PAYLOAD, .. })));
+    assert_matches!(reader.next(&mut input), Err(WireError::TooLong { max: MAX_PAYLOAD, .. }));
     assert!(reader.capacity() < 64);
 }
 

@@ -6,6 +6,7 @@ use rumormill_node::chain::{ChainSpec, NodeId};
 use rumormill_node::testing::nodes::TIMEOUT;
 use rumormill_node::testing::raw_peer;
 use rumormill_node::wire::{Hello, Message, decode, encode};
+use std::assert_matches;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Instant, SystemTime, UNIX_EPOCH};
@@ -266,7 +267,7 @@ impl Session {
         let hello = self.hello(spec);
         assert!(self.send(&Message::Handshake { hello }).await, "the connection is closed");
         let answer = self.receive().await.expect("an honest hello is refused");
-        assert!(matches!(answer, Message::HandshakeAck { version: 1, .. }), "{answer:?}");
+        assert_matches!(answer, Message::HandshakeAck { version: 1, .. });
     }
 
     /// Completes the handshake of a client that was dialed.

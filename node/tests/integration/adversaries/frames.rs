@@ -7,6 +7,7 @@ use rumormill_node::proto::limits::UNKNOWN_MESSAGES;
 use rumormill_node::proto::{Bandwidth, DisconnectReason, Misbehavior};
 use rumormill_node::wire::limits::{MAX_HANDSHAKE_PAYLOAD, MAX_PAYLOAD};
 use rumormill_node::wire::{Capabilities, ErrorCode, Hello, Message, MessageKind, encode};
+use std::assert_matches;
 use tokio::io::AsyncWriteExt;
 
 /// The reputation that a malformed frame costs, in hundredths.
@@ -125,7 +126,7 @@ async fn flipped_bit_in_a_record_ends_the_connection() {
             "byte {at}: {received:?}"
         );
         let reason = fixture.disconnect_reason(session.id()).await;
-        assert!(matches!(reason, DisconnectReason::Encryption(_)), "byte {at}: {reason}");
+        assert_matches!(reason, DisconnectReason::Encryption(_), "byte {at}: {reason}");
     }
     fixture.finish().await;
 }

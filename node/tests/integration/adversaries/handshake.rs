@@ -9,6 +9,7 @@ use rumormill_node::net::secure::SecureError;
 use rumormill_node::proto::{Command, DialError, DisconnectReason, Event, Misbehavior};
 use rumormill_node::testing::nodes::PATIENT;
 use rumormill_node::wire::{ErrorCode, GoodbyeReason, Hello, Message, MessageKind, encode};
+use std::assert_matches;
 use std::time::Duration;
 use tokio::io::AsyncWriteExt;
 use tokio::net::TcpListener;
@@ -108,10 +109,7 @@ async fn wrong_chain_or_version_is_refused_with_the_reason() {
     let hello = Hello { genesis: BlockId([9; 32]), ..session.hello(spec) };
     session.send(&Message::HandshakeAck { hello, version: 1, seen: [0; 16] }).await;
     let received = session.receive_all().await;
-    assert!(
-        matches!(&received[..], [Message::Error { code: ErrorCode::WrongChain, .. }]),
-        "{received:?}"
-    );
+    assert_matches!(&received[..], [Message::Error { code: ErrorCode::WrongChain, .. }]);
     fixture.disconnect_reason(session.id()).await;
     for _ in 0..5 {
         fixture.check_with_new_block().await;
@@ -192,10 +190,7 @@ async fn other_protocols_and_invalid_transport_handshakes_are_closed() {
     let hello = Hello { node: fixture.honest.id(), ..session.hello(&fixture.lab.spec) };
     session.send(&Message::Handshake { hello }).await;
     let received = session.receive_all().await;
-    assert!(
-        matches!(&received[..], [Message::Error { code: ErrorCode::WrongIdentity, .. }]),
-        "{received:?}"
-    );
+    assert_matches!(&received[..], [Message::Error { code: ErrorCode::WrongIdentity, .. }]);
     // Unencrypted frames after the handshake.
     let mut session = fixture.connect_peer(3).await;
     session.write_raw(&encode(&Message::Heartbeat)).await;
@@ -237,10 +232,7 @@ async fn floods_of_goodbyes_and_errors_end_the_connection() {
         session.receive_all().await;
         let reason = fixture.disconnect_reason(session.id()).await;
         let is_clean = |text: &str| !text.contains(char::is_control);
-        assert!(
-            matches!(&reason, DisconnectReason::Refused { text, .. } if is_clean(text)),
-            "{reason:?}"
-        );
+        assert_matches!(&reason, DisconnectReason::Refused { text, .. } if is_clean(text));
     }
     // An unknown reason.
     let mut session = fixture.connect_peer(200).await;

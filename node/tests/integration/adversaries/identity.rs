@@ -7,6 +7,7 @@ use rumormill_node::chain::NodeId;
 use rumormill_node::proto::{Command, Config, ConnectionId, Direction, Event, Timing};
 use rumormill_node::testing::nodes::{EventLog, LoggedEvent, NEVER, PATIENT, TIMEOUT};
 use rumormill_node::wire::{GoodbyeReason, Message};
+use std::assert_matches;
 use std::collections::BTreeSet;
 use std::io::Write;
 use std::net::{Ipv4Addr, SocketAddr};
@@ -98,10 +99,7 @@ async fn check_duplicate(fixture: &Fixture, stream: TcpStream, identity: &Identi
     let hello = second.hello(&fixture.lab.spec);
     second.send(&Message::Handshake { hello }).await;
     let received = second.receive_all().await;
-    assert!(
-        matches!(&received[..], [Message::Goodbye { reason: GoodbyeReason::Duplicate }]),
-        "{received:?}"
-    );
+    assert_matches!(&received[..], [Message::Goodbye { reason: GoodbyeReason::Duplicate }]);
 }
 
 /// How often a node became a peer.
@@ -152,10 +150,7 @@ async fn node_with_several_addresses_has_one_connection() {
     fixture.victim.command(Command::Connect(addresses[1]));
     let mut second = Session::accept(listeners[1].accept().await.unwrap().0, &identity).await;
     let received = second.receive_all().await;
-    assert!(
-        matches!(&received[..], [Message::Goodbye { reason: GoodbyeReason::Duplicate }]),
-        "{received:?}"
-    );
+    assert_matches!(&received[..], [Message::Goodbye { reason: GoodbyeReason::Duplicate }]);
     for _ in 0..3 {
         fixture.check_with_new_block().await;
         first.ping().await;

@@ -221,7 +221,7 @@ mod tests {
         prop_oneof![
             Just(Selection::All),
             proptest::collection::vec(0..COUNT, 1..5).prop_map(Selection::of_nodes),
-            (0..COUNT).prop_map(|first| Selection::of([first..=COUNT - 1])),
+            (0..COUNT).prop_map(|first| Selection::of_nodes(first..COUNT)),
         ]
     }
 
@@ -322,7 +322,7 @@ mod tests {
             (selection(), selection(), any::<bool>(), cutting(60))
                 .prop_map(|(from, to, one_way, change)| Fault::Link { from, to, one_way, change }),
             (1..COUNT).prop_map(|cut| Fault::Partition {
-                groups: vec![Selection::of([0..=cut - 1]), Selection::of([cut..=COUNT - 1])]
+                groups: vec![Selection::of_nodes(0..cut), Selection::of_nodes(cut..COUNT)]
             }),
             selection().prop_map(Fault::Pause),
             selection().prop_map(Fault::Kill),
@@ -340,7 +340,7 @@ mod tests {
     }
 
     fn timeline() -> impl Strategy<Value = Vec<TimelineEntry>> {
-        let late = Selection::of([PLAIN..=COUNT - 1]);
+        let late = Selection::of_nodes(PLAIN..COUNT);
         let entry = (time(0, RUN / 2), fault(late), option::of(time(1, RUN / 2))).prop_map(
             |(at, (fault, undone), duration)| TimelineEntry {
                 at,
@@ -507,8 +507,8 @@ mod tests {
             own in settings(),
             name in "[a-m][a-z0-9_-]{0,9}",
             starts in prop_oneof![
-                Just(Selection::of([0..=PLAIN - 1])),
-                Just(Selection::of([2..=PLAIN - 1])),
+                Just(Selection::of_nodes(0..PLAIN)),
+                Just(Selection::of_nodes(2..PLAIN)),
                 Just(Selection::Some(Vec::new())),
             ],
         ) -> Nodes {

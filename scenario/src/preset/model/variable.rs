@@ -142,6 +142,7 @@ pub(crate) fn fill(text: &str, mut value: impl FnMut(&str) -> Option<String>) ->
 #[cfg(test)]
 mod tests {
     use super::*;
+    use std::assert_matches;
 
     #[test]
     fn only_known_names_are_replaced_and_only_once() {
@@ -153,7 +154,7 @@ mod tests {
     #[test]
     fn no_measure_hides_the_value_of_an_event() {
         for name in EventValue::VARIANTS {
-            assert!(matches!(Variable::named(name), Some(Variable::Event(_))), "{name}");
+            assert_matches!(Variable::named(name), Some(Variable::Event(_)), "{name}");
         }
     }
 

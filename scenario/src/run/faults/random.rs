@@ -76,8 +76,8 @@ impl RandomFaults {
             number,
         ];
         let mut key = [0; 32];
-        for (bytes, word) in key.chunks_exact_mut(8).zip(words) {
-            bytes.copy_from_slice(&word.to_le_bytes());
+        for (bytes, word) in key.as_chunks_mut().0.iter_mut().zip(words) {
+            *bytes = word.to_le_bytes();
         }
         let mut random = ChaCha8Rng::from_seed(key);
 

@@ -1,6 +1,7 @@
 use super::*;
 use crate::preset::Scene;
 use crate::state::model::ClockMode;
+use std::assert_matches;
 
 /// Continues a run that pauses.
 struct Continuing {
@@ -165,7 +166,7 @@ fn condition_on_named_nodes_waits_for_all_of_them() {
         { when = "height", at_least = 2, note = "all that run" },
     "#;
     let (notes, _) = notes(timeline, Speed::FULL);
-    assert!(matches!(&notes[..], [(..20, _), (20.., last)] if last == "named"), "{notes:?}");
+    assert_matches!(&notes[..], [(..20, _), (20.., last)] if last == "named");
 }
 
 #[test]

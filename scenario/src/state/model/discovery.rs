@@ -109,7 +109,7 @@ impl KnownAddress {
             GIVEN => "the user",
             KEPT => "an earlier run",
             FROM_ITSELF => self.name.as_deref().unwrap_or("that node"),
-            source => source.strip_prefix("from ").unwrap_or(source),
+            source => source.trim_prefix("from "),
         }
     }
 }

@@ -400,7 +400,7 @@ impl SequenceMessage {
         }
 
         // An object loses its outer braces. The closing one is missing if the data is truncated.
-        let fields = data.strip_prefix('{').map(|rest| rest.strip_suffix('}').unwrap_or(rest));
+        let fields = data.strip_prefix('{').map(|rest| rest.trim_suffix('}'));
         let is_object = fields.is_some();
         punctuated(fields.unwrap_or(&data), |character, depth| match character {
             '"' => Some(""),

@@ -325,6 +325,7 @@ mod tests {
     use super::*;
     use crate::testing::run::{Run, id};
     use rumormill_node::proto::Direction;
+    use std::assert_matches;
     use std::time::Duration;
 
     #[test]
@@ -363,7 +364,7 @@ mod tests {
             panic!("{:?}", snapshot.nodes[0].absent_peers)
         };
         assert_eq!((peer.name.as_str(), peer.since), (":8007", Duration::from_secs(1)));
-        assert!(matches!(peer.absence, Absence::Left(_)), "{peer:?}");
+        assert_matches!(peer.absence, Absence::Left(_), "{peer:?}");
 
         run.connect_end(3_000, 0, id(7), 2, Direction::Inbound);
         assert_eq!(run.snapshot(3_500).nodes[0].absent_peers, []);

@@ -13,7 +13,7 @@ use csv::{Reader, ReaderBuilder, StringRecord};
 const HEADER_SEARCH_LINES: usize = 50;
 
 /// The characters that may separate cells, in the order in which they are tried.
-const DELIMITERS: [u8; 4] = [b',', b';', b'\t', b'|'];
+const DELIMITERS: [u8; 4] = *b",;\t|";
 
 /// Reads the nodes and links of a CSV file into `builder`.
 pub(super) fn read(text: &str, mut builder: Builder) -> Result<Builder, ParseError> {
@@ -333,7 +333,7 @@ fn next_cell_offset(text: &str, offset: usize, cell: &str) -> usize {
 /// number, as in `'=a` and `="007"`.
 fn unescape(cell: &str) -> &str {
     let cell = cell.trim();
-    if let Some(number) = cell.strip_prefix("=\"").and_then(|rest| rest.strip_suffix('"')) {
+    if let Some(number) = cell.strip_circumfix("=\"", '"') {
         return number;
     }
     if write::is_escaped_formula(cell) { &cell[1..] } else { cell }

@@ -220,7 +220,7 @@ fn is_comment(line: &str) -> bool {
 
 /// Returns the character that separates the cells of a line, or `None` if spaces do.
 pub(super) fn delimiter(line: &str) -> Option<u8> {
-    [b';', b'\t', b'|', b','].into_iter().find(|delimiter| line.as_bytes().contains(delimiter))
+    b";\t|,".iter().copied().find(|delimiter| line.as_bytes().contains(delimiter))
 }
 
 /// Splits a line into cells at `delimiter`, or at spaces if there is none.

@@ -145,7 +145,7 @@ pub(super) struct Signed {
 
 impl Signed {
     fn parse(text: &str) -> Option<Self> {
-        let magnitude = Decimal::parse(text.strip_prefix(['+', '-']).unwrap_or(text))?;
+        let magnitude = Decimal::parse(text.trim_prefix(['+', '-']))?;
         Some(Self { is_negative: text.starts_with('-') && !magnitude.is_zero(), magnitude })
     }
 }

@@ -7,6 +7,7 @@ use rumormill_scenario::preset::{DoubleSpend, Fault};
 use rumormill_scenario::state::RunEvent;
 use rumormill_scenario::state::model::{RunCommand, UserCommand};
 use rumormill_scenario::values::Selection;
+use std::assert_matches;
 
 fn older_program(snapshot: Arc<Snapshot>) -> App {
     let mut app = App::new(Options::default());
@@ -36,7 +37,7 @@ fn program_of_an_earlier_release_is_offered_only_what_it_can_receive() {
     assert!(menu.contains("Kill"), "{menu}");
     assert!(!menu.contains("Spam"), "{menu}");
 
-    assert!(matches!(handle(&mut app, "A"), Some(UserCommand::Inject(_))));
+    assert_matches!(handle(&mut app, "A"), Some(UserCommand::Inject(_)));
     assert_eq!(app.run_command("misbehave spam"), None);
     assert!(page(&mut app).contains("this program cannot do that"));
 }

@@ -6,6 +6,7 @@ use rumormill_scenario::preset::{DoubleSpend, Fault};
 use rumormill_scenario::state::diagnosis::diagnose;
 use rumormill_scenario::state::model::{NodeState, RunKind};
 use rumormill_scenario::values::{LinkChange, Selection};
+use std::assert_matches;
 use std::time::Duration;
 
 /// Checks the effect that the help text describes.
@@ -716,7 +717,7 @@ fn check_popup_key(app: &mut App, action: Action) {
             assert!(!page(app).contains("Latency on"));
         }
         Action::Confirm => {
-            assert!(matches!(act(app, action), Some(HostCommand::Fault(FaultRequest::Inject(_)))))
+            assert_matches!(act(app, action), Some(HostCommand::Fault(FaultRequest::Inject(_))))
         }
         Action::PreviousField | Action::NextField => {
             act(app, action);

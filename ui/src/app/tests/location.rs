@@ -3,6 +3,7 @@
 
 use super::*;
 use rumormill_scenario::preset::Fault;
+use std::assert_matches;
 
 /// The keys that mark the selected node and select the next one.
 const MARK_AND_MOVE: &str = "vj";
@@ -171,8 +172,5 @@ fn going_back_restores_an_enlarged_panel() {
 fn going_back_to_a_link_listens_again() {
     let open_link = "3\n";
     let command = press_code(&mut after(&format!("{open_link}{VISIT_LOGS}")), KeyCode::Esc);
-    assert!(
-        matches!(command, Some(HostCommand::Playback(PlaybackRequest::Listen(Some(_))))),
-        "{command:?}"
-    );
+    assert_matches!(command, Some(HostCommand::Playback(PlaybackRequest::Listen(Some(_)))));
 }

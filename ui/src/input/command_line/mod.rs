@@ -383,6 +383,7 @@ mod tests {
     use rumormill_scenario::state::model::{NodeRequest, UndoTarget};
     use rumormill_scenario::testing::snapshots;
     use rumormill_scenario::values::LinkChange;
+    use std::assert_matches;
     use std::sync::Arc;
     use std::time::Duration;
 
@@ -523,7 +524,7 @@ mod tests {
 
     #[test]
     fn node_pays_only_what_it_has() {
-        assert!(matches!(sent("pay n1 n2 1000"), HostCommand::Node(_, NodeRequest::Pay { .. })));
+        assert_matches!(sent("pay n1 n2 1000"), HostCommand::Node(_, NodeRequest::Pay { .. }));
         assert!(
             error("pay n1 n2 50000").starts_with("n1 has 1260.50 coins"),
             "{}",

@@ -7,6 +7,7 @@ use crate::net::connection_handle::Uplink;
 use crate::net::limits::{RECORD_HEADER, RECORD_TAG};
 use crate::proto::Bandwidth;
 use crate::wire::Capabilities;
+use std::assert_matches;
 use tokio::time::timeout;
 
 const MS: Duration = Duration::from_millis(1);
@@ -263,7 +264,7 @@ async fn corrupted_record_ends_the_connection() {
     assert_eq!(*two.message().await, ping(1));
     one.handle.set_conditions(LinkConditions { corrupt: MILLION, ..slow(1) });
     one.send(&ping(2), Critical);
-    assert!(matches!(two.disconnected().await, DisconnectReason::Encryption(_)));
+    assert_matches!(two.disconnected().await, DisconnectReason::Encryption(_));
     one.disconnected().await;
 }
 

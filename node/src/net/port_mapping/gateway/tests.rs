@@ -4,6 +4,7 @@ use super::UpnpGateway;
 use crate::net::limits::{GATEWAY_SEARCH, MAPPING_LEASE};
 use crate::net::port_mapping::task::{Gateway, MapError};
 use crate::testing::gateway::{GatewayBehavior, TestGateway};
+use std::assert_matches;
 use std::net::{IpAddr, Ipv4Addr};
 use std::time::Duration;
 use tokio::time::{Instant, timeout};
@@ -65,7 +66,7 @@ async fn endless_response_is_rejected() {
     let (_gateway, mut router) = found(GatewayBehavior::Endless).await;
     let external =
         timeout(Duration::from_secs(30), router.external_ip()).await.expect("it never ends");
-    assert!(matches!(external, Err(MapError::Failed(reason)) if reason.len() < 200));
+    assert_matches!(external, Err(MapError::Failed(reason)) if reason.len() < 200);
 }
 
 #[tokio::test(start_paused = true)]

@@ -4,6 +4,7 @@ use crate::chain::BlockId;
 use crate::store::disk_fixture::SimulatedDisk;
 use crate::store::fixture::{Chain, check, spec};
 use crate::store::{Batch, DataDirectory, DiskStore, Store, StoreError};
+use std::assert_matches;
 use std::io::{BufRead, BufReader};
 use std::path::Path;
 use std::process::{Command, Stdio};
@@ -124,8 +125,8 @@ fn commit_to_a_full_disk_fails_and_can_be_retried() {
             assert!(step > 3);
             return;
         }
-        assert!(matches!(result, Err(StoreError::Full { .. })), "{result:?}");
-        assert!(matches!(store.commit(&second), Err(StoreError::Full { .. })));
+        assert_matches!(result, Err(StoreError::Full { .. }));
+        assert_matches!(store.commit(&second), Err(StoreError::Full { .. }));
         disk.lock().full_at = None;
         assert!(store.block(&first.tip).unwrap().is_some());
         if step % 2 == 0 {

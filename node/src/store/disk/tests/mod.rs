@@ -4,6 +4,7 @@ use crate::chain::{BlockId, ChainId, ChainSpec, Ledger, Snapshot};
 use crate::store::fixture::{Chain, check, spec};
 use crate::store::limits::{CHAIN_FILE, FORMAT};
 use crate::store::{Batch, DiskStore, MemoryStore, Store, StoreError};
+use std::assert_matches;
 use std::path::Path;
 
 fn open(path: &Path) -> DiskStore {
@@ -261,10 +262,7 @@ fn store_that_is_open_is_rejected() {
     let directory = tempfile::tempdir().unwrap();
     let _first = open(directory.path());
     let error = DiskStore::open(directory.path(), &spec()).err().unwrap();
-    assert!(
-        matches!(&error, StoreError::Locked { path, .. } if path == directory.path()),
-        "{error}"
-    );
+    assert_matches!(&error, StoreError::Locked { path, .. } if path == directory.path(), "{error}");
 }
 
 #[test]
@@ -273,9 +271,9 @@ fn file_in_place_of_the_directory_is_an_error() {
     let file = directory.path().join("file");
     std::fs::write(&file, "x").unwrap();
     let error = DiskStore::open(&file, &spec()).err().unwrap();
-    assert!(matches!(error, StoreError::NotWritable { .. }), "{error}");
+    assert_matches!(error, StoreError::NotWritable { .. }, "{error}");
     let error = DiskStore::open(&file.join("under"), &spec()).err().unwrap();
-    assert!(matches!(error, StoreError::NotWritable { .. }), "{error}");
+    assert_matches!(error, StoreError::NotWritable { .. }, "{error}");
 }
 
 #[test]
@@ -296,7 +294,7 @@ fn batch_with_the_wrong_state_is_rejected() {
     wrong.state = first.state.clone();
     let mut store = open(directory.path());
     store.commit(&first).unwrap();
-    assert!(matches!(store.commit(&wrong), Err(StoreError::InvalidBatch(_))));
+    assert_matches!(store.commit(&wrong), Err(StoreError::InvalidBatch(_)));
     assert_eq!(check(&mut store), Some((first.tip, 1)));
 }
 
@@ -308,7 +306,7 @@ fn block_without_its_parent_is_rejected() {
     let _lost = chain.batch();
     let mut store = open(directory.path());
     store.commit(&first).unwrap();
-    assert!(matches!(store.commit(&chain.batch()), Err(StoreError::InvalidBatch(_))));
+    assert_matches!(store.commit(&chain.batch()), Err(StoreError::InvalidBatch(_)));
     assert_eq!(check(&mut store), Some((first.tip, 1)));
 }
 
@@ -318,7 +316,7 @@ fn file_that_is_not_a_database_is_an_error() {
     for bytes in [&b""[..], b"hello", &[0; 10_000], &[255; 10_000]] {
         std::fs::write(directory.path().join(CHAIN_FILE), bytes).unwrap();
         let error = DiskStore::open(directory.path(), &spec()).err().unwrap();
-        assert!(matches!(error, StoreError::Damaged(_)), "{error}");
+        assert_matches!(error, StoreError::Damaged(_), "{error}");
     }
 }
 
@@ -432,7 +430,7 @@ fn by_hand_commit_to_a_real_full_disk_can_be_retried() {
     while failed < 3 {
         let before = chain.height();
         if let Err(error) = store.commit(&chain.batch_of(50)) {
-            assert!(matches!(error, StoreError::Full { .. }), "{error}");
+            assert_matches!(error, StoreError::Full { .. }, "{error}");
             failed += 1;
             println!("full above block {before}: {error}");
         }

@@ -285,7 +285,7 @@ fn last_line(stderr: &Path) -> Option<String> {
     file.seek(SeekFrom::Start(length.saturating_sub(CHILD_STDERR_TAIL))).ok()?;
     let mut bytes = Vec::new();
     file.take(CHILD_STDERR_TAIL).read_to_end(&mut bytes).ok()?;
-    let text = String::from_utf8_lossy(&bytes).into_owned();
+    let text = String::from_utf8_lossy_owned(bytes);
     let line = text.lines().rev().find(|line| !line.trim().is_empty())?;
     // The line is shown in a terminal: control characters must not reach it.
     Some(sanitize(line))

@@ -4,6 +4,7 @@ use super::*;
 use crate::state::model::{Answer, FaultRequest, Refusal, UndoTarget};
 use rumormill_node::chain::NodeId;
 use rumormill_node::proto::{BanReason, Event, Misbehavior, NodeEvent, Time};
+use std::assert_matches;
 
 const PEER: NodeId = NodeId([7; 32]);
 const BAN: Duration = Duration::from_secs(60);
@@ -127,7 +128,7 @@ fn changes_are_neither_capped_nor_numbered_nor_cleared() {
 
     undo(&mut scheduler, S, UndoTarget::AllFaults).unwrap();
     for target in [UndoTarget::AllFaults, UndoTarget::Fault(None)] {
-        assert!(matches!(undo(&mut scheduler, S, target), Err(Refusal::Needless(_))), "{target:?}");
+        assert_matches!(undo(&mut scheduler, S, target), Err(Refusal::Needless(_)), "{target:?}");
     }
     assert!(scheduler.is_running(4));
 

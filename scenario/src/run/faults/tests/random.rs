@@ -1,5 +1,6 @@
 use super::*;
 use crate::preset::{FaultRate, RandomFault};
+use std::assert_matches;
 
 fn every(seconds: u32, fault: Fault, duration: Option<u32>) -> RandomFault {
     let fault = TimedFault { kind: fault, duration: duration.map(|duration| duration * S) };
@@ -153,5 +154,5 @@ fn random_partition_has_other_groups_each_time() {
         scheduler.inject(S, Fault::RandomPartition { groups: 4 }, None).unwrap(),
         "fault #1: partition n0 | n1 | n2 | n3"
     );
-    assert!(matches!(scheduler.manual_faults()[0].fault.kind, Fault::Partition { .. }));
+    assert_matches!(scheduler.manual_faults()[0].fault.kind, Fault::Partition { .. });
 }

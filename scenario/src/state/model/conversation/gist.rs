@@ -114,7 +114,7 @@ fn count(field: &Field) -> Option<String> {
     let many = &*field.name;
     let one = match many.strip_suffix("es") {
         Some(stem) if stem.ends_with(['s', 'x']) => stem,
-        _ => many.strip_suffix('s').unwrap_or(many),
+        _ => many.trim_suffix('s'),
     };
     Some(if count == 0 { format!("no {many}") } else { format::plural(count, one, many) })
 }

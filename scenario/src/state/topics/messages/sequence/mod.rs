@@ -108,7 +108,7 @@ impl SequenceFold {
                 self.note_change(at, &node());
                 self.mark(at, node(), Mark::Report(sanitize(&names.replace_known_ids(text))));
                 self.reports.extend(self.rows.back().cloned());
-                self.reports.drain(..self.reports.len().saturating_sub(SEQUENCE_REPORTS));
+                self.reports.retain_back(SEQUENCE_REPORTS);
             }
             Event::Agreed { .. } => self.note_change(at, &node()),
             Event::BlockBuilt { id, height } => {
