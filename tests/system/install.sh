@@ -10,7 +10,7 @@ name=rumormill-test-$$
 touch "$work/began"
 remove_copies() {
     rm -rf "${CARGO_HOME:-$HOME/.cargo}"/git/{db,checkouts}/"$name"-*
-    find "$root/target/debug/.fingerprint" -maxdepth 1 -name 'rumormill*' -newer "$work/began" -exec rm -rf {} + || true
+    find "$root"/target/debug/build/rumormill* -mindepth 1 -maxdepth 1 -newer "$work/began" -exec rm -rf {} + || true
     cleanup
 }
 trap remove_copies EXIT
