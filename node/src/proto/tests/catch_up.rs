@@ -141,7 +141,7 @@ fn peer_that_catches_up_gets_only_headers_until_it_is_near_the_tip() {
     announce(&mut test, std::slice::from_ref(newest));
     let sent = test.take_sent(2);
     let [only] = &sent[..] else { panic!("{sent:?}") };
-    assert_matches!(**only, Message::Headers { answer: false, .. }, "{only:?}");
+    assert_matches!(**only, Message::Headers { answer: false, .. });
 
     let near = earlier.len() - STEADY_LAG as usize;
     test.receive(2, headers(&blocks[near - 2..near - 1], false));

@@ -244,7 +244,7 @@ fn long_light_chain_is_a_fault_only_with_a_claim_to_more_work() {
     assert_eq!(test.reputation(PEER), 0);
     let requests = test.take_sent(PEER.into());
     let [only] = &requests[..] else { panic!("{requests:?}") };
-    assert_matches!(**only, Message::GetHeadersUntil { limit: 1, .. }, "{only:?}");
+    assert_matches!(**only, Message::GetHeadersUntil { limit: 1, .. });
 
     let (test, sent) = offer_endless_chain(|own| own + 1);
     assert_eq!(sent, limit);
