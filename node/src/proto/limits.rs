@@ -157,6 +157,9 @@ pub const DROPPED_ADDRESSES: usize = 1_000;
 pub const STALE_NEW: Duration = Duration::from_secs(24 * 3_600);
 /// How long an address that has answered before may go unseen before it is removed as stale.
 pub const STALE_TRIED: Duration = Duration::from_secs(30 * 24 * 3_600);
+/// The longest time until a node without anchors first saves its address book. If it were killed
+/// before that, it would know only its initial peers, which may be gone by then.
+pub(crate) const FIRST_ADDRESS_SAVE: Duration = Duration::from_secs(10);
 /// The interval between sweeps that remove stale addresses from the address book.
 pub const STALE_CHECK: Duration = Duration::from_secs(600);
 /// The interval at which the address book is saved if only last-seen times have changed: far below

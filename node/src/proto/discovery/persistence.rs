@@ -3,7 +3,7 @@
 use super::Discovery;
 use crate::proto::context::Context;
 use crate::proto::counters::Metric;
-use crate::proto::limits::{ANCHORS, HEALTHY_CONNECTION, STALE_CHECK};
+use crate::proto::limits::{ANCHORS, FIRST_ADDRESS_SAVE, HEALTHY_CONNECTION, STALE_CHECK};
 use crate::proto::peers::Peers;
 use crate::proto::timers::Timer;
 use crate::proto::{Failure, Output, Time};
@@ -25,15 +25,20 @@ impl Discovery {
     pub(crate) fn restore(&mut self, cx: &Context, saved: &SavedAddresses, now: Time) {
         self.book.restore(saved, cx.config.timing.anchors, now);
         self.saver.cleaned = now;
+        self.saver.anchors.clone_from(&saved.anchors);
     }
 
     /// Starts the timer that saves the address book. It first rewrites the saved book without its
     /// anchors, so that if those peers crash this node, they do it only once.
     pub(super) fn start_saving(&mut self, cx: &mut Context, peers: &Peers) {
+        let had_anchors = !std::mem::take(&mut self.saver.anchors).is_empty();
         if std::mem::take(&mut self.book.changed) {
             self.write(cx, peers, Vec::new());
         }
-        cx.set_timer_with_jitter(cx.config.timing.save_addresses, Timer::SaveAddresses);
+
+        let interval = cx.config.timing.save_addresses;
+        let delay = if had_anchors { interval } else { interval.min(FIRST_ADDRESS_SAVE) };
+        cx.set_timer_with_jitter(delay, Timer::SaveAddresses);
     }
 
     pub(crate) fn on_save_timer(&mut self, cx: &mut Context, peers: &Peers) {

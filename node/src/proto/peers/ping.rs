@@ -121,6 +121,14 @@ impl PingState {
 }
 
 impl Peer {
+    /// Records that the peer has sent a requested block. That excuses its timed-out requests if it
+    /// has sent long messages since, because their answers may have waited behind those.
+    pub(crate) fn note_block_delivered(&mut self) {
+        if self.has_sent_chunk(self.ping.last_timeout_at) {
+            self.ping.unanswered = 0;
+        }
+    }
+
     /// Returns how long the peer has been silent, if its pong is overdue. The time in which the
     /// node's own download saturated its link doesn't count.
     pub(crate) fn silence(&self, now: Time, downlink_busy_at: Option<Time>) -> Option<Duration> {
@@ -363,6 +371,7 @@ impl Peers {
         self.has_new_round_trips |= has_rtt_changed;
         cx.event(Event::RoundTrip { connection, time });
 
+        self.repeat_late_probe(cx, connection);
         self.on_reported_tip(cx, connection, height);
         self.penalize_unanswered(cx, connection, ping.at);
     }

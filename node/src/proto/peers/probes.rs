@@ -116,6 +116,14 @@ impl Peers {
         trips.sum::<Duration>() / count as u32
     }
 
+    /// Repeats a peer's late congestion probe once that is due. Otherwise, a link on which this
+    /// node has no items to send would count as congested forever, and get no repairs.
+    pub(super) fn repeat_late_probe(&mut self, cx: &mut Context, connection: ConnectionId) {
+        if self.get(&connection).is_some_and(|peer| peer.probes.is_late(cx.now)) {
+            self.probe(cx, &[connection], 0);
+        }
+    }
+
     /// Sends any congestion probes that are due to the peers that are about to get new items.
     /// `bytes` is the size of the pushed items, or zero for announcements.
     pub(crate) fn probe(&mut self, cx: &mut Context, to: &[ConnectionId], bytes: usize) {

@@ -68,6 +68,10 @@ impl Synchronizer {
         let was_overdue =
             peers.get(&connection).is_some_and(|peer| peer.sync.overdue_blocks.contains(&id));
         let was_expected = self.end_request(cx, peers, &id, connection, size);
+        if was_expected && let Some(peer) = peers.get_mut(&connection) {
+            peer.note_block_delivered();
+        }
+
         let delivery = if was_expected {
             Delivery::Expected
         } else if answer {

@@ -82,6 +82,8 @@ fn unstored_blocks_are_reported_with_the_failure() {
         timing: Timing { save_addresses: 900 * SECOND, ..Timing::LAB },
         ..Config::default()
     });
+    // No regular save of the address book may end its failure.
+    test.wait(2 * limits::FIRST_ADDRESS_SAVE);
     test.complete_handshake(1);
     test.store_fails = true;
     for block in chain_of(&test, 3) {

@@ -81,8 +81,17 @@ fn networks_heal() {
 #[test]
 #[ignore = "slow: .ci/run runs it"]
 fn more_networks_heal() {
-    // In the last seed, a node jumps to a snapshot that has less work than its own tip.
-    check_seeds((0..60).chain([1_026]));
+    let rare = [
+        // A node jumps to a snapshot that has less work than its own tip.
+        1_026,
+        // A new node is killed, and its only initial peer is gone when it returns.
+        5_007,
+        // A request times out during a split, and its peer then sends long messages for minutes.
+        5_146,
+        // The miner's only link was congested, and the miner has nothing to send on it.
+        5_156,
+    ];
+    check_seeds((0..60).chain(rare));
 }
 
 #[test]
