@@ -123,7 +123,6 @@
 #![forbid(unsafe_code)]
 
 pub mod cli;
-mod compat;
 mod config;
 mod error;
 #[cfg(feature = "export")]
@@ -144,5 +143,3 @@ mod timer;
 #[cfg(feature = "wallet")]
 mod wallet;
 pub mod watch;
-
-pub use compat::*;

@@ -70,7 +70,6 @@
 
 pub mod capture;
 pub mod chain;
-mod compat;
 pub mod link;
 #[cfg(feature = "tcp")]
 #[allow(clippy::disallowed_methods, clippy::disallowed_types, reason = "does I/O")]

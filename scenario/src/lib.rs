@@ -116,7 +116,6 @@ pub mod testing;
 pub mod topology;
 pub mod values;
 
-pub use compat::*;
 pub use measure::Outcome;
 pub use preset::{
     Adversaries, AttackKind, BUILT_IN, Chain, DEFAULT, Expectation, Group, LinkRule, Links, Mining,

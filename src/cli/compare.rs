@@ -1,7 +1,5 @@
 //! `rumormill compare`: prints the figures of runs side by side.
 
-pub use crate::compat::moved_from_compare::*;
-
 use crate::error::CliError;
 use crate::output::file_kind::FileKind;
 use crate::output::guard::Files;

@@ -26,7 +26,6 @@ mod serverless;
 #[cfg(not(feature = "rpc"))]
 mod without_server;
 
-pub use crate::compat::moved_from_rpc::*;
 #[cfg(feature = "rpc")]
 pub use client::is_server;
 pub(crate) use files::{ADDRESS_FILE, AddressFile, NodeIdentity, TOKEN_FILE, is_private};

@@ -26,7 +26,6 @@ pub(crate) mod teacher;
 #[cfg(test)]
 mod tests;
 
-pub use crate::compat::moved_from_watch::*;
 #[cfg(feature = "rpc")]
 pub use remote::follow;
 #[cfg(feature = "rpc")]

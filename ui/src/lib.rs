@@ -48,7 +48,6 @@
 
 mod app;
 mod canvas;
-mod compat;
 mod input;
 mod keys;
 mod panels;
@@ -64,7 +63,6 @@ mod widgets;
 
 pub use app::options::{Options, has_column, tables};
 pub use app::{App, plain_text};
-pub use compat::*;
 pub use keys::{Gesture, Input, Key, KeyCode, KeyMap, key_table_markdown};
 pub use state::Switching;
 pub use state::time_zone::TimeZone;

@@ -5,9 +5,6 @@ use super::Mining;
 use crate::wire::limits::MAX_PAYLOAD;
 use std::time::Duration;
 
-#[allow(deprecated, reason = "its path in earlier releases")]
-pub use crate::compat::{DUPLICATE_KEY_PINGS, PUBLISH_TIMEOUTS, TRANSACTION_REQUEST};
-
 /// The maximum number of messages queued for one peer.
 pub const OUTBOX_MESSAGES: usize = 1_000;
 /// The maximum number of bytes queued for one peer. A message above 12 MiB counts as 12 MiB, so

@@ -24,7 +24,6 @@ mod tests;
 mod text;
 mod version;
 
-pub use crate::compat::moved_from_report::*;
 pub use arrivals_csv::ARRIVAL_COLUMNS;
 pub use collect::{preset_hash, preset_hash_of_0_1_0};
 pub use csv_columns::sort_columns;
@@ -34,7 +33,6 @@ pub use data::{
     RunReport, TraversalTotals, VerdictCounts, WaitingTimes,
 };
 pub use dot::to_dot;
-pub(crate) use html::html_page;
 pub use html::{full_html, to_html};
 pub use json::{ReadError, from_full_json, from_json, from_json_with, to_json};
 pub use junit::{junit_of_suites, junit_suite_without_result};

@@ -9,8 +9,6 @@ mod dial;
 mod methods;
 mod older_nodes;
 
-pub use crate::compat::moved_from_client::*;
-
 use super::fingerprint::DIRECTORIES_HEADER;
 use super::{Endpoint, Fingerprint};
 pub(crate) use connection::CallError;
