@@ -5,9 +5,7 @@ use rumormill_node::proto::{EventSink, NodeEvent, Time};
 use rumormill_node::util::lock;
 use rumormill_scenario::measure::{LoadMeter, SpeedMeter};
 use rumormill_scenario::state::diagnosis::Assessment;
-use rumormill_scenario::state::model::{
-    Abilities, Host, HostReport, LogLevel, RunSnapshot, Snapshot,
-};
+use rumormill_scenario::state::model::{Abilities, Host, HostReport, LogLevel, Snapshot};
 use rumormill_scenario::state::{EventFold, EventQueue, Incident, Record, RunEvent, RunInfo};
 use rumormill_scenario::{clock_lead, system_time};
 use serde_json::value::RawValue;
@@ -100,21 +98,14 @@ pub struct EventLine {
 /// A callback that changes the log level, or returns why the level is invalid.
 pub type SetLevel = Box<dyn Fn(&str) -> Result<(), String> + Send + Sync>;
 
-/// A snapshot, and what the diagnosis has concluded from it.
-type Assessed = (Arc<Snapshot>, Arc<Assessment>);
-
 /// The latest snapshot, for the thread that draws it.
-pub(crate) type RunSlot = Arc<Mutex<RunSnapshot>>;
-
-/// The latest [`Snapshot`], shared with another program's thread that draws it. It lacks the facts
-/// that only a [`RunSnapshot`] has.
-pub type SnapshotSlot = Arc<Mutex<Arc<Snapshot>>>;
+pub(crate) type RunSlot = Arc<Mutex<Arc<Snapshot>>>;
 
 /// The state that the events so far have been folded into.
 struct Folded {
     fold: EventFold,
     /// The cached snapshot and the time it was taken. The next event clears it.
-    snapshot: Option<(Instant, Assessed)>,
+    snapshot: Option<(Instant, Arc<Snapshot>)>,
 }
 
 /// The live state of a run. It folds events into snapshots on its own thread, and broadcasts them
@@ -127,9 +118,6 @@ pub struct LiveRun {
     subscribers: broadcast::Sender<EventLine>,
     /// The slot in which snapshots are published for the dashboard, set if there is one.
     drawn: OnceLock<RunSlot>,
-    /// The slot in which snapshots are published for another program to draw, set by
-    /// [`LiveRun::draw`].
-    drawn_elsewhere: OnceLock<SnapshotSlot>,
     /// The indices of the nodes that join a cluster later in the run. Events alone can't tell them
     /// from the nodes that are about to start.
     late_nodes: OnceLock<BTreeSet<u32>>,
@@ -159,7 +147,6 @@ impl LiveRun {
             state: Mutex::new(state),
             subscribers: broadcast::Sender::new(SUBSCRIBER_EVENTS),
             drawn: OnceLock::new(),
-            drawn_elsewhere: OnceLock::new(),
             late_nodes: OnceLock::new(),
             directory: OnceLock::new(),
             thread: Mutex::default(),
@@ -226,7 +213,7 @@ impl LiveRun {
     /// Tells the dashboard of `watch` about the clusters that it can't reach.
     #[cfg(feature = "rpc")]
     pub(crate) fn set_unreachable(&self, sentences: Vec<String>) {
-        self.process().fold.state.set_unreachable(sentences);
+        self.process().fold.state.report(HostReport::Unreachable(sentences));
     }
 
     /// Adds a warning to the log lines.
@@ -242,15 +229,7 @@ impl LiveRun {
         self.queue.wait_for_room(4, cancelled);
     }
 
-    /// Starts publishing snapshots, with the title of `run`, for a dashboard that another program
-    /// draws. The first one already shows the start.
-    pub fn draw(&self, run: &RunInfo, controls: Abilities, log_level: LogLevel) -> SnapshotSlot {
-        self.process().fold.state.base.controls = controls;
-        let first = Arc::clone(&lock(&self.draw_run(run, log_level)).snapshot);
-        Arc::clone(self.drawn_elsewhere.get_or_init(|| Arc::new(Mutex::new(first))))
-    }
-
-    /// Starts publishing snapshots, with the title of `run`, for the built-in dashboard, and
+    /// Starts publishing snapshots, with the title of `run`, for the dashboard, and
     /// returns their slot.
     pub(crate) fn draw_run(&self, run: &RunInfo, log_level: LogLevel) -> RunSlot {
         self.set_description(run);
@@ -301,7 +280,8 @@ impl LiveRun {
                     speed.add_at(state.base.clock.live_speed(), interval, run_time);
                 state.base.load = load.read(std::mem::take(&mut lag));
 
-                self.publish(slot, state.run_snapshot(now));
+                let latest = state.run_snapshot(now);
+                *lock(slot) = latest;
                 published_at = Instant::now();
                 published_run_time = now;
             }
@@ -325,14 +305,6 @@ impl LiveRun {
         let started = Instant::now();
         self.queue.wait_for_batch(SNAPSHOT_INTERVAL);
         started.elapsed().saturating_sub(SNAPSHOT_INTERVAL)
-    }
-
-    /// Hands a snapshot to the dashboard's `slot`, and to any other program that draws the run.
-    fn publish(&self, slot: &RunSlot, latest: RunSnapshot) {
-        if let Some(other) = self.drawn_elsewhere.get() {
-            *lock(other) = Arc::clone(&latest.snapshot);
-        }
-        *lock(slot) = latest;
     }
 
     /// Folds all queued events into the state, broadcasts them to subscribers, and returns the
@@ -404,25 +376,19 @@ impl LiveRun {
         self.process().fold.state.journal(0).to_vec()
     }
 
-    /// Returns a snapshot of the run's current state.
-    pub fn snapshot(&self) -> Arc<Snapshot> {
-        self.assessed().0
-    }
-
-    /// Returns a snapshot with its assessment. Both are reused until the next event, for up to
+    /// Returns a snapshot of the run's current state. It is reused until the next event, for up to
     /// [`SNAPSHOT_INTERVAL`].
-    pub(crate) fn assessed(&self) -> Assessed {
+    pub fn snapshot(&self) -> Arc<Snapshot> {
         let mut state = self.process();
-        if let Some((taken_at, assessed)) = &state.snapshot
+        if let Some((taken_at, snapshot)) = &state.snapshot
             && taken_at.elapsed() < SNAPSHOT_INTERVAL
         {
-            return assessed.clone();
+            return Arc::clone(snapshot);
         }
 
         let snapshot = state.fold.state.snapshot(self.clock.now());
-        let assessed = (snapshot, state.fold.state.assessment());
-        state.snapshot = Some((Instant::now(), assessed.clone()));
-        assessed
+        state.snapshot = Some((Instant::now(), Arc::clone(&snapshot)));
+        snapshot
     }
 
     /// Processes the last events and stops the run's thread. Returns the last snapshot that the
@@ -433,7 +399,7 @@ impl LiveRun {
             // Joining fails only if the thread has panicked.
             let _ = thread.join();
         }
-        self.drawn.get().map(|slot| Arc::clone(&lock(slot).snapshot))
+        self.drawn.get().map(|slot| Arc::clone(&lock(slot)))
     }
 }
 

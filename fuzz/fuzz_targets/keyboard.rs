@@ -32,6 +32,6 @@ fuzz_target!(|data: &[u8]| {
     splitter.feed(b"\x03\x03");
     splitter.note_silence(PAUSE);
     let control_c =
-        Event::Gesture(Input::Key(Key { code: KeyCode::Char('c'), control: true }).into());
+        Event::Input(Input::Key(Key { code: KeyCode::Char('c'), control: true }));
     assert!(splitter.take().ends_with(&[control_c.clone(), control_c]));
 });

@@ -102,7 +102,6 @@
 
 mod catalogue;
 pub mod class;
-mod compat;
 pub mod limits;
 pub mod measure;
 pub mod preset;
@@ -125,10 +124,9 @@ pub use preset::{
 };
 pub use protocol_test::ProtocolTest;
 pub use run::{
-    Action, Backend, CommandRequest, NodeAction, NodeCommand, NodeFactory, NodePlan, Readers,
-    RunListener, RunResult, RunSettings, SavePreset, SavedNetwork, Scenario, ScenarioRunner,
-    SimulationBackend, clock_lead, genesis_spec, node_command, node_keys, node_seed,
-    preset_with_faults, save_preset, supported_controls, system_time,
+    Action, Backend, CommandRequest, NodeAction, NodeFactory, NodePlan, Readers, RunListener,
+    RunResult, RunSettings, SavePreset, SavedNetwork, Scenario, ScenarioRunner, SimulationBackend,
+    clock_lead, genesis_spec, node_keys, node_seed, preset_with_faults, save_preset, system_time,
 };
 #[cfg(feature = "tcp")]
 pub use run::{

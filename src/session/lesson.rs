@@ -7,7 +7,7 @@ use crate::live_run::RunSlot;
 use crate::shutdown::{Reason, Shutdown};
 use rumormill_node::util::lock;
 use rumormill_scenario::preset::lessons::LessonRuns;
-use rumormill_scenario::run::{LiveSimulation, SaveRun, save_preset_as};
+use rumormill_scenario::run::{LiveSimulation, SaveRun, save_preset};
 use rumormill_scenario::save_preset;
 use rumormill_ui::{Options, Switching};
 use std::path::Path;
@@ -22,12 +22,10 @@ pub(crate) fn show(
     switching: Switching,
     shutdown: &Shutdown,
 ) -> Result<Reason, CliError> {
-    let save: SaveRun = Rc::new(|preset, changes| save_preset(preset, changes, Path::new("")));
+    let save: SaveRun =
+        Rc::new(|preset, changes, name| save_preset(preset, changes, Path::new(""), name));
     let mut simulation = LiveSimulation::start_lesson(runs, save);
-    simulation.on_save_as(Rc::new(|preset, changes, name| {
-        save_preset_as(preset, changes, Path::new(""), name)
-    }));
-    let slot: RunSlot = Arc::new(Mutex::new(simulation.run_snapshot(Duration::ZERO)));
+    let slot: RunSlot = Arc::new(Mutex::new(simulation.snapshot(Duration::ZERO)));
 
     let (sender, commands) = mpsc::channel();
     // Sending fails if the lesson has ended already, which is harmless.
@@ -47,7 +45,7 @@ pub(crate) fn show(
         }
 
         if has_command || simulation.has_new_slide() || shown.elapsed() >= SNAPSHOT_INTERVAL {
-            *lock(&slot) = simulation.run_snapshot(shown.elapsed());
+            *lock(&slot) = simulation.snapshot(shown.elapsed());
             shown = Instant::now();
         }
     }

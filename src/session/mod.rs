@@ -37,7 +37,7 @@ pub(crate) mod situation;
 pub(crate) mod stop_request;
 pub(crate) mod summary;
 
-pub use crate::live_run::{EventLine, LiveRun, RunClock, SNAPSHOT_INTERVAL, SnapshotSlot};
+pub use crate::live_run::{EventLine, LiveRun, RunClock, SNAPSHOT_INTERVAL};
 pub(crate) use plan::SessionPlan;
 pub(crate) use runtime::{start_runtime, thread_count};
 

@@ -180,7 +180,7 @@ impl<'a> Replay<'a> {
         player.story_sets_speed = self.speed.is_none();
         // Seek before the first frame, so that it already shows the events of the start.
         player.seek(self.at).map_err(failed)?;
-        let slot: RunSlot = Arc::new(Mutex::new(player.run_snapshot()));
+        let slot: RunSlot = Arc::new(Mutex::new(player.snapshot()));
 
         let (sender, commands) = mpsc::channel();
         // Sending fails if the player has ended already, which is harmless.
@@ -366,7 +366,7 @@ fn play(
 
         player.measure(published_at.elapsed(), meter.read(Duration::ZERO));
         published_at = Instant::now();
-        *lock(slot) = player.run_snapshot();
+        *lock(slot) = player.snapshot();
     }
     Ok(())
 }

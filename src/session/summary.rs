@@ -16,7 +16,8 @@ const LISTED_PROBLEMS: usize = 3;
 /// Sums up a single node, with its peers below it in the table. Call it while they are still
 /// connected. `end` says why it stops.
 pub(super) fn of_node(run: &LiveRun, end: &str) -> Option<String> {
-    let (snapshot, assessment) = run.assessed();
+    let snapshot = run.snapshot();
+    let assessment = &snapshot.assessment;
     let node = snapshot.nodes.first()?;
 
     let mut rows = vec![NodeRow {
@@ -46,7 +47,8 @@ pub(super) fn of_node(run: &LiveRun, end: &str) -> Option<String> {
 /// Sums up the nodes that `watch` has followed. `None` if it has found none.
 #[cfg(feature = "rpc")]
 pub(crate) fn of_watch(run: &LiveRun) -> Option<String> {
-    let (snapshot, assessment) = run.assessed();
+    let snapshot = run.snapshot();
+    let assessment = &snapshot.assessment;
     if snapshot.nodes.is_empty() {
         return None;
     }

@@ -2,7 +2,9 @@
 //! ended.
 
 use rumormill_node::proto::{EventSink, Time};
-use rumormill_scenario::state::model::{Problem, ProblemKind, Severity, UserCommand};
+use rumormill_scenario::state::model::{
+    HostCommand, PlaybackRequest, Problem, ProblemKind, Severity,
+};
 use rumormill_scenario::state::{RunEvent, RunInfo, RunState};
 use rumormill_scenario::{
     Backend, NodeFactory, Plan, Preset, Readers, RunListener, RunSettings, Scenario,
@@ -240,7 +242,7 @@ struct ProblemObserver {
     observer: Mutex<RunState>,
     start: Time,
     problems: Mutex<Vec<(Duration, Vec<Problem>)>>,
-    commands: Sender<UserCommand>,
+    commands: Sender<HostCommand>,
     is_slowed_down: AtomicBool,
     shutdown: AtomicBool,
 }
@@ -250,7 +252,7 @@ impl ProblemObserver {
         let problems = self.observer.lock().unwrap().snapshot(at).problems.clone();
         if problems.iter().any(|problem| problem.kind == ProblemKind::Overload) {
             self.is_slowed_down.store(true, Ordering::Release);
-            let _ = self.commands.send(UserCommand::Speed(100));
+            let _ = self.commands.send(HostCommand::Playback(PlaybackRequest::Speed(100)));
         } else if self.is_slowed_down.load(Ordering::Acquire) {
             self.shutdown.store(true, Ordering::Release);
         }

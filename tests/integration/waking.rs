@@ -7,7 +7,7 @@ use rumormill_scenario::run::{Action, NodeAction};
 use rumormill_scenario::state::model::RunKind;
 use rumormill_scenario::state::{Happening, Incident, RunEvent};
 use rumormill_scenario::testing::run::Run;
-use rumormill_scenario::{Backend, Plan, Preset, RunSettings, ScenarioRunner};
+use rumormill_scenario::{Backend, Plan, Preset, RunSettings, Scenario};
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
@@ -97,14 +97,7 @@ fn traffic_and_random_faults_go_on_at_their_rates_and_the_timeline_catches_up() 
     let settings = RunSettings { duration: Some(NIGHT + 2 * MINUTE), ..RunSettings::default() };
     let mut laptop = Laptop::default();
 
-    let mut runner = ScenarioRunner::new(
-        &mut laptop,
-        &plan,
-        settings,
-        Vec::new(),
-        Arc::new(()),
-        Box::new(|_| String::new()),
-    );
+    let mut runner = Scenario::new(&mut laptop, &plan).settings(settings).into_runner();
     runner.start();
     while runner.outcome().is_none() {
         runner.turn();

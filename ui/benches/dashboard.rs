@@ -4,6 +4,7 @@
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use rumormill_scenario::state::model::Transfer;
+use rumormill_scenario::testing::diagnosis::completed;
 use rumormill_scenario::testing::run::Run;
 use rumormill_scenario::testing::snapshots;
 use rumormill_ui::{App, ColorDepth, Input, Key, KeyCode, Options, ThemeName};
@@ -54,10 +55,10 @@ fn frame(transactions: u32) -> Duration {
         Some((0..u64::from(transactions)).map(|nonce| Transfer { nonce, ..transfer }).collect());
     block.transactions = transactions;
     let mut app = App::new(Options::from_environment());
-    app.set_run_snapshot(Arc::new(snapshot).into());
+    app.set_run_snapshot(completed(snapshot));
     let mut screen = Buffer::empty(Rect::new(0, 0, 120, 36));
     let mut press = |code| {
-        app.respond(&Input::Key(Key { code, control: false }).into());
+        app.respond(&Input::Key(Key { code, control: false }));
         app.draw(screen.area, &mut screen);
     };
     press(KeyCode::Char('6'));
@@ -69,10 +70,10 @@ fn frame(transactions: u32) -> Duration {
 fn key_press(nodes: u32) -> Duration {
     let mut app =
         App::new(Options { theme: ThemeName::Dark, colors: ColorDepth::Rgb, ..Options::default() });
-    app.set_run_snapshot(Arc::new(snapshots::cluster(nodes, snapshots::TICK)).into());
+    app.set_run_snapshot(completed(snapshots::cluster(nodes, snapshots::TICK)));
     let mut screen = Buffer::empty(Rect::new(0, 0, 200, 55));
     let mut press = |code| {
-        app.respond(&Input::Key(Key { code, control: false }).into());
+        app.respond(&Input::Key(Key { code, control: false }));
         screen.reset();
         app.draw(screen.area, &mut screen);
     };

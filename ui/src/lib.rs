@@ -1,5 +1,5 @@
 //! Rumormill's dashboard. It draws a [`Snapshot`](rumormill_scenario::state::model::Snapshot) of a
-//! run and turns keys into [`RunCommand`](rumormill_scenario::state::model::RunCommand)s.
+//! run and turns keys into commands for it.
 //!
 //! ```
 //! use ratatui::{buffer::Buffer, layout::Rect};
@@ -63,14 +63,14 @@ mod widgets;
 
 pub use app::options::{Options, has_column, tables};
 pub use app::{App, plain_text};
-pub use keys::{Gesture, Input, Key, KeyCode, KeyMap, key_table_markdown};
+pub use keys::{Input, Key, KeyCode, KeyMap, key_table_markdown};
 pub use state::Switching;
 pub use state::time_zone::TimeZone;
 pub use style::glyphs::GlyphSet;
 pub use style::palette::ColorDepth;
 pub use style::theme::ThemeName;
 #[cfg(feature = "terminal")]
-pub use terminal::{restore_terminal, resume, run, show, terminal_columns};
+pub use terminal::{restore_terminal, resume, terminal_columns};
 
 /// Returns the lowercase names by which a preset's story can open the dashboard's views.
 pub fn view_names() -> impl Iterator<Item = String> + Clone {

@@ -3,7 +3,8 @@
 
 use portable_pty::{Child, CommandBuilder, MasterPty, PtySize, native_pty_system};
 use rumormill_scenario::preset::Fault;
-use rumormill_scenario::state::model::{RunCommand, RunSnapshot, UserCommand};
+use rumormill_scenario::state::model::{HostCommand, PlaybackRequest, Snapshot, UndoTarget};
+use rumormill_scenario::testing::diagnosis::completed;
 use rumormill_scenario::testing::snapshots;
 use rumormill_scenario::values::LinkChange;
 use rumormill_ui::{ColorDepth, GlyphSet, Options, Switching, ThemeName};
@@ -45,35 +46,30 @@ fn dashboard_process() {
         print_panic(info);
     }));
     let mut given = false;
-    let mut latest = || {
+    let latest = || {
         (!std::mem::replace(&mut given, true))
-            .then(|| Arc::new(snapshots::snapshot(snapshots::TICK)))
+            .then(|| completed(snapshots::snapshot(snapshots::TICK)))
     };
     let suspended = AtomicBool::new(false);
     let mut commands = Vec::new();
-    let mut on_command = |command: RunCommand| {
+    let on_command = |command: HostCommand| {
         assert!(!has_flag("panic"), "requested panic");
         // Simulates SIGCONT.
-        if command == UserCommand::TogglePause.into() {
+        if command == HostCommand::Playback(PlaybackRequest::TogglePause) {
             rumormill_ui::resume();
         }
         commands.push(command);
     };
     let on_suspend = || suspended.store(true, Ordering::Relaxed);
 
-    let result = if has_flag("compat") {
-        rumormill_ui::run(
-            options,
-            latest,
-            &suspended,
-            |command| on_command(command.into()),
-            on_suspend,
-        )
-    } else {
-        let latest = || latest().map(RunSnapshot::from);
-        rumormill_ui::show(options, Switching::Allowed, latest, &suspended, on_command, on_suspend)
-            .map(drop)
-    };
+    let result = rumormill_ui::terminal::serve(
+        options,
+        Switching::Allowed,
+        latest,
+        &suspended,
+        on_command,
+        on_suspend,
+    );
     if let Err(error) = result {
         // Output to a closed terminal is lost, so the exit code reports it.
         if has_flag("hang-up") {
@@ -279,7 +275,7 @@ fn palette_suits_the_background_however_late_the_answer_is() {
 
                 session.press("q");
                 assert!(session.child.wait().expect("it ends").success());
-                session.wait_for_text("ended [User(Quit)]");
+                session.wait_for_text("ended [Playback(Quit)]");
                 brightness
             },
         );
@@ -295,7 +291,7 @@ fn keys_around_the_answer_are_kept() {
 
     session.press("q");
     assert!(session.child.wait().expect("it ends").success());
-    session.wait_for_text("ended [User(Mine { node: 1, blocks: 1 }), User(Quit)]");
+    session.wait_for_text("ended [Node(1, Mine { blocks: 1 }), Playback(Quit)]");
 }
 
 #[test]
@@ -352,11 +348,11 @@ fn faults_are_injected_with_keys() {
     session.wait_until_restored();
     let latency = Fault::link(5, Some(6), LinkChange::latency(Duration::from_millis(350)));
     let commands = [
-        UserCommand::inject(latency, Some(Duration::from_secs(90))),
-        UserCommand::ClearFaults,
-        UserCommand::Quit,
+        HostCommand::inject(latency, Some(Duration::from_secs(90))),
+        HostCommand::undo(UndoTarget::AllFaults),
+        HostCommand::Playback(PlaybackRequest::Quit),
     ];
-    let expected = format!("ended {:?}", commands.map(RunCommand::User)).replace(' ', "");
+    let expected = format!("ended {:?}", commands).replace(' ', "");
     session.wait_for(&expected, |screen| {
         screen.contents().replace(['\n', ' '], "").contains(&expected)
     });
@@ -376,20 +372,6 @@ fn cursor_is_shown_only_in_a_text_field() {
         .wait_for("no cursor", |screen| screen.hide_cursor() && !screen.contents().contains(":ab"));
     session.press("q");
     assert!(session.child.wait().expect("it ends").success());
-}
-
-#[test]
-fn undo_is_a_command_that_the_program_can_receive() {
-    for (flags, command) in
-        [("", RunCommand::UndoLatest), ("compat", UserCommand::Undo(None).into())]
-    {
-        let mut session = Session::start(80, 24, flags);
-        session.wait_for_text("Events");
-        session.press("uq");
-        assert!(session.child.wait().expect("it ends").success());
-        session.wait_until_restored();
-        session.wait_for_text(&format!("ended [{command:?}, User(Quit)]"));
-    }
 }
 
 #[test]

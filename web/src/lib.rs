@@ -25,8 +25,8 @@ use member::Member;
 use ratatui::layout::Rect;
 use rumormill_node::store::text_file::TextReader;
 use rumormill_scenario::recording::{Player, Reader, RecordingError};
-use rumormill_scenario::state::model::{HostCommand, Load, LogLevel, PlaybackRequest, RunSnapshot};
-use rumormill_ui::{App, ColorDepth, Gesture, Input, Key, KeyCode, Options, ThemeName, TimeZone};
+use rumormill_scenario::state::model::{HostCommand, Load, LogLevel, PlaybackRequest, Snapshot};
+use rumormill_ui::{App, ColorDepth, Input, Key, KeyCode, Options, ThemeName, TimeZone};
 use run::{Run, Settings};
 use std::io::Read;
 use std::sync::Arc;
@@ -51,7 +51,7 @@ pub struct Playground {
     source: Source,
     app: App,
     /// The latest snapshot of the run.
-    snapshot: RunSnapshot,
+    snapshot: Arc<Snapshot>,
     canvas: CanvasBuffer,
     /// When [`Playground::turn`] last advanced the run.
     last_turn: Instant,
@@ -167,7 +167,7 @@ impl Playground {
         let mut playground = Self {
             source,
             app,
-            snapshot: RunSnapshot::default(),
+            snapshot: Arc::default(),
             canvas: CanvasBuffer::default(),
             last_turn: now,
             last_snapshot: now,
@@ -218,10 +218,10 @@ impl Playground {
     fn show(&mut self) {
         let interval = std::mem::replace(&mut self.last_snapshot, Instant::now()).elapsed();
         self.snapshot = match &mut self.source {
-            Source::Run(run) => run.simulation.run_snapshot(interval),
+            Source::Run(run) => run.simulation.snapshot(interval),
             Source::Replay(player) => {
                 player.measure(interval, Load::default());
-                player.run_snapshot()
+                player.snapshot()
             }
             Source::Member(member) => member.snapshot(),
         };
@@ -271,18 +271,18 @@ impl Playground {
     }
 
     pub fn right_click(&mut self, column: u16, row: u16) {
-        self.respond(&Gesture::RightClick { column, row });
+        self.respond(&Input::RightClick { column, row });
     }
 
     /// Performs one of the `actions` in [`Playground::status`].
     pub fn trigger(&mut self, action: &str) {
-        self.respond(&Gesture::Action(action.to_owned()));
+        self.respond(&Input::Action(action.to_owned()));
     }
 
     /// Runs `text` as if it had been typed on the dashboard's command line. Returns whether the
     /// user wants to leave the run.
     pub fn command(&mut self, text: &str) -> bool {
-        self.respond(&Gesture::Command(text.to_owned()))
+        self.respond(&Input::Command(text.to_owned()))
     }
 
     pub fn wheel(&mut self, column: u16, row: u16, up: bool) {
@@ -299,11 +299,11 @@ impl Playground {
         self.respond(&input.clone().into())
     }
 
-    /// Passes a gesture to the dashboard, and executes the command that results. Returns whether
+    /// Passes a input to the dashboard, and executes the command that results. Returns whether
     /// the user wants to leave the run.
-    fn respond(&mut self, gesture: &Gesture) -> bool {
+    fn respond(&mut self, input: &Input) -> bool {
         self.needs_drawing = true;
-        self.app.command_for(gesture).is_some_and(|command| self.execute(command))
+        self.app.command_for(input).is_some_and(|command| self.execute(command))
     }
 
     /// Executes a command on the simulation, replay or node. Returns whether the user wants to

@@ -19,7 +19,7 @@ use rumormill_node::util::lock;
 use rumormill_node::wire::Message;
 use rumormill_scenario::class::{Feed, Instruction, Missed, NextLine, Reporter, WAITING};
 use rumormill_scenario::run::BrowserHost;
-use rumormill_scenario::state::model::{Host, HostCommand, HostReport, RunSnapshot, answer_text};
+use rumormill_scenario::state::model::{Host, HostCommand, HostReport, Snapshot, answer_text};
 use rumormill_scenario::state::{
     CurrentEvents, EventFold, EventQueue, Record, RunEvent, RunInfo, agent_with_name,
 };
@@ -328,7 +328,7 @@ impl Member {
         self.connection.as_mut().map(Connection::take_written).unwrap_or_default()
     }
 
-    pub(crate) fn snapshot(&mut self) -> RunSnapshot {
+    pub(crate) fn snapshot(&mut self) -> Arc<Snapshot> {
         let now = system_time();
         if let Some(reader) = &mut self.host.conversation
             && let Some(news) =

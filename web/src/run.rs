@@ -2,7 +2,7 @@
 
 use rumormill_scenario::preset::EngineKind;
 use rumormill_scenario::preset::lessons::{self, Lesson};
-use rumormill_scenario::run::{LiveSimulation, SaveRun, SaveRunAs};
+use rumormill_scenario::run::{LiveSimulation, SaveRun};
 use rumormill_scenario::state::model::{HostCommand, PlaybackRequest, Snapshot};
 use rumormill_scenario::values::{format, parse_moment};
 use rumormill_scenario::{Preset, Speed, preset_change, preset_with_faults};
@@ -95,16 +95,13 @@ impl Run {
     fn new(start: impl FnOnce(SaveRun) -> LiveSimulation) -> Self {
         let saved = Rc::new(RefCell::default());
         let slot = Rc::clone(&saved);
-        let save_as: SaveRunAs = Rc::new(move |preset, faults, name| {
+        let save: SaveRun = Rc::new(move |preset, faults, name| {
             let (text, remark) = preset_with_faults(preset, faults);
             slot.replace(Saved { text: Some(text), name: name.map(str::to_owned) });
             format!("saved as a file{remark}")
         });
 
-        let save = Rc::clone(&save_as);
-        let mut simulation = start(Rc::new(move |preset, faults| save(preset, faults, None)));
-        simulation.on_save_as(save_as);
-        Self { simulation, saved, wanted_slide: None }
+        Self { simulation: start(save), saved, wanted_slide: None }
     }
 
     /// Advances toward the slide that the page's URL names by pressing "next" as a presenter would,

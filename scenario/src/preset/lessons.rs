@@ -52,10 +52,6 @@ pub const ALL: &[Page] = &pages! {
     "12-routers" "4x" [ChainGrowth, StaleBlocks, ReorgDepth, PunchAttempts],
 };
 
-/// The first ten lessons.
-#[deprecated(note = "use `ALL`")]
-pub const PAGES: [Page; 10] = *ALL.first_chunk().unwrap();
-
 /// A lesson, parsed from its page in the documentation.
 #[derive(Debug)]
 pub struct Lesson {

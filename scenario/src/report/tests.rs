@@ -3,7 +3,7 @@ use crate::measure::{ExpectationChecker, TipStatus};
 use crate::preset::{EngineKind, Fault, Plan};
 use crate::run::tests::{SMALL, simulate};
 use crate::run::{NodeFactory, RunResult, RunSettings, Scenario, SimulationBackend};
-use crate::state::model::{ExpectationLine, UserCommand, Verdict};
+use crate::state::model::{ExpectationLine, HostCommand, Verdict};
 use crate::values::Speed;
 use rumormill_node::chain::{BlockId, Hash256};
 use rumormill_node::proto::Time;
@@ -196,7 +196,7 @@ fn texts_without_a_run_are_no_reports() {
 
 #[test]
 fn report_has_the_faults_the_spread_of_a_block_and_the_block_tree() {
-    let pause = UserCommand::inject(Fault::Pause(1.into()), Some(Duration::from_secs(2)));
+    let pause = HostCommand::inject(Fault::Pause(1.into()), Some(Duration::from_secs(2)));
     let run = simulate(SMALL, 9, Speed::FULL, vec![pause]);
     let preset = Preset::parse("small", SMALL).unwrap();
     let plan = Plan::new(&preset);

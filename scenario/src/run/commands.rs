@@ -2,7 +2,7 @@
 
 use super::backend::NodeAction;
 use super::node_requests::{NodeAccess, NodeExecutor, describe_switch};
-use super::runner::{SavePresetAs, ScenarioRunner};
+use super::runner::{SavePreset, ScenarioRunner};
 use super::save::preset_name;
 use super::user_changes;
 use crate::preset::Fault;
@@ -62,13 +62,13 @@ impl From<HostCommand> for CommandRequest {
 /// has taken.
 pub(super) struct Controls {
     pub host: Host,
-    pub save: Option<SavePresetAs>,
+    pub save: Option<SavePreset>,
     /// The snapshots that the user has saved, each with a copy of every node's chain.
     snapshots: Vec<Vec<Option<Batch>>>,
 }
 
 impl Controls {
-    pub(super) fn new(host: Host, save: Option<SavePresetAs>) -> Self {
+    pub(super) fn new(host: Host, save: Option<SavePreset>) -> Self {
         Self { host, save, snapshots: Vec::new() }
     }
 }

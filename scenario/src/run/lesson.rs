@@ -168,7 +168,7 @@ impl LessonProgress {
         snapshot.unlisted_scenes = 0;
         snapshot.slide = 1;
         snapshot.clock.mode = ClockMode::Paused;
-        snapshot.controls = Abilities::default();
+        snapshot.host.abilities = Abilities::default();
         snapshot.faults.clear();
 
         stage.steps = (1, 1);

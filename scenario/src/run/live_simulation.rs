@@ -2,12 +2,11 @@
 //! takes turns.
 
 use super::lesson::{LessonProgress, Part};
-use super::save::NO_NAMES;
-use super::{Readers, RunListener, RunSettings, SavePresetAs, Scenario, ScenarioRunner};
+use super::{Readers, RunListener, RunSettings, SavePreset, Scenario, ScenarioRunner};
 use crate::measure::{Outcome, SpeedMeter};
 use crate::preset::lessons::LessonRuns;
 use crate::preset::{EngineKind, Preset, TimelineEntry};
-use crate::state::model::{HostCommand, HostReport, RunSnapshot, Snapshot};
+use crate::state::model::{HostCommand, HostReport, Snapshot};
 use crate::state::{EventFold, EventQueue, Record, RunEvent, RunInfo};
 use crate::values::Speed;
 use rumormill_node::proto::Time;
@@ -22,12 +21,9 @@ const EVENT_CAPACITY: usize = 1 << 18;
 /// and ends at this size.
 const MAX_RECORDING: usize = 256 << 20;
 
-/// A callback that saves a preset together with the user's changes, and returns a message for the
-/// user.
-pub type SaveRun = Rc<dyn Fn(&Preset, &[TimelineEntry]) -> String>;
 /// A callback that saves a preset together with the user's changes, under the name that the user
 /// has chosen, if any, and returns a message for the user. That name is safe to use for a file.
-pub type SaveRunAs = Rc<dyn Fn(&Preset, &[TimelineEntry], Option<&str>) -> String>;
+pub type SaveRun = Rc<dyn Fn(&Preset, &[TimelineEntry], Option<&str>) -> String>;
 
 /// The listener of a live simulation, which buffers its run events, reports and current time until
 /// the next snapshot.
@@ -63,7 +59,7 @@ pub struct LiveSimulation {
     fold: EventFold,
     /// The JSON lines of the recording so far, if the run is being recorded.
     recording: Option<Vec<u8>>,
-    save: SaveRunAs,
+    save: SaveRun,
     meter: SpeedMeter,
     /// The time of the last snapshot.
     shown: Time,
@@ -75,15 +71,6 @@ pub struct LiveSimulation {
 impl LiveSimulation {
     /// Starts simulating a preset. Without a `speed`, the preset and its story set it.
     pub fn start(preset: Preset, speed: Option<Speed>, save: SaveRun) -> Self {
-        let save_unnamed =
-            move |preset: &Preset, changes: &[TimelineEntry], name: Option<&str>| match name {
-                Some(_) => NO_NAMES.to_owned(),
-                None => save(preset, changes),
-            };
-        Self::begin(preset, speed, Rc::new(save_unnamed))
-    }
-
-    fn begin(preset: Preset, speed: Option<Speed>, save: SaveRunAs) -> Self {
         let preset = Preset { engine: EngineKind::Simulation, ..preset };
         let scenario = Scenario::simulated(&preset);
         let start = scenario.start_time();
@@ -110,7 +97,7 @@ impl LiveSimulation {
 
         let scenario =
             scenario.settings(settings).sink(collector.lines.sink()).listener(collector.clone());
-        let mut runner = scenario.on_save_as(for_preset(&save, &preset)).into_runner();
+        let mut runner = scenario.on_save(for_preset(&save, &preset)).into_runner();
         runner.play_freely(&preset);
         runner.start();
 
@@ -137,12 +124,6 @@ impl LiveSimulation {
             lesson: Some(Box::new(LessonProgress::new(runs.clone()))),
             ..Self::start(runs.before, None, save)
         }
-    }
-
-    /// Replaces the callback that saves the run with one that also takes a name.
-    pub fn on_save_as(&mut self, save: SaveRunAs) {
-        self.runner.controls.save = Some(for_preset(&save, &self.preset));
-        self.save = save;
     }
 
     /// Advances the simulation by one short slice. Returns how long to wait before the next turn.
@@ -177,12 +158,6 @@ impl LiveSimulation {
     /// Returns a snapshot of the run's current state. `interval` is the real time since the last
     /// snapshot.
     pub fn snapshot(&mut self, interval: Duration) -> Arc<Snapshot> {
-        self.run_snapshot(interval).snapshot
-    }
-
-    /// Returns a snapshot of the run's current state, with the extra facts that only a dashboard
-    /// needs. `interval` is the real time since the last snapshot.
-    pub fn run_snapshot(&mut self, interval: Duration) -> RunSnapshot {
         let now = *lock(&self.collector.now);
         let passed = now.since(std::mem::replace(&mut self.shown, now));
         let clock = &mut self.fold.state.base.clock;
@@ -191,13 +166,13 @@ impl LiveSimulation {
         let run = self.own_snapshot();
         self.shown_slide = run.slide;
         match &mut self.lesson {
-            Some(lesson) => RunSnapshot { snapshot: lesson.present(run.snapshot), ..run },
+            Some(lesson) => lesson.present(run),
             None => run,
         }
     }
 
     /// Returns a snapshot of the current run alone, without adapting it to any lesson.
-    fn own_snapshot(&mut self) -> RunSnapshot {
+    fn own_snapshot(&mut self) -> Arc<Snapshot> {
         self.collect();
         self.fold.state.run_snapshot(*lock(&self.collector.now))
     }
@@ -209,12 +184,12 @@ impl LiveSimulation {
         let Some(mut lesson) = self.lesson.take() else { return self.perform_on_run(command) };
 
         let command = lesson.localize(command);
-        let snapshot = self.own_snapshot().snapshot;
+        let snapshot = self.own_snapshot();
         if lesson.part() == Part::Answer {
             // Both runs are over, so the command is ignored.
         } else if LessonProgress::ends_run(&command, &snapshot) {
             match lesson.finish_run(snapshot, self.runner.judge.is_waived()) {
-                Some(next) => *self = Self::begin(next, None, Rc::clone(&self.save)),
+                Some(next) => *self = Self::start(next, None, Rc::clone(&self.save)),
                 None => self.runner.presenter.pause(&self.runner.cluster),
             }
         } else {
@@ -285,7 +260,7 @@ impl LiveSimulation {
     }
 }
 
-fn for_preset(save: &SaveRunAs, preset: &Preset) -> SavePresetAs {
+fn for_preset(save: &SaveRun, preset: &Preset) -> SavePreset {
     let save = Rc::clone(save);
     let preset = preset.clone();
     Box::new(move |changes, name| save(&preset, changes, name))

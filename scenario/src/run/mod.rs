@@ -49,7 +49,6 @@ mod shrink;
 mod story;
 mod user_changes;
 
-pub use crate::compat::hosts::{NodeCommand, node_command, supported_controls};
 pub use backend::{Action, Backend, NodeAction, SimulationBackend, clock_lead, system_time};
 #[cfg(feature = "tcp")]
 pub use backend::{
@@ -63,13 +62,13 @@ pub use faults::{FaultScheduler, OwnFaults};
 pub use generated_payments::GeneratedPayments;
 pub use genesis::genesis_spec;
 pub use listener::RunListener;
-pub use live_simulation::{LiveSimulation, SaveRun, SaveRunAs};
+pub use live_simulation::{LiveSimulation, SaveRun};
 pub use node_factory::{NodeFactory, NodePlan, node_keys, node_seed};
 pub use node_requests::{NodeAccess, NodeExecutor};
 #[cfg(feature = "tcp")]
 pub use reorg::reorg;
-pub use runner::{SavePreset, SavePresetAs, ScenarioRunner};
-pub use save::{preset_with_faults, save_as_new, save_preset, save_preset_as};
+pub use runner::{SavePreset, ScenarioRunner};
+pub use save::{preset_with_faults, save_as_new, save_preset};
 pub use saved_network::SavedNetwork;
 pub use scenario::{RunResult, Scenario};
 pub use settings::{Readers, RunSettings};

@@ -6,25 +6,22 @@
 //! speed, paused or not, observed or not, unless faults are injected manually.
 
 use super::audience::Audience;
-use super::backend::{Backend, NodeAction};
+use super::backend::NodeAction;
 use super::cluster::Cluster;
 use super::commands::{CommandRequest, Controls};
 use super::failures::Failures;
 use super::faults::FaultScheduler;
 use super::judge::Judge;
-use super::listener::RunListener;
 use super::presenter::Presenter;
 use super::sampler::{self, Interval, Sampler};
 use super::saved_network::{NetworkSaver, SavedNetwork};
 use super::scenario::{RunResult, Scenario};
-use super::settings::RunSettings;
 use super::user_changes;
 use crate::measure::{ExpectationChecker, Outcome};
-use crate::preset::{Plan, Preset, TimelineEntry};
+use crate::preset::{Preset, TimelineEntry};
 use crate::state::RunEvent;
 use crate::state::model::{Host, HostReport};
-use rumormill_node::proto::{Command, EventSink};
-use std::sync::Arc;
+use rumormill_node::proto::Command;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{Receiver, RecvTimeoutError};
 use std::time::Duration;
@@ -41,11 +38,9 @@ const PACE_INTERVAL: Duration = Duration::from_millis(5);
 /// expectations and updates what it shows.
 const TICK: Duration = Duration::from_millis(250);
 
-/// A callback that saves the user's changes as a preset, and returns a message for the user.
-pub type SavePreset = Box<dyn Fn(&[TimelineEntry]) -> String>;
 /// A callback that saves the user's changes as a preset, under the name that the user has chosen,
 /// if any, and returns a message for the user. That name is safe to use for a file.
-pub type SavePresetAs = Box<dyn Fn(&[TimelineEntry], Option<&str>) -> String>;
+pub type SavePreset = Box<dyn Fn(&[TimelineEntry], Option<&str>) -> String>;
 
 /// A run in progress, which takes commands. [`Scenario::into_runner`] creates one.
 pub struct ScenarioRunner<'a> {
@@ -79,21 +74,6 @@ struct Progress {
 }
 
 impl<'a> ScenarioRunner<'a> {
-    /// Creates a runner for a plan on a backend. Setting up a [`Scenario`] does the same, and is
-    /// shorter if you need only some of the arguments.
-    pub fn new(
-        backend: &'a mut dyn Backend,
-        plan: &Plan,
-        settings: RunSettings,
-        sinks: Vec<EventSink>,
-        listener: Arc<dyn RunListener>,
-        save: SavePreset,
-    ) -> Self {
-        Self::of(
-            Scenario { settings, sinks, listener, ..Scenario::new(backend, plan) }.on_save(save),
-        )
-    }
-
     pub(super) fn of(
         Scenario { backend, plan, settings, mut sinks, listener, save }: Scenario<'a>,
     ) -> Self {

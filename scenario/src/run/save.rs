@@ -17,10 +17,6 @@ const MAX_SAVED_PRESETS: u32 = 100;
 /// extension on any file system.
 pub(super) const MAX_NAME: usize = 64;
 
-/// The error message for saving a preset under a chosen name when the program's save callback
-/// doesn't accept a name.
-pub(super) const NO_NAMES: &str = "this run chooses the name itself: save it without one";
-
 const TITLE_END: &str = ", with manual faults";
 
 /// How long a saved preset runs after its last fault: a node that was down redials within half a
@@ -147,15 +143,9 @@ fn as_in_preset(manual: &TimelineEntry) -> (TimelineEntry, Option<TimelineEntry>
     (entry, leave)
 }
 
-/// Saves a preset with the manual faults on its timeline as a new file in `directory`. Returns a
-/// message for the user.
-pub fn save_preset(preset: &Preset, manual: &[TimelineEntry], directory: &Path) -> String {
-    save_preset_as(preset, manual, directory, None)
-}
-
 /// Saves a preset with the manual faults on its timeline as a new file in `directory`, under `name`
 /// if there is one. Returns a message for the user.
-pub fn save_preset_as(
+pub fn save_preset(
     preset: &Preset,
     manual: &[TimelineEntry],
     directory: &Path,

@@ -5,8 +5,7 @@ use super::commands::CommandRequest;
 use super::faults::FaultScheduler;
 use super::listener::RunListener;
 use super::node_factory::NodeFactory;
-use super::runner::{SavePreset, SavePresetAs, ScenarioRunner};
-use super::save::NO_NAMES;
+use super::runner::{SavePreset, ScenarioRunner};
 use super::settings::RunSettings;
 use crate::measure::{ExpectationChecker, Outcome, RunFacts};
 use crate::preset::{Plan, Preset};
@@ -25,7 +24,7 @@ pub struct Scenario<'a> {
     pub(super) settings: RunSettings,
     pub(super) sinks: Vec<EventSink>,
     pub(super) listener: Arc<dyn RunListener>,
-    pub(super) save: Option<SavePresetAs>,
+    pub(super) save: Option<SavePreset>,
 }
 
 impl<'a> Scenario<'a> {
@@ -78,14 +77,6 @@ impl<'a> Scenario<'a> {
     /// Sets the callback that saves the user's changes as a preset. Without one, that command is
     /// refused.
     pub fn on_save(self, save: SavePreset) -> Self {
-        self.on_save_as(Box::new(
-            move |changes, name| if name.is_some() { NO_NAMES.to_owned() } else { save(changes) },
-        ))
-    }
-
-    /// Sets a callback that saves the user's changes as a preset, and that also accepts a name of
-    /// their choice.
-    pub fn on_save_as(self, save: SavePresetAs) -> Self {
         Self { save: Some(save), ..self }
     }
 

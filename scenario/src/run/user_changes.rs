@@ -5,7 +5,7 @@
 //! the commands that a preset cannot express.
 
 use super::cluster::Cluster;
-use super::runner::SavePresetAs;
+use super::runner::SavePreset;
 use crate::limits::MAX_MINED_BLOCKS;
 use crate::preset::{Fault, Plan, TimedFault, TimelineEntry};
 use crate::values::format_duration;
@@ -228,7 +228,7 @@ fn as_fault(cluster: &Cluster<'_>, from: u32, transfer: &Transfer) -> Option<Fau
 /// user.
 pub(super) fn save(
     cluster: &Cluster<'_>,
-    save: &SavePresetAs,
+    save: &SavePreset,
     name: Option<&str>,
 ) -> Result<String, String> {
     let mut changes = timeline(cluster);

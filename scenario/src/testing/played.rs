@@ -2,7 +2,7 @@
 
 use crate::preset::{BUILT_IN, Plan, Preset};
 use crate::run::{Readers, RunListener, RunSettings, Scenario};
-use crate::state::model::{HostReport, RunSnapshot, Snapshot};
+use crate::state::model::{HostReport, Snapshot};
 use crate::state::{RunEvent, RunInfo, RunState};
 use crate::values::Speed;
 use rumormill_node::proto::{EventSink, Time};
@@ -26,12 +26,11 @@ impl RunListener for Audience {
 /// dashboard would have.
 pub fn played(name: &str, until: Duration) -> Arc<Snapshot> {
     let (_, text) = BUILT_IN.iter().find(|(known, _)| *known == name).expect("a built-in preset");
-    played_preset(&Preset::parse(name, text).expect("a valid preset"), until).snapshot
+    played_preset(&Preset::parse(name, text).expect("a valid preset"), until)
 }
 
-/// Simulates a preset up to the time `until`, and returns its snapshot with the extra facts that
-/// only a dashboard needs.
-pub fn played_preset(preset: &Preset, until: Duration) -> RunSnapshot {
+/// Simulates a preset up to the time `until`, and returns its snapshot.
+pub fn played_preset(preset: &Preset, until: Duration) -> Arc<Snapshot> {
     let scenario = Scenario::simulated(preset);
     let start = scenario.start_time();
 

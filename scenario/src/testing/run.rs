@@ -1,6 +1,6 @@
 //! A run for tests, with helpers for common events.
 
-use crate::state::model::{FailureKind, FailureMark, RunFailure, RunKind, RunSnapshot, Snapshot};
+use crate::state::model::{FailureKind, FailureMark, RunFailure, RunKind, Snapshot};
 use crate::state::{RunEvent, RunInfo, RunState};
 use rumormill_node::chain::{BlockId, NodeId, TxId};
 use rumormill_node::proto::{
@@ -95,12 +95,6 @@ impl Run {
     pub fn snapshot(&mut self, millis: u64) -> Arc<Snapshot> {
         let now = self.now(millis);
         self.run_state.snapshot(now)
-    }
-
-    /// Returns the snapshot at this time, with the extra facts that only a dashboard needs.
-    pub fn run_snapshot(&mut self, millis: u64) -> RunSnapshot {
-        let now = self.now(millis);
-        self.run_state.run_snapshot(now)
     }
 
     pub fn started(&mut self, millis: u64, node: u32, height: u64) {

@@ -83,7 +83,8 @@ pub(crate) struct NodeSummary {
 }
 
 async fn list(call: Call<NoParameters>) -> Result<Vec<NodeSummary>, RpcError> {
-    let (snapshot, assessment) = call.server.run.assessed();
+    let snapshot = call.server.run.snapshot();
+    let assessment = &snapshot.assessment;
     let line = |node: &Node| NodeSummary {
         name: node.stable_name().to_owned(),
         id: node.id.clone(),
@@ -254,7 +255,8 @@ impl SyncStatus {
 }
 
 async fn status(call: Call<NoParameters>) -> Result<NodeStatus, RpcError> {
-    let (snapshot, assessment) = call.server.run.assessed();
+    let snapshot = call.server.run.snapshot();
+    let assessment = &snapshot.assessment;
     Ok(node_status(&snapshot, &assessment, call.find_node(&snapshot)?))
 }
 

@@ -153,7 +153,7 @@ impl Brief {
     /// snapshot that it has taken for that.
     fn poll(&mut self, now: Time, until: Time) -> Arc<Snapshot> {
         let snapshot = self.state.run_snapshot(now);
-        let oldest_first = snapshot.pasts.iter().flat_map(|past| past.events.iter().rev());
+        let oldest_first = snapshot.past.events.iter().rev();
         for group in oldest_first {
             self.queue_if_due(&group.event, until);
         }
@@ -201,10 +201,9 @@ impl Brief {
 
     /// Formats the text of a status line: `all 8 nodes agree on block 4; 61 kB of traffic so far`.
     fn status(&self, snapshot: &Snapshot) -> String {
-        let assessment = self.state.assessment();
         format!(
             "{}; {} of traffic so far",
-            sanitize(&assessment.status().text),
+            sanitize(&snapshot.assessment.status().text),
             bytes(snapshot.totals.bytes_in)
         )
     }

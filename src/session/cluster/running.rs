@@ -14,7 +14,7 @@ use crate::session::rpc::start_for_cluster;
 use crate::session::{Session, stop_request};
 use crate::shutdown::{Reason, Shutdown};
 use rumormill_scenario::preset::TimelineEntry;
-use rumormill_scenario::run::{SavePresetAs, save_preset_as};
+use rumormill_scenario::run::{SavePreset, save_preset};
 use rumormill_scenario::state::RunEvent;
 use rumormill_scenario::state::model::{Host, HostCommand};
 use rumormill_scenario::{Backend, CommandRequest, Scenario, Speed};
@@ -99,7 +99,7 @@ impl RunningCluster {
         let mut scenario = Scenario::new(self.backend.as_mut(), &plan.scenario)
             .settings(plan.run_settings.clone())
             .listener(listener)
-            .on_save_as(saver(plan, &self.session));
+            .on_save(saver(plan, &self.session));
         let mut sinks = self.session.outputs.sinks();
         sinks.extend(self.invitation.as_ref().map(Invitation::sink));
         for sink in sinks {
@@ -203,7 +203,7 @@ fn start_rpc(
 
 /// Returns the callback for `:save`, which writes the preset with the user's changes to the current
 /// directory. A simulation keeps its current speed, unless that has no limit.
-fn saver(plan: &ClusterPlan<'_>, session: &Session) -> SavePresetAs {
+fn saver(plan: &ClusterPlan<'_>, session: &Session) -> SavePreset {
     let original = plan.preset.clone();
     let simulation = if plan.is_simulation() { session.outputs.state.clone() } else { None };
 
@@ -215,6 +215,6 @@ fn saver(plan: &ClusterPlan<'_>, session: &Session) -> SavePresetAs {
                 preset.speed = Some(f64::from(speed.percent()) / 100.0);
             }
         }
-        save_preset_as(&preset, changes, Path::new(""), name)
+        save_preset(&preset, changes, Path::new(""), name)
     })
 }

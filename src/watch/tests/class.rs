@@ -9,7 +9,9 @@ use rumormill_scenario::class::{
     Aggregator, Class, Collector, Follower, Instruction, Members, Reporter,
 };
 use rumormill_scenario::preset::Fault;
-use rumormill_scenario::state::model::{ClassTopology, LinkEnd, Snapshot, UserCommand};
+use rumormill_scenario::state::model::{
+    ClassTopology, HostCommand, LinkEnd, NodeRequest, RunRequest, Snapshot,
+};
 use rumormill_scenario::state::{Record, RunEvent, RunInfo};
 use rumormill_scenario::system_time;
 use rumormill_scenario::values::LinkChange;
@@ -83,8 +85,9 @@ impl Teacher {
         }
     }
 
-    fn run(&mut self, command: &UserCommand) -> Result<String, String> {
-        self.class.run(command, &self.run.snapshot(), system_time()).unwrap()
+    fn run(&mut self, command: &HostCommand) -> Result<String, String> {
+        let answer = self.class.perform(command, &self.run.snapshot(), system_time()).unwrap();
+        answer.map(|receipt| receipt.text).map_err(|refusal| refusal.to_string())
     }
 }
 
@@ -185,7 +188,7 @@ async fn class_has_names_a_topology_and_a_ranking() {
         "{places:?}"
     );
 
-    assert!(teacher.run(&UserCommand::Topology(ClassTopology::Star)).is_ok());
+    assert!(teacher.run(&HostCommand::Run(RunRequest::Topology(ClassTopology::Star))).is_ok());
     let star = ["anna-ben", "anna-cara", "anna-dave", "anna-Anna-2"].map(str::to_owned).into();
     teacher.wait("a star", |snapshot| member_links(snapshot) == star).await;
 }
@@ -232,8 +235,8 @@ async fn class_of_three() -> (Teacher, [Student; 3], u32) {
     (teacher, students, cara)
 }
 
-fn inject(fault: Fault, seconds: u64) -> UserCommand {
-    UserCommand::inject(fault, Some(Duration::from_secs(seconds)))
+fn inject(fault: Fault, seconds: u64) -> HostCommand {
+    HostCommand::inject(fault, Some(Duration::from_secs(seconds)))
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -278,11 +281,15 @@ async fn members_carry_out_faults_and_bans() {
         .await;
 
     let id = students[1].node.id().to_string();
-    let ban = |seconds| UserCommand::Ban {
-        node: cara,
-        id: id.clone(),
-        name: "ben".to_owned(),
-        duration: Some(Duration::from_secs(seconds)),
+    let ban = |seconds| {
+        HostCommand::Node(
+            cara,
+            NodeRequest::Ban {
+                id: id.clone(),
+                name: "ben".to_owned(),
+                duration: Some(Duration::from_secs(seconds)),
+            },
+        )
     };
     assert_eq!(teacher.run(&ban(30)).unwrap(), "cara bans ben for 30s");
     let snapshot =

@@ -3,7 +3,7 @@
 use super::presenter::{DESKTOP, PROJECTOR, Presenter};
 use super::{demo, lesson, small_preset};
 use rumormill_scenario::Preset;
-use rumormill_scenario::state::model::UserCommand;
+use rumormill_scenario::state::model::{HostCommand, PlaybackRequest};
 use rumormill_ui::{Input, Key, KeyCode, KeyMap, Options, Switching};
 use std::time::Duration;
 
@@ -61,14 +61,17 @@ fn note_stays_as_the_past_and_the_screen_offers_to_skip() {
 
 #[test]
 fn key_pressed_as_a_slide_arrives_does_not_dismiss_it() {
-    let next = Input::Key(Key { code: KeyCode::Right, control: false }).into();
+    let next = Input::Key(Key { code: KeyCode::Right, control: false });
     let mut presenter = Presenter::of_demo(&three_steps());
     presenter.next();
     presenter.app.animate(Duration::from_millis(399));
-    assert_eq!(presenter.app.respond(&next), None);
+    assert_eq!(presenter.app.command_for(&next), None);
 
     presenter.app.animate(Duration::from_millis(1));
-    assert_eq!(presenter.app.respond(&next), Some(UserCommand::Slide(3).into()));
+    assert_eq!(
+        presenter.app.command_for(&next),
+        Some(HostCommand::Playback(PlaybackRequest::Slide(3)))
+    );
 }
 
 #[test]

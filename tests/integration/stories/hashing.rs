@@ -3,7 +3,7 @@
 
 use super::lesson;
 use super::presenter::{DESKTOP, PROJECTOR, Presenter};
-use rumormill_scenario::state::model::UserCommand;
+use rumormill_scenario::state::model::{HostCommand, PlaybackRequest};
 use rumormill_ui::{Input, Key, KeyCode};
 use std::time::Duration;
 
@@ -14,14 +14,14 @@ fn control(character: char) -> Input {
 }
 
 fn quits_with_q(presenter: &mut Presenter) -> bool {
-    presenter.app.respond(&Input::Key(Key { code: KeyCode::Char('q'), control: false }).into())
-        == Some(UserCommand::Quit.into())
+    presenter.app.command_for(&Input::Key(Key { code: KeyCode::Char('q'), control: false }))
+        == Some(HostCommand::Playback(PlaybackRequest::Quit))
 }
 
 #[test]
 fn lesson_starts_with_the_hash_of_what_is_typed() {
     let mut presenter = Presenter::of_lesson(lesson(0));
-    presenter.app.respond(&control('u').into());
+    presenter.app.command_for(&control('u').into());
     presenter.type_text("abcd");
     assert!(!presenter.screen(PROJECTOR).lines().any(|line| line.trim() == HASH_OF_ABC));
 
@@ -43,17 +43,20 @@ fn typing_triggers_no_other_key() {
     let typed: String = (' '..='~').chain(['é', '漢']).collect();
     for character in typed.chars() {
         assert_eq!(
-            presenter.app.respond(
-                &Input::Key(Key { code: KeyCode::Char(character), control: false }).into()
-            ),
+            presenter
+                .app
+                .command_for(&Input::Key(Key { code: KeyCode::Char(character), control: false })),
             None
         );
     }
-    presenter.app.respond(&Input::Paste("!\n".to_owned()).into());
+    presenter.app.command_for(&Input::Paste("!\n".to_owned()));
     assert_eq!(presenter.app.hashed_text(), Some(format!("{typed}!").as_str()));
     assert!(presenter.note() == note && !presenter.app.is_autoplaying());
-    assert_eq!(presenter.app.respond(&control('c').into()), None);
-    assert_eq!(presenter.app.respond(&control('c').into()), Some(UserCommand::Quit.into()));
+    assert_eq!(presenter.app.command_for(&control('c').into()), None);
+    assert_eq!(
+        presenter.app.command_for(&control('c').into()),
+        Some(HostCommand::Playback(PlaybackRequest::Quit))
+    );
 }
 
 #[test]

@@ -37,7 +37,7 @@ fn every_entry_has_a_picture_and_its_command() {
 
         assert!(screens[0].contains(&choice.command()), "{choice:?}");
         assert!(screens[0].contains(['/', '\\']) && screens[0].is_ascii(), "{choice:?}");
-        app.respond(&Input::Key(Key { code: KeyCode::Down, control: false }).into());
+        app.command_for(&Input::Key(Key { code: KeyCode::Down, control: false }));
     }
 }
 
@@ -84,7 +84,7 @@ fn click_selects_an_entry() {
         .lines()
         .position(|line| line.contains(" Around the world "))
         .unwrap();
-    presenter.app.respond(&Input::Click { column: 5, row: row as u16 }.into());
+    presenter.app.command_for(&Input::Click { column: 5, row: row as u16 });
     presenter.type_text("\n");
     assert_eq!(presenter.app.choice(), Some(Choice::Preset("world")));
 }

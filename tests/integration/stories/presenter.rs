@@ -10,7 +10,7 @@ use rumormill_scenario::Preset;
 use rumormill_scenario::preset::Sequel;
 use rumormill_scenario::preset::lessons::LessonRuns;
 use rumormill_scenario::run::{LiveSimulation, SaveRun};
-use rumormill_scenario::state::model::{RunCommand, Snapshot, UserCommand};
+use rumormill_scenario::state::model::{HostCommand, PlaybackRequest, Snapshot};
 use rumormill_ui::{App, Input, Key, KeyCode, Options, Switching};
 use std::rc::Rc;
 use std::time::Duration;
@@ -32,7 +32,7 @@ pub(super) struct Presenter {
 }
 
 fn no_saving() -> SaveRun {
-    Rc::new(|_, _| String::new())
+    Rc::new(|_, _, _| String::new())
 }
 
 /// Unlike `lesson`, `cluster` lets its user switch to another preset.
@@ -84,11 +84,11 @@ impl Presenter {
     }
 
     fn refresh(&mut self) {
-        self.app.set_run_snapshot(self.run.run_snapshot(Duration::ZERO));
+        self.app.set_run_snapshot(self.run.snapshot(Duration::ZERO));
     }
 
-    pub(super) fn command(&mut self, command: impl Into<RunCommand>) {
-        self.run.execute(command.into());
+    pub(super) fn command(&mut self, command: HostCommand) {
+        self.run.perform(command);
         self.refresh();
     }
 
@@ -98,7 +98,8 @@ impl Presenter {
         let mut preset = small_preset(&format!(
             "nodes.count = {nodes}\ntimeline = [{{ at = '1s', fault = {{ {fault} }} }}]"
         ));
-        self.command(UserCommand::Inject(preset.timeline.remove(0).fault));
+        let fault = preset.timeline.remove(0).fault;
+        self.command(HostCommand::inject(fault.kind, fault.duration));
     }
 
     pub(super) fn press(&mut self, code: KeyCode) {
@@ -107,7 +108,7 @@ impl Presenter {
             self.app.animate(REACTION_TIME);
         }
 
-        if let Some(command) = self.app.respond(&Input::Key(Key { code, control: false }).into()) {
+        if let Some(command) = self.app.command_for(&Input::Key(Key { code, control: false })) {
             self.command(command);
         }
     }
@@ -123,7 +124,7 @@ impl Presenter {
         self.run.turn();
         self.refresh();
         self.app.animate(time);
-        if let Some(command) = self.app.take_due_command() {
+        if let Some(command) = self.app.due_command() {
             self.command(command);
         }
     }
@@ -141,7 +142,9 @@ impl Presenter {
             while !self.run.has_new_slide() {
                 // Asking again skips ahead, and goes on if a missed expectation has paused the run.
                 if is_waiting {
-                    self.run.command(UserCommand::Slide(self.shown().slide + 1));
+                    self.run.perform(HostCommand::Playback(PlaybackRequest::Slide(
+                        self.shown().slide + 1,
+                    )));
                 }
                 is_waiting = !self.run.turn().is_zero();
             }

@@ -11,7 +11,7 @@ use rand::{RngExt as _, SeedableRng as _, rngs::ChaCha8Rng};
 use rumormill_node::chain::PaymentStatus;
 use rumormill_scenario::Selection;
 use rumormill_scenario::preset::{DEMOS, Trigger, When};
-use rumormill_scenario::state::model::{BlockPlace, Node, Snapshot, UserCommand};
+use rumormill_scenario::state::model::{BlockPlace, HostCommand, Node, PlaybackRequest, Snapshot};
 use std::collections::BTreeSet;
 
 /// The values that a note has in place of the names in a text; `None` if it isn't made from that
@@ -239,7 +239,7 @@ fn settings_that_break_a_claim_end_the_story_but_not_the_stage() {
         );
 
         let before = presenter.shown().clock.elapsed;
-        presenter.command(UserCommand::TogglePause);
+        presenter.command(HostCommand::Playback(PlaybackRequest::TogglePause));
         while presenter.shown().clock.elapsed == before {
             presenter.talk(std::time::Duration::ZERO);
         }

@@ -79,7 +79,7 @@ impl App {
 
     /// Returns the status and the worst problem, if either has changed since the last announcement.
     fn announce_new_status(&mut self) -> Vec<String> {
-        let assessment = &self.ui.summary.assessment;
+        let assessment = &self.ui.snapshot.assessment;
         let status = assessment.status();
         let problem = assessment.problems().first().map(|group| &group.problem);
         let problem = problem.filter(|problem| problem.severity > Severity::Notice);

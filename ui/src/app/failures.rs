@@ -46,7 +46,7 @@ impl Failures {
     pub(super) fn halt_at(&mut self, snapshot: &Snapshot) -> Option<Halt> {
         let seen = std::mem::replace(&mut self.seen, snapshot.failures.len());
         let latest = snapshot.failures.get(seen..)?.last()?;
-        if snapshot.controls.pause && latest.interrupts(snapshot.stage.as_deref()) {
+        if snapshot.host.abilities.pause && latest.interrupts(snapshot.stage.as_deref()) {
             return Some(Halt::Run);
         }
 

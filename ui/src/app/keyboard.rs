@@ -8,7 +8,7 @@ use crate::input::outcome::Outcome;
 use crate::input::popup::PopUp;
 use crate::keys::{Action, CONTROL_C, Input, InputMode, Key, KeyCode};
 use crate::state::Switching;
-use rumormill_scenario::state::model::{CommandSet, HostCommand};
+use rumormill_scenario::state::model::HostCommand;
 
 impl App {
     /// Returns whether a key requests to suspend the process (Ctrl-Z).
@@ -90,10 +90,7 @@ impl App {
     /// Returns whether a "next" key press came so soon after a new slide that it was meant for the
     /// previous one, and should be ignored.
     fn is_meant_for_previous_slide(&self, action: Action) -> bool {
-        // Programs written for the first releases may never report that time has passed, so a slide
-        // would stay unread forever.
-        let keeps_time = self.ui.host.commands != CommandSet::Basic;
-        action == Action::NextStep && self.playback.has_unread_slide() && keeps_time
+        action == Action::NextStep && self.playback.has_unread_slide()
     }
 
     fn type_char(&mut self, character: char) -> Option<HostCommand> {

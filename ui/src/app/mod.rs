@@ -10,7 +10,6 @@
 //! - A request for a frame: `draw` handles it, and `announcement` serves screen readers.
 
 mod announcement;
-pub(crate) mod compat;
 mod controls;
 mod draw;
 mod failures;
@@ -43,9 +42,7 @@ use notices::Notices;
 use options::Options;
 use ratatui::layout::Rect;
 use rumormill_scenario::preset::gallery::Choice;
-use rumormill_scenario::state::model::{
-    CommandSet, HostCommand, HostStatus, PlaybackRequest, RunSnapshot, Snapshot,
-};
+use rumormill_scenario::state::model::{HostCommand, HostStatus, PlaybackRequest, Snapshot};
 use std::sync::Arc;
 use std::time::Duration;
 use story::Story;
@@ -111,10 +108,6 @@ impl App {
         self.picker = (switching == Switching::BeforeFirstRun).then(|| Picker::new(&self.ui));
     }
 
-    pub(crate) const fn set_command_set(&mut self, commands: CommandSet) {
-        self.ui.host.commands = commands;
-    }
-
     /// Returns the preset or lesson that the user has picked to replace the current run, if any.
     pub fn choice(&self) -> Option<Choice> {
         self.picker.as_ref()?.choice()
@@ -132,8 +125,8 @@ impl App {
 
     /// Shows a newer snapshot, or keeps it until the screen is unfrozen. Returns whether the screen
     /// changes.
-    pub fn set_run_snapshot(&mut self, snapshot: RunSnapshot) -> bool {
-        self.take_answers(&snapshot.host);
+    pub fn set_run_snapshot(&mut self, snapshot: Arc<Snapshot>) -> bool {
+        self.take_answers(&snapshot.host_status);
         let Some(snapshot) = self.playback.receive(snapshot) else { return false };
         self.show(snapshot);
         true
@@ -148,15 +141,7 @@ impl App {
         self.answer_count = host.answer_count;
     }
 
-    fn show(
-        &mut self,
-        RunSnapshot { snapshot, sync_details, pasts, host, flaws, rumor_senders, .. }: RunSnapshot,
-    ) {
-        self.ui.host_status = host;
-        self.ui.flaws = flaws;
-        self.ui.rumor_senders = rumor_senders;
-        self.ui.pasts = pasts;
-        self.ui.sync_details = sync_details;
+    fn show(&mut self, snapshot: Arc<Snapshot>) {
         let is_first = self.ui.snapshot.nodes.is_empty();
         self.notices.age(&self.ui, &snapshot);
         self.playback.age_requests();

@@ -12,7 +12,7 @@ use super::handlers::pages::Pages;
 use super::handlers::problems::{self, Purpose};
 use super::handlers::{Handler, contents, help, popup, run, table};
 use crate::input::outcome::Outcome;
-use crate::keys::{Action, Gesture, Input, InputMode};
+use crate::keys::{Action, Input, InputMode};
 use crate::panels::menu::{Menu, entries};
 use crate::panels::problems::Problems;
 use crate::picker::Picker;
@@ -25,30 +25,24 @@ use rumormill_scenario::state::model::{HostCommand, PlaybackRequest};
 impl App {
     /// Handles whatever the user does. Returns the command that the run has to carry out, if any.
     #[doc(hidden)]
-    pub fn command_for(&mut self, gesture: &Gesture) -> Option<HostCommand> {
-        let command = self.dispatch(gesture);
+    pub fn command_for(&mut self, input: &Input) -> Option<HostCommand> {
+        let command = self.dispatch(input);
         self.finish(command)
     }
 
-    fn dispatch(&mut self, gesture: &Gesture) -> Option<HostCommand> {
-        match gesture {
-            Gesture::Input(input) => self.handle_input(input),
-            Gesture::Alt(key) => self.handle_alt(*key),
-            Gesture::RightClick { column, row } => self.right_click((*column, *row)),
-            Gesture::Action(name) => self.press_control(name),
-            Gesture::Command(text) => self.enter_command(text),
-        }
-    }
-
-    fn handle_input(&mut self, input: &Input) -> Option<HostCommand> {
+    fn dispatch(&mut self, input: &Input) -> Option<HostCommand> {
         match *input {
             Input::Key(key) => self.handle_key(key),
+            Input::Alt(key) => self.handle_alt(key),
             Input::Click { column, row } => self.click((column, row)),
             Input::Wheel { column, row, up } => {
                 self.scroll_panel((column, row), if up { Action::Up } else { Action::Down });
                 None
             }
+            Input::RightClick { column, row } => self.right_click((column, row)),
             Input::Paste(ref text) => self.paste(text),
+            Input::Action(ref name) => self.press_control(name),
+            Input::Command(ref text) => self.enter_command(text),
         }
     }
 
@@ -225,10 +219,7 @@ impl App {
             }
             Outcome::Show(snapshot) => self.show(snapshot),
             Outcome::Perform(action) => return self.perform(action),
-            Outcome::Send(command) if self.ui.host.takes(&command) => return Some(command),
-            Outcome::Send(_) => {
-                self.notices.message = Some("this program cannot do that".to_owned())
-            }
+            Outcome::Send(command) => return Some(command),
             Outcome::Prompt(popup) => self.popup = Some(popup),
             Outcome::Chat => {
                 self.apply(Outcome::open_view(ViewId::Node));

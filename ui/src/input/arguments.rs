@@ -307,8 +307,12 @@ pub(super) fn find_node(text: &str, ui: &UiState) -> Option<u32> {
 pub(crate) fn find_address(text: &str, ui: &UiState) -> Option<String> {
     if let Some(node) = ui.snapshot.nodes.iter().find(|node| node.name.eq_ignore_ascii_case(text)) {
         return Some(
-            if ui.host.kind == HostKind::Cluster { &node.name } else { node.address_or_name() }
-                .to_owned(),
+            if ui.snapshot.host.kind == HostKind::Cluster {
+                &node.name
+            } else {
+                node.address_or_name()
+            }
+            .to_owned(),
         );
     }
     let row = PeerRow::all(ui.selected_node()?)

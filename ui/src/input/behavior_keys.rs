@@ -65,7 +65,7 @@ pub(crate) fn outcome(action: Action, ui: &UiState) -> Outcome {
         return Outcome::Send(command);
     };
 
-    if ui.host.can(Capability::OwnFaults) {
+    if ui.snapshot.host.can(Capability::OwnFaults) {
         let help = "It ends soon after a ban. Bans grow from 10 s to 1 min to 10 min";
         let command =
             HostCommand::Fault(FaultRequest::Misbehave { node, how, duration: UNTIL_BANNED });

@@ -116,19 +116,11 @@ fn double_spend(ui: &UiState, victim: u32) -> Outcome {
 
     let title =
         format!("Double spend of {} against {}", attacker.name, ui.snapshot.node_name(victim));
-    let mut command = HostCommand::Fault(FaultRequest::DoubleSpend {
+    let command = HostCommand::Fault(FaultRequest::DoubleSpend {
         attacker: attacker.index,
         attempt,
         share: Some(ATTACK_POWER),
     });
-    // A host that takes only the commands of earlier releases gets a plain double spend.
-    if !ui.host.takes(&command) {
-        command = HostCommand::Fault(FaultRequest::DoubleSpend {
-            attacker: attacker.index,
-            attempt: DoubleSpend::against(victim),
-            share: None,
-        });
-    }
     let mut popup = PopUp::new(title, command);
     popup.warnings.push("More power helps, but even 30% often beats a wait of 1 block".to_owned());
     Outcome::Prompt(popup)

@@ -47,7 +47,7 @@ pub(crate) fn outcome(action: Action, ui: &UiState, link: Result<Option<u32>, St
     let Some(node) = ui.selected_node() else { return Outcome::Nothing };
     let index = node.index;
     let name = &node.name;
-    let is_own_node = ui.host.can(Capability::OwnFaults);
+    let is_own_node = ui.snapshot.host.can(Capability::OwnFaults);
     let pause = || HostCommand::inject(Fault::Pause(index.into()), NODE_FAULT);
 
     match action {
@@ -76,7 +76,7 @@ pub(crate) fn outcome(action: Action, ui: &UiState, link: Result<Option<u32>, St
         Action::PauseNode if active_pause(ui, index) => {
             Outcome::Send(HostCommand::undo(UndoTarget::Pause(index)))
         }
-        Action::PauseNode if ui.host.kind == HostKind::Class => {
+        Action::PauseNode if ui.snapshot.host.kind == HostKind::Class => {
             let mut popup = PopUp::new(format!("Pause mining of {name}"), pause());
             popup.help = "The member mines no blocks, and does everything else";
             Outcome::Prompt(popup)

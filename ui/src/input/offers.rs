@@ -12,7 +12,7 @@ pub(crate) fn works_now(action: Action, ui: &UiState) -> bool {
     use Action::*;
     let Some(node) = ui.selected_node() else { return true };
     let snapshot = &ui.snapshot;
-    let has_proof_of_work = ui.host.can(Capability::InstantBlocks);
+    let has_proof_of_work = ui.snapshot.host.can(Capability::InstantBlocks);
 
     match action {
         Spam | InvalidBlocks | ForgedPayments | PauseNode if would_end(action, ui) => true,
@@ -30,7 +30,9 @@ pub(crate) fn works_now(action: Action, ui: &UiState) -> bool {
         }
 
         Kill | PauseNode | Ban | Unban => node.is_running(),
-        Partition | Latency if ui.host.can(Capability::OwnFaults) => !snapshot.is_offline(),
+        Partition | Latency if ui.snapshot.host.can(Capability::OwnFaults) => {
+            !snapshot.is_offline()
+        }
         // Check that the selected link still exists, because it may have been removed since.
         Cut | Latency | Loss | Bandwidth if let Some(other) = ui.here().link_to => {
             snapshot.linked_nodes(node.index).contains(&other)
@@ -71,14 +73,14 @@ fn takes_commands(ui: &UiState, node: &Node) -> bool {
 fn can_attack(ui: &UiState, node: &Node) -> bool {
     let is_honest = node.adversary.is_none()
         && ui.snapshot.active_fault(FaultKind::Other, node.index).is_none();
-    is_honest && ui.host.can(Capability::Misbehavior) && takes_commands(ui, node)
+    is_honest && ui.snapshot.host.can(Capability::Misbehavior) && takes_commands(ui, node)
 }
 
 fn can_spend_twice(ui: &UiState, node: &Node) -> bool {
     let is_other_marked = ui.here().marked.iter().any(|other| *other != node.index);
     let has_victim = is_other_marked || !ui.snapshot.linked_nodes(node.index).is_empty();
     let has_coins = node.balance > DoubleSpend::against(node.index).amount;
-    let can_mine = node.mining.is_some() || ui.host.can(Capability::InstantBlocks);
+    let can_mine = node.mining.is_some() || ui.snapshot.host.can(Capability::InstantBlocks);
     has_victim && has_coins && can_mine && others_mine(ui, node)
 }
 

@@ -5,7 +5,7 @@ use crate::keys::Action;
 use crate::state::input_line::MAX_TEXT;
 use crate::state::location::Screen;
 use crate::view_id::ViewId;
-use rumormill_scenario::state::model::{HostCommand, Relay, RelayKind, RunSnapshot, Snapshot};
+use rumormill_scenario::state::model::{HostCommand, Relay, RelayKind, Snapshot};
 use std::sync::Arc;
 
 /// What the dashboard has to do after a handler has changed its own state. `App::apply` carries it
@@ -24,7 +24,7 @@ pub(crate) enum Outcome {
     /// Return to the screen at the bottom of the navigation stack.
     LeaveAll,
     /// Show this snapshot, which is from another moment of the run.
-    Show(RunSnapshot),
+    Show(Arc<Snapshot>),
     /// Perform an action, as if its key had been pressed.
     Perform(Action),
     Send(HostCommand),

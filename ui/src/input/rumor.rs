@@ -47,17 +47,13 @@ impl RumorLine {
     }
 }
 
-/// Opens the input for a rumor: the chat line for a single node, and otherwise a pop-up. If the
-/// host program supports only the commands of earlier releases, asks it to publish a test message
-/// instead.
+/// Opens the input for a rumor: the chat line for a single node, and otherwise a pop-up.
 pub(crate) fn prompt(ui: &UiState) -> Outcome {
-    let command = HostCommand::Node(ui.node, NodeRequest::Rumor { text: String::new() });
-    if !ui.host.takes(&command) {
-        return Outcome::Send(HostCommand::Node(ui.node, NodeRequest::Publish));
-    }
     if ui.is_single() {
         return Outcome::Chat;
     }
+
+    let command = HostCommand::Node(ui.node, NodeRequest::Rumor { text: String::new() });
     Outcome::Prompt(PopUp::new(
         format!("Spread a rumor from {}", ui.snapshot.node_name(ui.node)),
         command,

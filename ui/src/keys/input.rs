@@ -33,21 +33,20 @@ pub struct Key {
     pub control: bool,
 }
 
-/// An input event: a key press, a click, a turn of the wheel or a paste. Columns and rows begin
-/// at 0.
+/// Anything that the user does to the dashboard. Columns and rows begin at 0.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Input {
     Key(Key),
-    Click { column: u16, row: u16 },
-    Wheel { column: u16, row: u16, up: bool },
+    Click {
+        column: u16,
+        row: u16,
+    },
+    Wheel {
+        column: u16,
+        row: u16,
+        up: bool,
+    },
     Paste(String),
-}
-
-/// Anything that the user does to the dashboard.
-#[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
-pub enum Gesture {
-    Input(Input),
     /// A right click, which selects what is under the mouse and opens its menu.
     RightClick {
         column: u16,
@@ -62,12 +61,6 @@ pub enum Gesture {
     /// A key with Alt. In a text field, some move or delete by words, as in a shell. All others do
     /// nothing.
     Alt(Key),
-}
-
-impl From<Input> for Gesture {
-    fn from(input: Input) -> Self {
-        Self::Input(input)
-    }
 }
 
 /// The names of keys that are not characters, and their symbols in Unicode.

@@ -12,7 +12,7 @@ use crate::style::glyphs::GlyphSet;
 use crate::view_id::ViewId;
 use bindings::KEY_BINDINGS;
 pub(crate) use bindings::main_actions;
-pub use input::{Gesture, Input, Key, KeyCode};
+pub use input::{Input, Key, KeyCode};
 pub use markdown::key_table_markdown;
 use menu::MenuEntry;
 pub(crate) use requires::{KeyContext, Requires};

@@ -12,11 +12,11 @@ pub(crate) struct KeyContext {
 }
 
 impl KeyContext {
-    pub(crate) fn new(host: Host, snapshot: &Snapshot) -> Self {
+    pub(crate) fn new(snapshot: &Snapshot) -> Self {
         let stage = snapshot.stage.as_deref();
         let has_copied_blocks = stage
             .is_some_and(|stage| !stage.copied_blocks.is_empty() && stage.comparison.is_none());
-        Self { host, has_stage: stage.is_some(), has_copied_blocks }
+        Self { host: snapshot.host, has_stage: stage.is_some(), has_copied_blocks }
     }
 }
 

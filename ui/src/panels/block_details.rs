@@ -91,7 +91,7 @@ fn draw_facts(ctx: &mut RenderContext<'_>, area: Rect, block: &ChainBlock) -> Re
 
 /// Says which chain a block is on, unless it is invalid or secret.
 fn place_text(ctx: &RenderContext<'_>, block: &ChainBlock) -> String {
-    if let Some(flaw) = ctx.ui.flaws.get(&block.hashes.0) {
+    if let Some(flaw) = ctx.ui.snapshot.flaws.get(&block.hashes.0) {
         return format!("invalid: {flaw}");
     }
     if block.is_secret {

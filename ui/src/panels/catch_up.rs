@@ -66,7 +66,7 @@ pub(crate) fn height(size: Size, node: &Node) -> u16 {
 
 pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, node: &Node) {
     let unknown = SyncDetails::default();
-    let details = ctx.ui.sync_details.get(&node.index).unwrap_or(&unknown);
+    let details = ctx.ui.snapshot.sync_details.get(&node.index).unwrap_or(&unknown);
     if !is_catching_up(node) {
         return draw_idle(ctx, area, node, details);
     }

@@ -51,7 +51,7 @@ impl<'a> Map<'a> {
     /// show.
     pub(crate) fn of(ctx: &RenderContext<'a>, node: &'a Node) -> Option<Self> {
         let sync = &node.sync;
-        let details = ctx.ui.sync_details.get(&node.index);
+        let details = ctx.ui.snapshot.sync_details.get(&node.index);
         if is_catching_up(node) {
             let senders = details.map(|details| &*details.senders);
             let map = Self {

@@ -80,21 +80,15 @@ fn key(row: &Row<'_>) -> Key {
     }
 }
 
-/// Returns the events of the run, or only those that involve the shown node. They are ungrouped if
-/// the program supplies only plain snapshots.
+/// Returns the events of the run, or only those that involve the shown node.
 fn matching(ui: &UiState) -> Vec<Row<'_>> {
     let node = ui.shown_node();
-    let mut rows: Vec<Row<'_>> = match ui.past() {
-        Some(past) => match node.and_then(|node| past.events_of_nodes.get(&node)) {
-            Some(own) => return own.iter().map(Row::of_group).collect(),
-            None => past.events.iter().map(Row::of_group).collect(),
-        },
-        None => match node.and_then(|node| ui.snapshot.node(node)?.events.as_ref()) {
-            Some(own) => return own.iter().map(Row::without_parts).collect(),
-            None => ui.snapshot.events.iter().map(Row::without_parts).collect(),
-        },
-    };
+    let past = &ui.snapshot.past;
+    if let Some(own) = node.and_then(|node| past.events_of_nodes.get(&node)) {
+        return own.iter().map(Row::of_group).collect();
+    }
 
+    let mut rows: Vec<Row<'_>> = past.events.iter().map(Row::of_group).collect();
     if let Some(node) = node {
         let takes_part =
             |event: &RecentEvent| event.nodes.is_empty() || event.nodes.contains(&node);

@@ -55,7 +55,7 @@ pub(crate) fn list(ctx: &mut RenderContext<'_>, area: Rect, cursor: &mut Cursor<
     let inside = ctx.frame(area, "Active faults", &faults.len().to_string());
     if faults.is_empty() {
         let hint = match ctx.key_label(Action::Menu) {
-            Some(key) if ctx.ui.host.can(Capability::Faults) => {
+            Some(key) if ctx.ui.snapshot.host.can(Capability::Faults) => {
                 format!("none: press {key} to choose one")
             }
             _ => "none".to_owned(),

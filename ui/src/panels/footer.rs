@@ -89,7 +89,7 @@ pub(crate) fn has_use(ui: &UiState, action: Action) -> bool {
             snapshot.sequence.is_some() && !(snapshot.is_chainless && ui.shows_diagram())
         }
         Action::PreviousStep | Action::NextStep => ui.has_steps(),
-        Action::Autoplay => ui.host.can(Capability::Pause) && ui.has_steps(),
+        Action::Autoplay => ui.snapshot.host.can(Capability::Pause) && ui.has_steps(),
         Action::Presets => ui.switching == Switching::Allowed,
         Action::NextCause => ui.shows_diagram(),
         Action::Pay | Action::Mine | Action::DoubleSpend | Action::HashPower => {
@@ -117,7 +117,7 @@ pub(crate) fn keys(
         _ => FooterHints {
             actions: main_actions(
                 mode,
-                ctx.ui.host.is_replay,
+                ctx.ui.snapshot.host.is_replay,
                 ctx.ui.is_single(),
                 ctx.ui.shows_diagram(),
             ),
@@ -218,7 +218,7 @@ fn deserves_hint(ui: &UiState, mode: InputMode, popup: Option<&PopUp>, action: A
         Action::PreviousField | Action::NextField => popup_fields > 1,
         // In a cluster, only the Payments view has room to spare for this hint.
         Action::Traffic => {
-            ui.host.kind != HostKind::Cluster || mode == InputMode::View(ViewId::Payments)
+            ui.snapshot.host.kind != HostKind::Cluster || mode == InputMode::View(ViewId::Payments)
         }
         action => has_use(ui, action),
     }
@@ -313,7 +313,7 @@ pub(crate) fn messages(
     view: Option<ViewId>,
 ) {
     let snapshot = ctx.snapshot;
-    let all = ctx.ui.summary.assessment.problems();
+    let all = ctx.ui.snapshot.assessment.problems();
     let worst = all.first().zip(view);
     if let Some(message) = message {
         return latest_action::draw_message(ctx, area, message, worst.is_some());
@@ -378,7 +378,8 @@ pub(crate) fn starting(ctx: &mut RenderContext<'_>, area: Rect) {
     let theme = ctx.theme;
     let glyphs = ctx.glyphs;
     let title = &ctx.snapshot.title;
-    let is_searching = ctx.ui.host.kind == HostKind::Watch && ctx.ui.host.abilities.joining;
+    let is_searching =
+        ctx.ui.snapshot.host.kind == HostKind::Watch && ctx.ui.snapshot.host.abilities.joining;
 
     let mut writer = ctx.line(area);
     if area.width > 24 {
@@ -405,7 +406,7 @@ pub(crate) fn starting(ctx: &mut RenderContext<'_>, area: Rect) {
 /// Says why `watch` has no node yet: which ones it cannot reach, or else how to start or name one.
 fn explain_empty_watch(ctx: &mut RenderContext<'_>, area: Rect) {
     let theme = ctx.theme;
-    let unreachable = &ctx.ui.host_status.unreachable;
+    let unreachable = &ctx.ui.snapshot.host_status.unreachable;
     if !unreachable.is_empty() {
         let columns = usize::from(area.width).saturating_sub(2);
         let lines = unreachable.iter().flat_map(|sentence| wrap(sentence, columns));

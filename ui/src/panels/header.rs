@@ -67,7 +67,7 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, frozen: bool, age: O
     let title = if title.is_empty() { "rumormill" } else { title };
 
     let right = clock(ctx, frozen, age);
-    let status = ctx.ui.summary.assessment.status();
+    let status = ctx.ui.snapshot.assessment.status();
     title_line(ctx, area, title, &details, status, &right);
 }
 
@@ -196,7 +196,7 @@ pub(crate) fn clock(
         parts.push((format!("balance {balance}"), style));
     }
     // Don't point out automatic payments in a cluster: most clusters have them on from the start.
-    if snapshot.sends_sample_payments && ctx.ui.host.kind != HostKind::Cluster {
+    if snapshot.sends_sample_payments && ctx.ui.snapshot.host.kind != HostKind::Cluster {
         parts.push(("auto-pay on".to_owned(), theme.busy));
     }
 
@@ -234,7 +234,7 @@ fn playback_state(ctx: &RenderContext<'_>) -> Option<(String, Style)> {
         ClockMode::Live if ctx.snapshot.recording.is_some() => {
             Some((format!("{} replay {}", glyphs.play, speed(clock)), theme.label))
         }
-        ClockMode::Live if ctx.ui.host.can(Capability::Speed) => {
+        ClockMode::Live if ctx.ui.snapshot.host.can(Capability::Speed) => {
             Some((format!("{} {}", glyphs.play, speed(clock)), theme.label))
         }
         ClockMode::Live => None,

@@ -162,7 +162,7 @@ fn obstacle(ctx: &RenderContext<'_>, node: &Node) -> Option<&'static str> {
         Some("The node is not running.")
     } else if ctx.snapshot.is_offline() {
         Some("You are offline.")
-    } else if !ctx.ui.host.can(Capability::NodeRequests)
+    } else if !ctx.ui.snapshot.host.can(Capability::NodeRequests)
         || !ctx.ui.is_single()
         || node.adversary.is_some()
     {
@@ -195,7 +195,9 @@ fn may_return(ctx: &RenderContext<'_>, node: &Node, peer: &AbsentPeer) -> bool {
 fn missing_node(ctx: &RenderContext<'_>, node: &Node) -> Option<SocketAddr> {
     let silent = node.absent_peers.iter().filter(|peer| peer.is_not_answering());
     let mut addresses = silent.filter_map(|peer| peer.address.parse::<SocketAddr>().ok());
-    addresses.find(|address| ctx.ui.host_status.join_hints.dialed_ports.contains(&address.port()))
+    addresses.find(|address| {
+        ctx.ui.snapshot.host_status.join_hints.dialed_ports.contains(&address.port())
+    })
 }
 
 fn start_missing(ctx: &RenderContext<'_>, address: SocketAddr) -> Advice {
@@ -219,7 +221,7 @@ fn start_missing(ctx: &RenderContext<'_>, address: SocketAddr) -> Advice {
 /// Returns the command with which a friend can join, and its note, or nothing if other machines
 /// can't dial the node.
 fn invitation(ctx: &RenderContext<'_>) -> Vec<Advice> {
-    let Some(address) = ctx.ui.host_status.join_hints.address else { return Vec::new() };
+    let Some(address) = ctx.ui.snapshot.host_status.join_hints.address else { return Vec::new() };
     // Include `--listen`, or the friends could reach each other only through this node.
     let arguments = format!("{} {}", dial_arguments(address), listen_option(address.ip()));
     vec![Advice::new("A friend types:", &command(ctx, &arguments)), Advice::new(FRIEND_NOTE, "")]
@@ -238,6 +240,6 @@ fn dial_arguments(own: SocketAddr) -> String {
 }
 
 fn command(ctx: &RenderContext<'_>, arguments: &str) -> String {
-    let options = shell::join(&ctx.ui.host_status.join_hints.options);
+    let options = shell::join(&ctx.ui.snapshot.host_status.join_hints.options);
     format!("{} node {arguments} {options}", shell::program()).trim_end().to_owned()
 }

@@ -16,7 +16,7 @@ pub(super) const MIN_SCALE: u64 = 10;
 /// Returns a node's highest lag in blocks for each column of a chart, oldest first. Columns from
 /// before the node was seen are left out.
 pub(super) fn along_time_axis(ctx: &RenderContext<'_>, node: &Node, columns: u32) -> Vec<u64> {
-    let Some(details) = ctx.ui.sync_details.get(&node.index) else { return Vec::new() };
+    let Some(details) = ctx.ui.snapshot.sync_details.get(&node.index) else { return Vec::new() };
     let before_now = |columns_back: u32| {
         ctx.snapshot.clock.elapsed.checked_sub(LAG_HISTORY * columns_back / columns)
     };
@@ -31,6 +31,7 @@ pub(super) fn along_time_axis(ctx: &RenderContext<'_>, node: &Node, columns: u32
 pub(crate) fn has_lagged(ui: &UiState) -> bool {
     let now = ui.snapshot.clock.elapsed;
     let highest = ui
+        .snapshot
         .sync_details
         .get(&ui.node)
         .and_then(|details| details.highest_lag(now.saturating_sub(LAG_HISTORY), now));

@@ -115,7 +115,7 @@ fn offer_problems(ctx: &mut RenderContext<'_>, area: Rect) {
     /// The width of the key's label in the hint for the list of problems, including the gaps around
     /// it.
     const KEY: usize = 6;
-    let count = ctx.ui.summary.assessment.problems().len();
+    let count = ctx.ui.snapshot.assessment.problems().len();
     let hint = format::plural(count as u64, "problem", "problems");
     if count > 0 && hint.len() + KEY <= area.width.into() {
         problems::draw_hint(ctx, area, &hint);

@@ -64,7 +64,7 @@ pub(crate) fn other_end(ui: &UiState) -> Option<u32> {
         return Some(chosen);
     }
 
-    let states = LinkStates::new(&ui.snapshot, &ui.summary.assessment);
+    let states = LinkStates::new(&ui.snapshot, &ui.snapshot.assessment);
     let others = ui.snapshot.nodes.iter().map(|node| node.index).filter(|other| *other != ui.node);
     others.rev().max_by_key(|other| states.between(ui.node, *other))
 }
@@ -89,7 +89,7 @@ impl LinkMatrix {
     pub(crate) fn draw(&mut self, ctx: &mut RenderContext<'_>, area: Rect) {
         let snapshot = ctx.snapshot;
         let nodes = &snapshot.nodes;
-        let states = LinkStates::new(snapshot, &ctx.ui.summary.assessment);
+        let states = LinkStates::new(snapshot, &ctx.ui.snapshot.assessment);
         let connected = states.iter().filter(|(_, state)| state.is_connected()).count();
         let note = format!("{} connected", format::exact(connected as u64));
         let inside = ctx.frame(area, "Links", &note);

@@ -141,7 +141,7 @@ fn configured(link: &Link, text: impl Fn(LinkConditions) -> Option<String>) -> O
 /// Returns the links in the order of their rows, the most impaired first.
 fn sorted(ui: &UiState) -> Vec<(Change, &Link)> {
     let baseline = Baseline::new(&ui.snapshot.links);
-    let judged = |link| match ui.summary.assessment.link_trouble(link) {
+    let judged = |link| match ui.snapshot.assessment.link_trouble(link) {
         Some(LinkTrouble::Silent(_)) => Change::Silent,
         Some(_) => Change::Dropping,
         None => change(link, &baseline),
@@ -179,7 +179,7 @@ impl Links {
         let links = sorted(ctx.ui);
 
         // A class that the user can only watch has no configured conditions, so leave those out.
-        let is_measured_only = !ctx.ui.host.can(Capability::Faults)
+        let is_measured_only = !ctx.ui.snapshot.host.can(Capability::Faults)
             && snapshot.links.iter().all(|link| link.configured.is_none());
         let note = if is_measured_only {
             format::plural(links.len() as u64, "link", "links")

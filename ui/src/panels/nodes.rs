@@ -338,7 +338,7 @@ fn strip_columns(ctx: &RenderContext<'_>, area: Rect) -> u16 {
 fn trouble_counts(ctx: &RenderContext<'_>) -> Vec<(String, Style)> {
     let troubles = ctx
         .ui
-        .summary
+        .snapshot
         .assessment
         .counts()
         .into_iter()
@@ -354,7 +354,7 @@ fn draw_cause(ctx: &mut RenderContext<'_>, area: Rect, node: &Node) {
 
     let condition = ctx.condition(node);
     let since = ctx.ui.date_and_time(node.state_since);
-    let cause = match (condition, ctx.ui.summary.assessment.reason(node)) {
+    let cause = match (condition, ctx.ui.snapshot.assessment.reason(node)) {
         (Condition::Stopped, _) => format!("at {since}"),
         (Condition::NoAnswer, _) if !node.id.is_empty() => format!("since {since}"),
         (Condition::Unreachable, _) => format!("from here since {since}, but its peers reach it"),
@@ -391,7 +391,7 @@ fn selected_row(rows: &[Row<'_>], ui: &UiState) -> usize {
 /// Returns whether a node's name, state, address, tip, group or misbehavior contains the filter
 /// text.
 pub(crate) fn matches(node: &Node, ui: &UiState, filter: &str) -> bool {
-    let state = word(ui.summary.assessment.condition(node), node, &ui.snapshot);
+    let state = word(ui.snapshot.assessment.condition(node), node, &ui.snapshot);
     let texts = [&*node.name, state, &node.address, &node.tip];
     let optional = [node.group.as_deref(), node.adversary.as_deref()];
     texts.into_iter().chain(optional.into_iter().flatten()).any(|text| contains(text, filter))
@@ -503,7 +503,7 @@ impl Nodes {
             table::row(&mut writer, theme, &columns, cells);
             values.row(&mut writer, theme, node);
 
-            let seen = ui.past().and_then(|past| past.records.get(&node.index));
+            let seen = ui.snapshot.past.records.get(&node.index);
             if let Some(record) = seen.or(node.record.as_ref()) {
                 track_record::draw(ctx, strip_at(at), record);
             }

@@ -127,9 +127,9 @@ impl Payments {
     fn placeholder(&self, ui: &UiState) -> &'static str {
         if !self.filter.is_empty() {
             "no match; Esc clears the filter"
-        } else if ui.host.can(Capability::Traffic) {
+        } else if ui.snapshot.host.can(Capability::Traffic) {
             "none yet; $ opens a form to pay, and T starts automatic payments"
-        } else if ui.host.can(Capability::NodeRequests) {
+        } else if ui.snapshot.host.can(Capability::NodeRequests) {
             "none yet; $ opens a form to pay"
         } else {
             "none yet"

@@ -61,11 +61,8 @@ impl Row<'_> {
 }
 
 /// Returns the sentence that names the key to remedy a problem, if the user has such a key.
-/// Problems that a program supplies itself bring their own sentence.
 fn keys(ctx: &RenderContext<'_>, group: &ProblemGroup) -> Option<String> {
-    let Some(remedy) = group.remedy else {
-        return Some(group.problem.keys.clone()).filter(|keys| !keys.is_empty());
-    };
+    let remedy = group.problem.remedy?;
     let action = match remedy {
         Remedy::Restart => Action::Restart,
         Remedy::Connect => Action::Connect,
@@ -110,9 +107,9 @@ pub(crate) fn draw_line(
         .map(|text| if text.is_empty() { String::new() } else { format!(". {text}") });
 
     let has_details = !parts.is_empty() || problem.text.len() > headline.len() + advice.len();
-    let omits_keys = !keys_work_here && !problem.keys.is_empty();
+    let omits_keys = !keys_work_here && problem.remedy.is_some();
     let all_fits = width(&format!("{advice}{keys}")) < room;
-    let hint = match ctx.ui.summary.assessment.problems().len() {
+    let hint = match ctx.ui.snapshot.assessment.problems().len() {
         1 if all_fits && !omits_keys && !has_details => None,
         1 => Some("details".to_owned()),
         count => Some(format!("{count} problems")),
@@ -159,7 +156,7 @@ pub(crate) struct Problems {
 impl Problems {
     fn rows<'a>(&self, ui: &'a UiState) -> Vec<Row<'a>> {
         let mut rows = Vec::new();
-        for group in ui.summary.assessment.problems() {
+        for group in ui.snapshot.assessment.problems() {
             let row = Row { problem: &group.problem, group: Some(group) };
             rows.push(row);
             if self.opened == Some(key(&row)) {

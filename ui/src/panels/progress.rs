@@ -117,7 +117,7 @@ fn cells<'a>(nodes: &'a [Node]) -> impl Fn(&RenderContext<'_>, &'a Node) -> [Cel
 
 /// Describes a node's last catch-up, as in `1,912 blocks in 58.0 s, 2m 10s ago`.
 fn last_catch_up(ctx: &RenderContext<'_>, node: &Node) -> String {
-    let Some(details) = ctx.ui.sync_details.get(&node.index) else { return String::new() };
+    let Some(details) = ctx.ui.snapshot.sync_details.get(&node.index) else { return String::new() };
     let Some(last) = &details.last else { return "none".to_owned() };
     let age = format::duration(ctx.snapshot.clock.elapsed.saturating_sub(last.ended_at));
     format!("{} blocks in {}, {age} ago", format::exact(last.blocks), format::millis(last.took))
@@ -141,7 +141,7 @@ impl Progress {
         let mut rows: Vec<&Node> = ui.snapshot.nodes.iter().filter(matches).collect();
         // The usual order has the syncing nodes first, and then those that are behind.
         rows.shared_sort_by_key(|node| {
-            (!is_syncing(node), ui.summary.assessment.condition(node) != Condition::Behind)
+            (!is_syncing(node), ui.snapshot.assessment.condition(node) != Condition::Behind)
         });
         self.0.sort(&SORT_KEYS, &mut rows, |value, node| value(node));
         rows

@@ -74,7 +74,8 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, node: &Node, table: 
 /// Returns the remark for a download source, and whether it is a warning: `slow` if it holds up the
 /// download, or `headers` if it is asked for those.
 fn remark(ctx: &RenderContext<'_>, node: &Node, peer: &Peer) -> (&'static str, bool) {
-    let awaited = ctx.ui.sync_details.get(&node.index).and_then(|details| details.awaited.as_ref());
+    let awaited =
+        ctx.ui.snapshot.sync_details.get(&node.index).and_then(|details| details.awaited.as_ref());
     let is_late = |at: Duration| ctx.snapshot.clock.elapsed.saturating_sub(at) >= SLOW;
     if awaited.is_some_and(|block| block.from == peer.name && is_late(block.requested_at)) {
         ("  slow", true)

@@ -54,7 +54,7 @@ impl StageState {
             }
         }
 
-        if ui.stage().is_none() || !KeyContext::new(ui.host, next).has_copied_blocks {
+        if ui.stage().is_none() || !KeyContext::new(next).has_copied_blocks {
             self.close_input();
         }
     }

@@ -27,7 +27,7 @@ pub(crate) fn known_text(value: Known<String>) -> String {
 
 impl RenderContext<'_> {
     pub(crate) fn condition(&self, node: &Node) -> Condition {
-        self.ui.summary.assessment.condition(node)
+        self.ui.snapshot.assessment.condition(node)
     }
 
     /// Returns the symbol and the style for a node's condition.

@@ -23,10 +23,10 @@ pub(crate) struct Density {
 }
 
 impl Density {
-    pub(crate) fn update(&mut self, snapshot: &Snapshot, host: HostKind) {
+    pub(crate) fn update(&mut self, snapshot: &Snapshot) {
         // Don't count a class's links to its dashboard's node, n0. Every member has one, and they
         // aren't drawn.
-        let has_reports = host == HostKind::Class;
+        let has_reports = snapshot.host.kind == HostKind::Class;
         let between_nodes =
             snapshot.links.iter().filter(|link| matches!(link.to, LinkEnd::Node(_)));
         let links = between_nodes.filter(|link| !has_reports || link.from != 0).count();

@@ -35,17 +35,14 @@ use observed_link::ObservedLink;
 use peer_rows::PeerRow;
 use reserved_rows::ReservedRows;
 use retarget::Retarget;
-use rumormill_node::chain::BlockId;
 use rumormill_node::small_map::SmallMap;
 use rumormill_scenario::preset::Stage;
-use rumormill_scenario::state::diagnosis::Assessment;
 use rumormill_scenario::state::model::{
-    Answer, ChainBlock, FaultKind, FaultRequest, Host, HostCommand, HostKind, HostStatus,
-    MessageCount, Node, NodeRequest, Past, Payment, Relay, RelayKind, RunKind, Sequence, Snapshot,
-    SyncDetails, Totals, UndoTarget, Undoable,
+    Answer, ChainBlock, FaultKind, FaultRequest, HostCommand, HostKind, MessageCount, Node,
+    NodeRequest, Payment, Relay, RelayKind, RunKind, Sequence, Snapshot, Totals, UndoTarget,
+    Undoable,
 };
 use spread::Spread;
-use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 use time_zone::TimeZone;
@@ -60,13 +57,6 @@ pub(crate) struct UiState {
     /// The most recently received snapshot, unmodified: it includes all networks, and its counters
     /// ignore the user's reset.
     latest: Arc<Snapshot>,
-    /// Why each invalid block is invalid.
-    pub flaws: Arc<SmallMap<BlockId, String>>,
-    pub rumor_senders: Arc<SmallMap<u64, String>>,
-    /// The details of each node's synchronization, by the node's index.
-    pub sync_details: Arc<BTreeMap<u32, SyncDetails>>,
-    /// The history of each network, including its grouped events and its diagnosis.
-    pub pasts: Arc<[Past]>,
     pub summary: Summary,
     pub location: Location,
     /// The index of the selected node. The selection persists across screens, as does the selected
@@ -88,9 +78,6 @@ pub(crate) struct UiState {
     pub networks: Networks,
     pub time_zone: TimeZone,
     pub switching: Switching,
-    /// The kind and the capabilities of the program that hosts the run, as of the shown snapshot.
-    pub host: Host,
-    pub host_status: Arc<HostStatus>,
     /// The totals and the message counts at the time when the user reset the counters. They are
     /// subtracted from later ones.
     counted_before: Option<(Totals, Vec<MessageCount>)>,
@@ -142,21 +129,12 @@ pub(crate) fn relay_key(relay: &Relay) -> RelayKey {
 pub(crate) struct Summary {
     /// For each node, the mean reputation that its peers give it.
     pub reputation: Vec<Option<f64>>,
-    pub assessment: Arc<Assessment>,
     /// The snapshot's payments, by the [key](Relay::key) of their relayed messages.
     pub payments: SmallMap<u64, Arc<Payment>>,
     /// Whether the chain has a lasting fork, with branches that the next block won't resolve.
     pub has_fork: bool,
     /// The nodes of each side while the network is split.
     pub sides: Vec<Vec<u32>>,
-}
-
-/// Returns a network's diagnosis from `pasts`, or computes it if the program supplies only plain
-/// snapshots.
-fn assessment(network: &Snapshot, pasts: &[Past]) -> Arc<Assessment> {
-    let past = pasts.iter().find(|past| past.network == network.network);
-    past.and_then(|past| past.assessment.clone())
-        .unwrap_or_else(|| Arc::new(Assessment::new(network)))
 }
 
 /// Returns the mean reputation that each node has among its peers, or `None` if it has no peer.
@@ -183,11 +161,10 @@ fn mean_reputations(snapshot: &Snapshot) -> Vec<Option<f64>> {
 }
 
 impl Summary {
-    fn new(snapshot: &Snapshot, pasts: &[Past]) -> Self {
+    fn new(snapshot: &Snapshot) -> Self {
         let payments = snapshot.payments.iter().map(|payment| (payment.key(), Arc::clone(payment)));
         Self {
             reputation: mean_reputations(snapshot),
-            assessment: assessment(snapshot, pasts),
             payments: payments.collect(),
             has_fork: snapshot.fork().is_some(),
             sides: snapshot.nodes_of_parts(),
@@ -198,12 +175,12 @@ impl Summary {
 impl UiState {
     /// Returns the word, `invalid` or `stale`, for a block that is on no main chain.
     pub(crate) fn stale_or_invalid(&self, block: &ChainBlock) -> &'static str {
-        if self.flaws.contains_key(&block.hashes.0) { "invalid" } else { "stale" }
+        if self.snapshot.flaws.contains_key(&block.hashes.0) { "invalid" } else { "stale" }
     }
 
     /// Returns the name that a rumor claims as its sender, or `None` if the message is not a rumor.
     pub(crate) fn rumor_sender(&self, relay: &Relay) -> Option<&str> {
-        self.rumor_senders.get(&relay.key?).map(String::as_str)
+        self.snapshot.rumor_senders.get(&relay.key?).map(String::as_str)
     }
 
     pub(crate) fn new(time_zone: TimeZone) -> Self {
@@ -212,24 +189,23 @@ impl UiState {
 
     /// Resets the displayed message counters to zero.
     pub(crate) fn reset_counters(&mut self) {
-        let shown = self.networks.update(&self.latest, &self.pasts);
+        let shown = self.networks.update(&self.latest);
         self.counted_before = Some((shown.totals, shown.messages.clone()));
         self.show(Arc::clone(&self.latest));
     }
 
     /// Shows another snapshot and keeps the selection as far as possible.
     pub(crate) fn show(&mut self, latest: Arc<Snapshot>) {
-        let mut snapshot = self.networks.update(&latest, &self.pasts);
+        let mut snapshot = self.networks.update(&latest);
         self.latest = latest;
-        self.host = Host { commands: self.host.commands, ..self.host_status.identity(&snapshot) };
         if let Some((totals, messages)) = &self.counted_before {
             subtract_counters(Arc::make_mut(&mut snapshot), totals, messages);
         }
-        self.summary = Summary::new(&snapshot, &self.pasts);
+        self.summary = Summary::new(&snapshot);
         let now = snapshot.clock.elapsed;
 
         // Follow the effects of the user's changes, and choose what to animate.
-        self.changes.tracker.follow(&snapshot, self.host, &self.summary.assessment);
+        self.changes.tracker.follow(&snapshot);
         self.changes.retarget.update(&snapshot);
         self.changes.impairments.update(&snapshot);
         self.spread.catch_up_with_note(&snapshot);
@@ -240,11 +216,11 @@ impl UiState {
         if self.planned == 0 || snapshot.kind == RunKind::Watch {
             self.planned = snapshot.nodes.len();
         }
-        self.density.update(&snapshot, self.host.kind);
+        self.density.update(&snapshot);
         let most_peers = snapshot.nodes.iter().map(listed_peers).max().unwrap_or(0);
         self.node_room.update(snapshot.nodes.len(), now);
         self.peer_room.update(most_peers, now);
-        self.tints.update(&snapshot, self.host, self.planned);
+        self.tints.update(&snapshot, self.planned);
 
         // Move the selection off anything that is gone.
         self.location.follow(&snapshot);
@@ -258,7 +234,7 @@ impl UiState {
 
     /// Returns whether this is the dashboard of one node in a network of others.
     pub(crate) fn is_single(&self) -> bool {
-        self.host.is_single(self.snapshot.nodes.len())
+        self.snapshot.is_single()
     }
 
     /// Returns the node of a single-node dashboard, or `None` if the dashboard shows several.
@@ -267,20 +243,14 @@ impl UiState {
     }
 
     pub(crate) fn key_context(&self) -> KeyContext {
-        KeyContext::new(self.host, &self.snapshot)
-    }
-
-    /// Returns the history of the shown network, or `None` if the program supplies only plain
-    /// snapshots.
-    pub(crate) fn past(&self) -> Option<&Past> {
-        self.pasts.iter().find(|past| past.network == self.snapshot.network)
+        KeyContext::new(&self.snapshot)
     }
 
     /// Records that a command has been sent, so that its effect on the network can be tracked.
     pub(crate) fn await_outcome(&mut self, command: &HostCommand) {
         if command.changes_network() {
             // Track the difficulty only in a cluster, because no other host knows all miners.
-            if self.host.kind == HostKind::Cluster {
+            if self.snapshot.host.kind == HostKind::Cluster {
                 self.changes.retarget.prepare(&self.snapshot);
             }
             self.changes.awaits_answer = true;
@@ -300,7 +270,8 @@ impl UiState {
 
     /// Returns the fault or change that the screen offers to undo next.
     pub(crate) fn next_undo(&self) -> Option<Undoable> {
-        self.host_status
+        self.snapshot
+            .host_status
             .next_undo
             .clone()
             .or_else(|| self.snapshot.faults.last().map(Undoable::from))

@@ -1,9 +1,8 @@
 //! Chooses which of the watched networks the views show.
 
-use super::assessment;
 use rumormill_node::shared_sort::SharedSort;
 use rumormill_scenario::state::diagnosis::Status;
-use rumormill_scenario::state::model::{Past, Snapshot};
+use rumormill_scenario::state::model::Snapshot;
 use std::cmp::Reverse;
 use std::sync::Arc;
 
@@ -22,7 +21,7 @@ fn name(network: &Snapshot) -> String {
 
 impl Networks {
     /// Returns the network to show: the chosen one, or else the largest.
-    pub(super) fn update(&mut self, snapshot: &Arc<Snapshot>, pasts: &[Past]) -> Arc<Snapshot> {
+    pub(super) fn update(&mut self, snapshot: &Arc<Snapshot>) -> Arc<Snapshot> {
         let mut networks: Vec<&Arc<Snapshot>> =
             snapshot.other_networks.iter().chain([snapshot]).collect();
         networks.retain(|network| !network.nodes.is_empty());
@@ -31,9 +30,7 @@ impl Networks {
         self.list.clear();
         if networks.len() > 1 {
             self.list.extend(
-                networks
-                    .iter()
-                    .map(|network| (name(network), assessment(network, pasts).status().clone())),
+                networks.iter().map(|network| (name(network), network.assessment.status().clone())),
             );
         }
 

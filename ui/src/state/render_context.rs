@@ -131,7 +131,8 @@ impl RenderContext<'_> {
     pub(crate) fn expected_nodes(&self) -> usize {
         let snapshot = self.snapshot;
         let room = self.ui.node_room.rows();
-        let is_open = self.ui.host.abilities.joining || self.ui.host.kind == HostKind::Class;
+        let is_open = self.ui.snapshot.host.abilities.joining
+            || self.ui.snapshot.host.kind == HostKind::Class;
         let planned = if is_open { self.ui.planned.max(7) + 1 } else { self.ui.planned + 1 };
         if snapshot.kind == RunKind::Watch || snapshot.nodes.len() > planned {
             room.max(snapshot.nodes.len())

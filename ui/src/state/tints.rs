@@ -3,7 +3,7 @@
 use crate::style::palette::NODE_COLORS;
 use crate::style::theme::Tint;
 use rumormill_node::small_map::SmallMap;
-use rumormill_scenario::state::model::{AccountId, Host, HostKind, Node, Snapshot};
+use rumormill_scenario::state::model::{AccountId, HostKind, Node, Snapshot};
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
 
@@ -43,9 +43,9 @@ impl Tints {
 
     /// Assigns colors to the nodes and peers of a snapshot. `planned` is the number of nodes that
     /// the run began with, so that adding nodes does not change the colors of the others.
-    pub(crate) fn update(&mut self, snapshot: &Snapshot, host: Host, planned: usize) {
-        let is_single = host.is_single(snapshot.nodes.len());
-        if !is_single && host.kind != HostKind::Watch {
+    pub(crate) fn update(&mut self, snapshot: &Snapshot, planned: usize) {
+        let is_single = snapshot.is_single();
+        if !is_single && snapshot.host.kind != HostKind::Watch {
             self.by_name = of_cluster(&snapshot.nodes, planned);
             return;
         }
@@ -186,7 +186,7 @@ mod tests {
             for peer in order {
                 run.connect_end(100, 0, id(*peer), (*peer).into(), Direction::Inbound);
                 let snapshot = run.snapshot(200);
-                tints.update(&snapshot, Host::deduced_from(&snapshot), 1);
+                tints.update(&snapshot, 1);
             }
             [":8003", ":8004"].map(|name| tints.get(name))
         };
@@ -235,7 +235,7 @@ mod tests {
     #[test]
     fn peers_share_no_color_while_others_are_free() {
         let mut tints = Tints::default();
-        tints.update(&with_peers(0..=NODE_COLORS), Host::single_node(), 1);
+        tints.update(&with_peers(0..=NODE_COLORS), 1);
 
         let colors: Vec<Tint> =
             (0..NODE_COLORS).map(|number| tints.get(&format!("p{number}"))).collect();
@@ -248,14 +248,14 @@ mod tests {
     #[test]
     fn peer_keeps_its_color_through_an_absence_many_visitors_and_a_new_name() {
         let mut tints = Tints::default();
-        tints.update(&with_peers([0, 1]), Host::single_node(), 1);
+        tints.update(&with_peers([0, 1]), 1);
         let color = tints.get("p1");
 
-        tints.update(&with_peers([0, 2]), Host::single_node(), 1);
+        tints.update(&with_peers([0, 2]), 1);
         assert_ne!(tints.get("p2"), color);
 
         for visitor in 3..2 * REMEMBERED_PEERS {
-            tints.update(&with_peers([visitor, 1]), Host::single_node(), 1);
+            tints.update(&with_peers([visitor, 1]), 1);
             assert_eq!(tints.get("p1"), color);
             assert_ne!(tints.get(&format!("p{visitor}")), color);
         }
@@ -263,7 +263,7 @@ mod tests {
 
         let mut renamed = with_peers([1]);
         renamed.nodes[0].peers[0].name = "bob".to_owned();
-        tints.update(&renamed, Host::single_node(), 1);
+        tints.update(&renamed, 1);
         assert_eq!(tints.get("bob"), color);
     }
 }

@@ -6,7 +6,7 @@
 
 use super::keyboard::event::Event;
 use crate::app::options::Options;
-use crate::keys::{Gesture, Input, Key, KeyCode};
+use crate::keys::{Input, Key, KeyCode};
 use crate::style::contrast::Rgb;
 use crate::style::palette::ColorDepth;
 use crate::style::theme::ThemeName;
@@ -72,19 +72,19 @@ impl AnswerFilter {
     }
 
     /// Returns the user input in an event, or `None` if the event is part of the terminal's answer.
-    pub(super) fn filter(&mut self, event: Event, now: Instant) -> Option<Gesture> {
-        let gesture = match event {
-            Event::Gesture(gesture) => gesture,
+    pub(super) fn filter(&mut self, event: Event, now: Instant) -> Option<Input> {
+        let input = match event {
+            Event::Input(input) => input,
             Event::Answer => {
                 self.state = State::Answer(String::new());
                 self.last_event = Some(now);
                 return None;
             }
         };
-        let (Gesture::Input(Input::Key(key)) | Gesture::Alt(key)) = gesture else {
-            return Some(gesture);
+        let (Input::Key(key) | Input::Alt(key)) = input else {
+            return Some(input);
         };
-        let has_alt = matches!(gesture, Gesture::Alt(_));
+        let has_alt = matches!(input, Input::Alt(_));
 
         // An answer that has paused for too long, or hasn't begun in time, is given up.
         if self.last_event.is_some_and(|last| now.duration_since(last) > MAX_PAUSE) {
@@ -96,7 +96,7 @@ impl AnswerFilter {
         self.last_event = Some(now);
 
         let is_part_of_answer = self.consume(key, has_alt);
-        if is_part_of_answer { None } else { Some(gesture) }
+        if is_part_of_answer { None } else { Some(input) }
     }
 
     /// Advances the filter by one key, and returns whether the key was part of the terminal's
@@ -179,7 +179,7 @@ mod tests {
     const NORD: Option<Rgb> = Some(Rgb([0x2e, 0x34, 0x40]));
 
     fn pressed(key: &str) -> Event {
-        Event::Gesture(Input::Key(key.parse().unwrap()).into())
+        Event::Input(Input::Key(key.parse().unwrap()))
     }
 
     /// Feeds a text in which `<` and `>` stand for `ESC ]` and `ESC \` in one piece, `~` for Esc,
@@ -192,7 +192,7 @@ mod tests {
         for character in text.chars() {
             let event = match character {
                 '<' => Event::Answer,
-                '>' => Event::Gesture(Gesture::Alt("\\".parse().unwrap())),
+                '>' => Event::Input(Input::Alt("\\".parse().unwrap())),
                 '\x07' => pressed("Ctrl-G"),
                 '\x03' => pressed("Ctrl-C"),
                 '~' => pressed("Esc"),

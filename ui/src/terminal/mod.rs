@@ -3,17 +3,15 @@
 mod background;
 mod blocking;
 mod clipboard;
-mod compat;
 mod job_control;
 pub(crate) mod keyboard;
 
 #[doc(hidden)]
 pub use blocking::Blocking;
-pub use compat::{run, show};
 
 use crate::app::App;
 use crate::app::options::Options;
-use crate::keys::{Action, Gesture};
+use crate::keys::{Action, Input};
 use crate::state::Switching;
 use crate::style::palette::ColorDepth;
 use crate::style::theme::ThemeName;
@@ -27,11 +25,10 @@ use ratatui::crossterm::{cursor, execute, queue, terminal};
 use ratatui::layout::Rect;
 use ratatui::{Terminal, TerminalOptions, Viewport};
 use rumormill_scenario::preset::gallery::Choice;
-use rumormill_scenario::state::model::{
-    CommandSet, HostCommand, PlaybackRequest, RunSnapshot, Snapshot,
-};
+use rumormill_scenario::state::model::{HostCommand, PlaybackRequest, Snapshot};
 use std::io::{self, IsTerminal as _, Write};
 use std::ops::ControlFlow;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
@@ -134,26 +131,32 @@ fn enter(has_mouse: bool) -> io::Result<()> {
     Ok(())
 }
 
-/// Runs the dashboard like [`show`], but passes on the user's commands as the dashboard's own
-/// `HostCommand`s.
+/// Runs the dashboard on the calling thread until the user quits, `should_stop` is set, or another
+/// thread calls [`restore_terminal`].
+///
+/// `latest` returns a new snapshot, if there is one, without blocking. `on_command` receives the
+/// commands of the user, [`PlaybackRequest::Quit`] last. `on_suspend` is called when the user
+/// presses Ctrl-Z, with the terminal restored. It has to raise SIGTSTP and returns when the process
+/// continues. If that is in the background, the dashboard waits until it is in the foreground.
+///
+/// Returns what the user has picked in place of this run, if `switching` allows that. The terminal
+/// is then left as it is, for the next call, so that the shell doesn't flash by.
 ///
 /// # Errors
-/// Those of [`show`].
-#[doc(hidden)]
+/// If standard input or output is not a terminal, or if the terminal fails.
+/// [`io::ErrorKind::BrokenPipe`] means that it was closed.
 pub fn serve(
     options: Options,
     switching: Switching,
-    mut latest: impl FnMut() -> Option<RunSnapshot>,
+    mut latest: impl FnMut() -> Option<Arc<Snapshot>>,
     should_stop: &AtomicBool,
     mut on_command: impl FnMut(HostCommand),
     mut on_suspend: impl FnMut(),
 ) -> io::Result<Option<Choice>> {
-    let on_command = &mut |command, _: &Snapshot| on_command(command);
     let program = Program {
-        commands: CommandSet::All,
         latest: &mut latest,
         should_stop,
-        on_command,
+        on_command: &mut on_command,
         on_suspend: &mut on_suspend,
     };
     open(options, switching, program)
@@ -183,15 +186,12 @@ fn open(
     result.map_err(explain)
 }
 
-/// The callbacks and the stop flag of the program that runs the dashboard. [`show`] describes the
+/// The callbacks and the stop flag of the program that runs the dashboard. [`serve`] describes the
 /// fields.
 struct Program<'a> {
-    latest: &'a mut dyn FnMut() -> Option<RunSnapshot>,
+    latest: &'a mut dyn FnMut() -> Option<Arc<Snapshot>>,
     should_stop: &'a AtomicBool,
-    commands: CommandSet,
-    /// The callback that receives each of the user's commands, with the snapshot that the user
-    /// sees.
-    on_command: &'a mut dyn FnMut(HostCommand, &Snapshot),
+    on_command: &'a mut dyn FnMut(HostCommand),
     on_suspend: &'a mut dyn FnMut(),
 }
 
@@ -206,7 +206,7 @@ struct Dashboard<'a> {
     adaptive_colors: Option<ColorDepth>,
     keyboard: Keyboard,
     /// The user inputs that have been read but not yet handled.
-    inputs: Vec<Gesture>,
+    inputs: Vec<Input>,
     needs_redraw: bool,
     /// The minimum time between drawing two frames.
     frame_time: Duration,
@@ -259,7 +259,6 @@ impl<'a> Dashboard<'a> {
             last_animation: Instant::now(),
             app: App::new(options),
         };
-        dashboard.app.set_command_set(dashboard.program.commands);
         dashboard.app.set_switching(switching);
         Ok(dashboard)
     }
@@ -275,8 +274,8 @@ impl<'a> Dashboard<'a> {
             self.await_inputs()?;
             self.pass_time();
             for input in std::mem::take(&mut self.inputs) {
-                for gesture in keyboard::meaning_of(input, &self.app) {
-                    if self.handle(&gesture)?.is_break() {
+                for input in keyboard::meaning_of(input, &self.app) {
+                    if self.handle(&input)?.is_break() {
                         return Ok(None);
                     }
                 }
@@ -300,7 +299,7 @@ impl<'a> Dashboard<'a> {
             self.last_animation = Instant::now();
         }
         if let Some(command) = self.app.due_command() {
-            (self.program.on_command)(command, self.app.shown());
+            (self.program.on_command)(command);
         }
     }
 
@@ -393,23 +392,21 @@ impl<'a> Dashboard<'a> {
 
     /// Passes an input to the app, and forwards any resulting command to the host program and any
     /// copied text to the clipboard. Returns `Break` if the dashboard has to end.
-    fn handle(&mut self, gesture: &Gesture) -> io::Result<ControlFlow<()>> {
+    fn handle(&mut self, input: &Input) -> io::Result<ControlFlow<()>> {
         self.last_input = Instant::now();
         self.needs_redraw = true;
-        if let Gesture::Input(input) = gesture {
-            if self.app.is_suspend(input) {
-                restore_terminal();
-                (self.program.on_suspend)();
-                return self.return_to_terminal();
-            }
-            if self.app.is_for_terminal(input, Action::Redraw) {
-                self.size = CLEAR;
-            }
+        if self.app.is_suspend(input) {
+            restore_terminal();
+            (self.program.on_suspend)();
+            return self.return_to_terminal();
+        }
+        if self.app.is_for_terminal(input, Action::Redraw) {
+            self.size = CLEAR;
         }
 
-        if let Some(command) = self.app.command_for(gesture) {
+        if let Some(command) = self.app.command_for(input) {
             let quits = command == HostCommand::Playback(PlaybackRequest::Quit);
-            (self.program.on_command)(command, self.app.shown());
+            (self.program.on_command)(command);
             if quits {
                 return Ok(ControlFlow::Break(()));
             }

@@ -113,7 +113,7 @@ fn full_areas(ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)> {
     let (nodes, rest) = layout::top(right, table_rows);
 
     // In a class, the bandwidth panel shows the ranking, which needs more rows.
-    let bandwidth_rows = if ctx.ui.host.kind == HostKind::Class {
+    let bandwidth_rows = if ctx.ui.snapshot.host.kind == HostKind::Class {
         layout::share(rest.height, 60)
     } else {
         (rest.height / 2).clamp(4, 12)
@@ -382,7 +382,7 @@ impl View for Cluster {
             RELAYS if is_of_protocol(ui) => self.diagram.step(by, ui.sequence()),
             CHAIN if is_of_protocol(ui) => self.reports.step(by, ui),
             RELAYS => self.relays.step(by, ui),
-            BANDWIDTH if ui.host.kind == HostKind::Class => self.ranking.step(ui, by),
+            BANDWIDTH if ui.snapshot.host.kind == HostKind::Class => self.ranking.step(ui, by),
             _ => self.nodes.step(ui, by),
         }
     }
@@ -511,7 +511,7 @@ impl View for Cluster {
             TOPOLOGY if let Some(rows) = &self.shared_rows => matrix::draw(ctx, area, rows),
             TOPOLOGY => self.topology.draw(ctx, area),
             CHAIN => cards::draw(ctx, area),
-            _ if ctx.ui.host.kind == HostKind::Class => self.ranking.draw(ctx, area),
+            _ if ctx.ui.snapshot.host.kind == HostKind::Class => self.ranking.draw(ctx, area),
             _ => bandwidth::draw(ctx, area, None),
         }
     }

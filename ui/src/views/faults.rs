@@ -73,7 +73,7 @@ impl View for Faults {
                     .and_then(|link| ObservedLink::on_link(&ui.snapshot, link));
                 return conversation::open(link);
             }
-            Action::Enter if ui.host.can(Capability::Faults) => {
+            Action::Enter if ui.snapshot.host.can(Capability::Faults) => {
                 return self.perform(Action::UndoSelected, ui);
             }
             // Undo nothing until the user can see which fault is selected.

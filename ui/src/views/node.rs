@@ -64,7 +64,7 @@ fn draw_status(ctx: &mut RenderContext<'_>, line: Rect, node: &Node) {
     let mut details = header::address_details(node);
     details.extend([&node.adversary, &node.group].into_iter().flatten().cloned());
     let position = [(ctx.node_position(node), ctx.theme.label)];
-    let status = ctx.ui.summary.assessment.status_of(ctx.snapshot, node);
+    let status = ctx.ui.snapshot.assessment.status_of(ctx.snapshot, node);
     header::title_line(ctx, line, &node.name, &details, &status, &position);
 }
 

@@ -67,8 +67,8 @@ fn ban(ui: &UiState, node: &Node, row: PeerRow<'_>) -> Outcome {
     };
 
     let mut popup = PopUp::new(title, command);
-    popup.help = match ui.host.kind {
-        HostKind::Node if ui.host.is_public => {
+    popup.help = match ui.snapshot.host.kind {
+        HostKind::Node if ui.snapshot.host.is_public => {
             "An automatic ban lasts 10 min at first, then 1 day, then 7 days"
         }
         HostKind::Node => "An automatic ban lasts 10 s at first, then 1 min, then 10 min",

@@ -61,7 +61,7 @@ impl View for Peers {
             // The nodes of a cluster don't list their addresses.
             ADDRESS_BOOK => ui.selected_node().is_some_and(|node| {
                 node.is_running()
-                    && (node.address_book.is_some() || ui.host.kind != HostKind::Cluster)
+                    && (node.address_book.is_some() || ui.snapshot.host.kind != HostKind::Cluster)
             }),
             _ => true,
         }

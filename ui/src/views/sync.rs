@@ -217,7 +217,7 @@ fn one_node_areas(ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)> {
 /// whether they have forked.
 fn draw_summary(ctx: &mut RenderContext<'_>, area: Rect) {
     let theme = ctx.theme;
-    let counts = ctx.ui.summary.assessment.counts();
+    let counts = ctx.ui.snapshot.assessment.counts();
     if counts.iter().all(|(condition, _)| condition.severity().is_none()) {
         return draw_agreement(ctx, area);
     }

@@ -521,7 +521,7 @@ pub(super) fn names(snapshot: &Snapshot) -> NameTable {
 mod tests {
     use super::*;
     use crate::state::model::Node;
-    use crate::state::model::UserCommand;
+    use crate::state::model::{HostCommand, NodeRequest, UndoTarget};
 
     const START: Time = Time(1_000_000);
 
@@ -554,13 +554,15 @@ mod tests {
         let mut orders_at = |second, ban: Option<u64>| {
             let now = START + Duration::from_secs(second);
             if let Some(duration) = ban.map(Duration::from_secs) {
-                let ban = UserCommand::Ban {
-                    node: 1,
-                    id: id(2).to_string(),
-                    name: "ben".to_owned(),
-                    duration: Some(duration),
-                };
-                class.run(&ban, &snapshot, now).unwrap().unwrap();
+                let ban = HostCommand::Node(
+                    1,
+                    NodeRequest::Ban {
+                        id: id(2).to_string(),
+                        name: "ben".to_owned(),
+                        duration: Some(duration),
+                    },
+                );
+                class.perform(&ban, &snapshot, now).unwrap().unwrap();
             }
             class.update(&snapshot, now);
             // As the member gets them.
@@ -585,14 +587,20 @@ mod tests {
     #[test]
     fn sentences_about_faults_name_the_members() {
         let (mut class, snapshot) = class(["dashboard", "anna", "ben"]);
-        let pause = UserCommand::inject(Fault::Pause(2.into()), Some(Duration::from_secs(5)));
+        let pause = HostCommand::inject(Fault::Pause(2.into()), Some(Duration::from_secs(5)));
         assert_eq!(
-            class.run(&pause, &snapshot, START),
-            Some(Ok("fault #1: pause ben for 5s".to_owned()))
+            class
+                .perform(&pause, &snapshot, START)
+                .and_then(Result::ok)
+                .map(|receipt| receipt.text),
+            Some("fault #1: pause ben for 5s".to_owned())
         );
         assert_eq!(
-            class.run(&UserCommand::Resume(1), &snapshot, START),
-            Some(Err("anna is not paused".to_owned()))
+            class
+                .perform(&HostCommand::undo(UndoTarget::Pause(1)), &snapshot, START)
+                .and_then(Result::err)
+                .map(|refusal| refusal.to_string()),
+            Some("anna is not paused".to_owned())
         );
         let mut texts = Vec::new();
         for event in [0, 5]

@@ -14,7 +14,7 @@ use crate::measure::SpeedMeter;
 use crate::state::limits::SPEEDS;
 use crate::state::model::{
     Capability, ClockMode, Host, HostCommand, HostReport, Load, LogLevel, PlaybackRequest,
-    Recording, RunSnapshot, Snapshot,
+    Recording, Snapshot,
 };
 use crate::state::{Record, RunEvent, RunState};
 use crate::values::{Speed, format_duration};
@@ -148,16 +148,10 @@ impl Player {
         match command {
             HostCommand::Playback(request) => return self.control_playback(request),
             HostCommand::Node(..) | HostCommand::Fault(_) | HostCommand::Run(_) => {
-                self.set_notice(self.host().reason(Capability::Faults));
+                self.set_notice(self.playhead.run_state.base.host.reason(Capability::Faults));
             }
         }
         Ok(())
-    }
-
-    /// Returns the host of the replay. A recording doesn't name its host, so the kind is deduced
-    /// from the state.
-    fn host(&self) -> Host {
-        Host::replay(Host::deduced_from(&self.playhead.run_state.base).kind)
     }
 
     fn control_playback(&mut self, request: &PlaybackRequest) -> Result<(), RecordingError> {
@@ -288,21 +282,14 @@ impl Player {
         Ok(true)
     }
 
+    /// Returns a snapshot of the run at the playback position.
     pub fn snapshot(&mut self) -> Arc<Snapshot> {
-        self.run_snapshot().snapshot
-    }
-
-    /// Returns a snapshot of the run at the playback position, with the extra facts that only a
-    /// dashboard needs.
-    pub fn run_snapshot(&mut self) -> RunSnapshot {
         let recording = self.recording();
         let mode = match self.seeking_to {
             None if self.paused => ClockMode::Paused,
             None if self.has_ended() => ClockMode::Ended,
             _ => ClockMode::Live,
         };
-        let host = self.host();
-        self.playhead.run_state.report(HostReport::Identity(host));
 
         let base = &mut self.playhead.run_state.base;
         base.recording = Some(recording);
@@ -441,6 +428,7 @@ impl Playhead {
         reader.shortens_texts = true;
         let mut run_state = RunState::new(&reader.run);
         run_state.log_level = log_level;
+        run_state.report(HostReport::Identity(Host::replay(reader.run.host_kind())));
         Self { reader, run_state, end, played: Duration::ZERO, next: None }
     }
 

@@ -1,7 +1,10 @@
 use super::*;
 use crate::recording::Recorder;
 use crate::recording::limits::{MARKS, MAX_LINE_BYTES};
-use crate::state::model::{Abilities, FaultLine, LinkConditions, TimelineLine, UserCommand};
+use crate::state::model::{
+    Abilities, FaultLine, Host, HostCommand, LinkConditions, PlaybackRequest, TimelineLine,
+    UndoTarget,
+};
 use crate::state::{LinkLine, RunEvent, RunInfo};
 use rumormill_node::chain::{ChainSpec, KeyPair};
 use rumormill_node::proto::{
@@ -28,7 +31,7 @@ fn normalized(snapshot: &Snapshot) -> Snapshot {
     let mut normalized = snapshot.clone();
     normalized.generation = 0;
     normalized.load = Load::default();
-    normalized.controls = Abilities::default();
+    normalized.host = Host::new(snapshot.host.kind, Abilities::default());
     normalized.recording = None;
     normalized.clock.mode = ClockMode::Live;
     normalized.clock.speed_percent = 100;
@@ -199,7 +202,7 @@ fn replay_shows_the_same_as_the_run() {
                 && snapshot.relays.iter().any(|relay| relay.hops.len() == 6)
         );
         assert_eq!(
-            snapshot.controls,
+            snapshot.host.abilities,
             Abilities { pause: true, step: true, speed: true, ..Abilities::default() }
         );
     }
@@ -310,38 +313,42 @@ fn write(path: &Path, lines: &[Record]) {
 fn commands_control_speed_pause_and_steps() {
     let run = record(5, 20, 1);
     let mut player = open(&run.path);
-    player.handle(&UserCommand::Speed(1_000)).unwrap();
+    player.perform(&HostCommand::Playback(PlaybackRequest::Speed(1_000))).unwrap();
     player.advance(SECOND).unwrap();
     assert_eq!(player.at, 10 * SECOND);
-    player.handle(&UserCommand::TogglePause).unwrap();
+    player.perform(&HostCommand::Playback(PlaybackRequest::TogglePause)).unwrap();
     player.advance(SECOND).unwrap();
     assert_eq!((player.at, player.snapshot().clock.mode), (10 * SECOND, ClockMode::Paused));
     let before = player.at;
     for _ in 0..5 {
-        player.handle(&UserCommand::Step).unwrap();
+        player.perform(&HostCommand::Playback(PlaybackRequest::Step)).unwrap();
     }
     assert!(player.at > before && player.at < 11 * SECOND);
     let (third, live) = &run.live[2];
-    player.handle(&UserCommand::Seek(*third)).unwrap();
+    player.perform(&HostCommand::Playback(PlaybackRequest::Seek(*third))).unwrap();
     assert!(player.is_seeking());
     player.advance(Duration::ZERO).unwrap();
     assert_eq!((player.at, player.is_seeking(), player.paused), (*third, false, true));
     assert_same(player.at, &player.snapshot(), live);
-    player.handle(&UserCommand::TogglePause).unwrap();
-    player.handle(&UserCommand::Speed(1)).unwrap();
+    player.perform(&HostCommand::Playback(PlaybackRequest::TogglePause)).unwrap();
+    player.perform(&HostCommand::Playback(PlaybackRequest::Speed(1))).unwrap();
     assert_eq!(player.speed.percent(), 10);
     player.measure(SECOND, Load::default());
     player.advance(SECOND).unwrap();
     assert_eq!(player.at, *third + SECOND / 10);
     player.measure(SECOND, Load::default());
     assert_eq!(player.snapshot().clock.measured_percent, Some(10), "the seek does not count");
-    player.handle(&UserCommand::ClearFaults).unwrap();
+    player.perform(&HostCommand::undo(UndoTarget::AllFaults)).unwrap();
     assert!(player.snapshot().notice.as_ref().unwrap().1.contains("a replay cannot be changed"));
     // A seek is limited to the end.
-    player.handle(&UserCommand::Seek(Duration::MAX)).unwrap();
+    player.perform(&HostCommand::Playback(PlaybackRequest::Seek(Duration::MAX))).unwrap();
     player.seek(Duration::MAX).unwrap();
-    for command in [UserCommand::Step, UserCommand::TogglePause, UserCommand::TogglePause] {
-        player.handle(&command).unwrap();
+    for command in [
+        HostCommand::Playback(PlaybackRequest::Step),
+        HostCommand::Playback(PlaybackRequest::TogglePause),
+        HostCommand::Playback(PlaybackRequest::TogglePause),
+    ] {
+        player.perform(&command).unwrap();
     }
     assert!(player.has_ended() && player.at == player.recording().length);
     assert!(player.snapshot().notice.as_ref().unwrap().1.contains("end"));
@@ -548,7 +555,7 @@ fn replay_pauses_where_the_story_does() {
         (snapshot.clock.mode, snapshot.clock.elapsed, snapshot.story.len()),
         (ClockMode::Paused, 2 * SECOND, 1)
     );
-    player.handle(&UserCommand::TogglePause).unwrap();
+    player.perform(&HostCommand::Playback(PlaybackRequest::TogglePause)).unwrap();
     player.advance(5 * SECOND).unwrap();
     assert_eq!(player.snapshot().clock.elapsed, 7 * SECOND);
     // A seek does not stop there.
@@ -580,7 +587,7 @@ fn replay_goes_to_any_slide_and_waits_there() {
         (1, 1, "one"),
         (4, 9, "four"),
     ] {
-        player.handle(&UserCommand::Slide(slide)).unwrap();
+        player.perform(&HostCommand::Playback(PlaybackRequest::Slide(slide))).unwrap();
         for _ in 0..3 {
             player.advance(10 * SECOND).unwrap();
         }

@@ -1,6 +1,7 @@
 use super::*;
 use crate::limits::CAPTURED_NODES;
 use crate::state::Captured;
+use crate::state::model::PlaybackRequest;
 use rumormill_node::capture::{Content, Note, Query};
 
 /// Plays a preset for ten seconds, with commands halfway. Returns the backend and what was
@@ -8,7 +9,7 @@ use rumormill_node::capture::{Content, Note, Query};
 fn play(
     text: &str,
     is_inspectable: bool,
-    commands: &[UserCommand],
+    commands: &[HostCommand],
 ) -> (SimulationBackend, Vec<Captured>) {
     let preset = Preset::parse("test", text).unwrap_or_else(|error| panic!("{error}"));
     let mut backend = SimulationBackend::new(&NodeFactory::new(&preset, None));
@@ -43,8 +44,8 @@ fn play(
     )
 }
 
-fn listen_to_first_link() -> UserCommand {
-    UserCommand::Listen(Some((0, node_keys(7, 1).node_id().to_string())))
+fn listen_to_first_link() -> HostCommand {
+    HostCommand::Playback(PlaybackRequest::Listen(Some((0, node_keys(7, 1).node_id().to_string()))))
 }
 
 #[test]
@@ -73,7 +74,7 @@ fn large_cluster_captures_only_the_link_that_is_looked_at() {
     let (mut backend, _) = play(
         &with_nodes(CAPTURED_NODES + 1),
         true,
-        &[listen_to_first_link(), UserCommand::Listen(None)],
+        &[listen_to_first_link(), HostCommand::Playback(PlaybackRequest::Listen(None))],
     );
     assert_eq!(backend.captured(0, Query::default()), Some(Vec::new()));
 }

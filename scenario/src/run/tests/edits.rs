@@ -2,9 +2,10 @@
 
 use super::*;
 use crate::preset::TimelineEntry;
+use crate::state::model::NodeRequest;
 
-fn inject(faults: impl IntoIterator<Item = Fault>) -> Vec<UserCommand> {
-    faults.into_iter().map(|fault| UserCommand::inject(fault, None)).collect()
+fn inject(faults: impl IntoIterator<Item = Fault>) -> Vec<HostCommand> {
+    faults.into_iter().map(|fault| HostCommand::inject(fault, None)).collect()
 }
 
 fn edits() -> [Fault; 5] {
@@ -61,6 +62,7 @@ fn saved_preset_repeats_the_changes() {
         &Preset::parse("small", &quiet()).unwrap(),
         played.faults.manual_faults(),
         directory.path(),
+        None,
     );
     let saved = std::fs::read_to_string(directory.path().join("small-manual.toml")).unwrap();
     let repeated = simulate(&saved, 7, Speed::FULL, Vec::new());
@@ -124,7 +126,7 @@ fn cluster_on_sockets_takes_the_same_changes() {
 #[test]
 fn node_without_hash_power_mines_on_request_and_a_saved_preset_repeats_that() {
     let mut commands = inject([Fault::Add { node: 4, to: 0.into() }]);
-    commands.push(UserCommand::Mine { node: 4, blocks: 3 });
+    commands.push(HostCommand::Node(4, NodeRequest::Mine { blocks: 3 }));
     assert_eq!(mined(&simulate(&quiet(), 7, Speed::FULL, commands), 4), 3);
 
     let entry = |text| TimelineEntry {

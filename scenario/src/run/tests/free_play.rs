@@ -2,9 +2,10 @@
 
 use crate::Preset;
 use crate::run::LiveSimulation;
-use crate::state::model::RunSnapshot;
+use crate::state::model::Snapshot;
 use crate::values::Speed;
 use std::rc::Rc;
+use std::sync::Arc;
 use std::time::Duration;
 
 /// With this, `ring-8` has no peers by its deadline of 10 s.
@@ -12,15 +13,15 @@ const SLOW_LINKS: &str = "links.latency = '5s'";
 const END: Duration = Duration::from_secs(15);
 
 /// The dashboard's snapshot after that deadline, or at a failure.
-fn play(changes: &[&str]) -> RunSnapshot {
+fn play(changes: &[&str]) -> Arc<Snapshot> {
     let changes: Vec<String> = changes.iter().copied().map(str::to_owned).collect();
     let preset = Preset::find_with("ring-8", &changes).unwrap();
     let mut simulation =
-        LiveSimulation::start(preset, Some(Speed::FULL), Rc::new(|_, _| String::new()));
+        LiveSimulation::start(preset, Some(Speed::FULL), Rc::new(|_, _, _| String::new()));
 
     for _ in 0..10_000 {
         simulation.turn();
-        let shown = simulation.run_snapshot(Duration::ZERO);
+        let shown = simulation.snapshot(Duration::ZERO);
         if shown.clock.position() >= END || !shown.failures.is_empty() {
             return shown;
         }

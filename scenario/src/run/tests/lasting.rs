@@ -3,6 +3,7 @@
 use super::save::{send, wait_until};
 use super::*;
 use crate::run::saved_network::SavedNetwork;
+use crate::state::model::NodeRequest;
 use rumormill_node::proto::{Command, Mining};
 
 /// What a simulation of [`quiet`] leaves behind.
@@ -55,7 +56,7 @@ fn act(earlier: Option<SavedNetwork>, act: impl FnOnce(&mut ScenarioRunner<'_>))
 }
 
 fn inject(runner: &mut ScenarioRunner<'_>, fault: Fault) {
-    runner.handle_command(UserCommand::inject(fault, None).into());
+    runner.handle_command(HostCommand::inject(fault, None).into());
 }
 
 fn change_mining(runner: &mut ScenarioRunner<'_>) {
@@ -91,7 +92,9 @@ fn share_of_hash_power_counts_the_rates_from_rpc() {
 #[test]
 fn connection_on_request_is_a_link_until_it_is_forgotten() {
     let connect = |runner: &mut ScenarioRunner<'_>| {
-        runner.handle_command(UserCommand::Connect { node: 0, address: "n2".into() }.into());
+        runner.handle_command(
+            HostCommand::Node(0, NodeRequest::Connect { address: "n2".into() }).into(),
+        );
         inject(runner, Fault::Connect { from: 1, to: 3 });
     };
     assert_eq!(act(None, connect).added_links(), [(0, 2), (1, 3)]);
@@ -99,7 +102,9 @@ fn connection_on_request_is_a_link_until_it_is_forgotten() {
     let forgotten = act(None, |runner| {
         connect(runner);
         wait_until(runner, 1);
-        runner.handle_command(UserCommand::Forget { node: 0, address: "n2".into() }.into());
+        runner.handle_command(
+            HostCommand::Node(0, NodeRequest::Forget { address: "n2".into() }).into(),
+        );
         send(runner, 1, Command::Forget(runner.cluster.backend.address(3).unwrap()));
     });
     assert_eq!(forgotten.added_links(), []);

@@ -6,7 +6,9 @@ use crate::measure::{ExpectationChecker, Outcome};
 use crate::preset::{EngineKind, Fault};
 use crate::report::{Report, format_expectation};
 use crate::state::RunEvent;
-use crate::state::model::{UserCommand, Verdict};
+use crate::state::model::{
+    HostCommand, NodeRequest, PlaybackRequest, RunRequest, UndoTarget, Verdict,
+};
 use crate::values::LinkChange;
 use crate::*;
 use rumormill_node::net::Workers;
@@ -123,7 +125,7 @@ pub(crate) fn run(
     backend: &mut dyn Backend,
     plan: &Plan,
     speed: Speed,
-    commands: Vec<UserCommand>,
+    commands: Vec<HostCommand>,
 ) -> Run {
     let (observer, events) =
         (Arc::new(RecordingListener::default()), Arc::new(Mutex::new(Vec::new())));
@@ -136,7 +138,7 @@ pub(crate) fn run(
     for command in commands {
         sender.send(command).unwrap();
     }
-    let save: SavePreset = Box::new(|_| "saved".to_owned());
+    let save: SavePreset = Box::new(|_, _| "saved".to_owned());
     let runner = Scenario::new(backend, plan)
         .settings(settings)
         .sink(sink)
@@ -149,7 +151,7 @@ pub(crate) fn run(
     Run { outcome, checker, faults, events, observer }
 }
 
-pub(crate) fn simulate(text: &str, seed: u64, speed: Speed, commands: Vec<UserCommand>) -> Run {
+pub(crate) fn simulate(text: &str, seed: u64, speed: Speed, commands: Vec<HostCommand>) -> Run {
     let preset = Preset::parse("small", text).unwrap_or_else(|error| panic!("{error}"));
     let preset = Preset { seed, ..preset };
     let mut backend = SimulationBackend::new(&NodeFactory::new(&preset, None));
@@ -166,11 +168,11 @@ fn history_depends_on_the_seed_but_not_on_the_speed() {
     assert!(one.events == again.events, "the events differ");
     // Slower, in many small steps, with a pause and single steps.
     let commands = vec![
-        UserCommand::TogglePause,
-        UserCommand::Step,
-        UserCommand::Step,
-        UserCommand::TogglePause,
-        UserCommand::Speed(10_000),
+        HostCommand::Playback(PlaybackRequest::TogglePause),
+        HostCommand::Playback(PlaybackRequest::Step),
+        HostCommand::Playback(PlaybackRequest::Step),
+        HostCommand::Playback(PlaybackRequest::TogglePause),
+        HostCommand::Playback(PlaybackRequest::Speed(10_000)),
     ];
     let paced = simulate(SMALL, 7, "50x".parse().unwrap(), commands);
     assert_eq!(one.outcome.trace_hash, paced.outcome.trace_hash);
@@ -416,17 +418,19 @@ fn missed_expectation_is_reported_with_its_measured_value() {
 fn peer_commands_connect_ban_and_unban() {
     let id = |node| node_keys(7, node).node_id().to_string();
     let commands = vec![
-        UserCommand::Connect { node: 0, address: "n2".into() },
-        UserCommand::Connect { node: 0, address: "nowhere".into() },
-        UserCommand::Ban {
-            node: 1,
-            id: id(0),
-            name: "n0".into(),
-            duration: Some(Duration::from_secs(3_600)),
-        },
-        UserCommand::Ban { node: 2, id: id(1), name: "n1".into(), duration: None },
-        UserCommand::Unban { node: 2, id: id(1), name: "n1".into() },
-        UserCommand::Disconnect { node: 3, id: id(2), name: "n2".into() },
+        HostCommand::Node(0, NodeRequest::Connect { address: "n2".into() }),
+        HostCommand::Node(0, NodeRequest::Connect { address: "nowhere".into() }),
+        HostCommand::Node(
+            1,
+            NodeRequest::Ban {
+                id: id(0),
+                name: "n0".into(),
+                duration: Some(Duration::from_secs(3_600)),
+            },
+        ),
+        HostCommand::Node(2, NodeRequest::Ban { id: id(1), name: "n1".into(), duration: None }),
+        HostCommand::Node(2, NodeRequest::Unban { id: id(1), name: "n1".into() }),
+        HostCommand::Node(3, NodeRequest::Disconnect { id: id(2), name: "n2".into() }),
     ];
     let run = simulate(SMALL, 7, Speed::FULL, commands);
     let notices = run.observer.notices();
@@ -460,8 +464,8 @@ fn fault_without_effect_is_listed_while_active() {
     // While a manual partition is active, neither a cut across it nor the same partition of the
     // timeline changes anything.
     let commands = vec![
-        UserCommand::inject(Fault::separate([0, 1]), None),
-        UserCommand::inject(
+        HostCommand::inject(Fault::separate([0, 1]), None),
+        HostCommand::inject(
             Fault::link(1, Some(2), LinkChange::cut()),
             Some(Duration::from_secs(2)),
         ),
@@ -490,7 +494,7 @@ fn faults_apply_to_manually_connected_links() {
         };
         (run.events.iter().any(is_connected), run)
     };
-    let connect = || UserCommand::Connect { node: 0, address: "n2".into() };
+    let connect = || HostCommand::Node(0, NodeRequest::Connect { address: "n2".into() });
     let (is_connected, run) = connects(vec![connect()]);
     assert!(is_connected);
     let mut faults = run.faults;
@@ -505,22 +509,22 @@ fn faults_apply_to_manually_connected_links() {
         "the scheduler knows the link"
     );
     let (is_connected, _) =
-        connects(vec![connect(), UserCommand::inject(Fault::separate([0]), None)]);
+        connects(vec![connect(), HostCommand::inject(Fault::separate([0]), None)]);
     assert!(!is_connected, "the partition leaks");
 }
 
 #[test]
 fn commands_are_carried_out_or_rejected() {
     let commands = vec![
-        UserCommand::inject(Fault::Kill(3.into()), None),
-        UserCommand::inject(Fault::Kill(3.into()), None),
-        UserCommand::inject(Fault::separate([0]), Some(Duration::from_secs(20))),
-        UserCommand::inject(Fault::link(1, Some(2), LinkChange::loss(200_000)), None),
-        UserCommand::inject(Fault::link(1, Some(3), LinkChange::cut()), None),
-        UserCommand::Undo(Some(3)),
-        UserCommand::Unban { node: 0, id: "zz".into(), name: "zz".into() },
-        UserCommand::Step,
-        UserCommand::SavePreset,
+        HostCommand::inject(Fault::Kill(3.into()), None),
+        HostCommand::inject(Fault::Kill(3.into()), None),
+        HostCommand::inject(Fault::separate([0]), Some(Duration::from_secs(20))),
+        HostCommand::inject(Fault::link(1, Some(2), LinkChange::loss(200_000)), None),
+        HostCommand::inject(Fault::link(1, Some(3), LinkChange::cut()), None),
+        HostCommand::undo(UndoTarget::Fault(Some(3))),
+        HostCommand::Node(0, NodeRequest::Unban { id: "zz".into(), name: "zz".into() }),
+        HostCommand::Playback(PlaybackRequest::Step),
+        HostCommand::Run(RunRequest::SavePreset(None)),
     ];
     let run = simulate(SMALL, 7, Speed::FULL, commands);
     assert_eq!(
@@ -574,7 +578,7 @@ fn manual_faults_are_saved_as_a_preset() {
             Some(Duration::from_secs(9)),
         )
         .unwrap();
-    let message = save_preset(&preset, faults.manual_faults(), directory.path());
+    let message = save_preset(&preset, faults.manual_faults(), directory.path(), None);
     let path = directory.path().join("small-manual.toml");
     assert_eq!(message, format!("saved as {}", path.display()));
     let saved = Preset::find(path.to_str().unwrap()).unwrap_or_else(|error| panic!("{error}"));
@@ -585,7 +589,7 @@ fn manual_faults_are_saved_as_a_preset() {
     );
     assert_eq!(saved.timeline.len(), preset.timeline.len() + 1);
     assert_eq!(saved.timeline[0], faults.manual_faults()[0]);
-    let second = save_preset(&preset, faults.manual_faults(), directory.path());
+    let second = save_preset(&preset, faults.manual_faults(), directory.path(), None);
     assert!(second.ends_with("small-manual-2.toml"), "{second}");
 
     // On the dashboard, a run continues after its end. The saved preset is extended to include
@@ -594,7 +598,7 @@ fn manual_faults_are_saved_as_a_preset() {
     faults
         .inject(late, Fault::Kill(Selection::of_nodes([2])), Some(Duration::from_secs(30)))
         .unwrap();
-    save_preset(&preset, faults.manual_faults(), directory.path());
+    save_preset(&preset, faults.manual_faults(), directory.path(), None);
     let saved = Preset::find(directory.path().join("small-manual-3.toml").to_str().unwrap())
         .unwrap_or_else(|error| panic!("{error}"));
     assert_eq!(saved.timeline.last().unwrap().at, Duration::from_millis(301_200));
@@ -610,7 +614,7 @@ fn manual_faults_are_saved_as_a_preset() {
         change,
     };
     faults.inject(late, cut, None).unwrap();
-    let message = save_preset(&preset, faults.manual_faults(), directory.path());
+    let message = save_preset(&preset, faults.manual_faults(), directory.path(), None);
     assert!(
         message.ends_with("-4.toml, without the fault on a manually connected link"),
         "{message}"
@@ -620,10 +624,16 @@ fn manual_faults_are_saved_as_a_preset() {
 
 #[test]
 fn peer_commands_need_a_running_node_and_are_not_saved() {
-    let connect = |node| UserCommand::Connect { node, address: "127.0.0.1:9".into() };
-    let kill = UserCommand::inject(Fault::Kill(1.into()), None);
-    let commands =
-        vec![connect(0), UserCommand::SavePreset, kill, connect(1), UserCommand::SavePreset];
+    let connect =
+        |node| HostCommand::Node(node, NodeRequest::Connect { address: "127.0.0.1:9".into() });
+    let kill = HostCommand::inject(Fault::Kill(1.into()), None);
+    let commands = vec![
+        connect(0),
+        HostCommand::Run(RunRequest::SavePreset(None)),
+        kill,
+        connect(1),
+        HostCommand::Run(RunRequest::SavePreset(None)),
+    ];
     let notices = simulate(SMALL, 7, Speed::FULL, commands).observer.notices();
     assert_eq!(notices[1], "nothing to save: a preset cannot contain the commands to single peers");
     assert_eq!(notices[3], "n1 is down already: restart it first");
@@ -675,9 +685,9 @@ fn preset_runs_on_real_sockets() {
         runtime.handle().clone(),
     );
     let commands = vec![
-        UserCommand::inject(Fault::Kill(0.into()), Some(Duration::from_secs(1))),
-        UserCommand::inject(Fault::separate([1]), Some(Duration::from_secs(1))),
-        UserCommand::TogglePause,
+        HostCommand::inject(Fault::Kill(0.into()), Some(Duration::from_secs(1))),
+        HostCommand::inject(Fault::separate([1]), Some(Duration::from_secs(1))),
+        HostCommand::Playback(PlaybackRequest::TogglePause),
     ];
     let plan = Plan::new(&preset);
     let run = run(&mut backend, &plan, Speed::REAL, commands);
@@ -791,26 +801,4 @@ fn what_is_published_of_a_timeline_grows_no_faster_than_the_timeline() {
             .sum::<usize>()
     };
     assert!(published(1_000) < 11 * published(100));
-}
-
-#[test]
-fn released_constructor_gives_the_same_run_as_a_scenario() {
-    let preset = Preset::parse("small", SMALL).unwrap();
-    let plan = Plan::new(&preset);
-    let mut backend = SimulationBackend::new(&NodeFactory::new(&preset, None));
-    let settings = RunSettings { duration: plan.duration, ..RunSettings::default() };
-    let runner = ScenarioRunner::new(
-        &mut backend,
-        &plan,
-        settings,
-        Vec::new(),
-        Arc::new(()),
-        Box::new(|_| String::new()),
-    );
-    let (outcome, ..) = runner.run(&channel::<UserCommand>().1, &AtomicBool::new(false));
-
-    let result = Scenario::simulated(&preset).run();
-    assert!(result.outcome.has_verdict);
-    assert_eq!(result.outcome.trace_hash, outcome.trace_hash);
-    assert_eq!(result.outcome.lines, outcome.lines);
 }

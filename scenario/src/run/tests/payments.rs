@@ -71,7 +71,7 @@ fn honest_miner_attacks_once_on_command() {
         &quiet(),
         7,
         Speed::FULL,
-        faults.map(|fault| UserCommand::inject(fault, None)).into(),
+        faults.map(|fault| HostCommand::inject(fault, None)).into(),
     );
     assert_eq!(attempts_and_successes(&run), (1, 1), "{:?}", run.observer.notices());
     assert!(run.outcome.tips.is_agreed_at(10));

@@ -3,11 +3,13 @@
 use crate::limits::MAX_MISCONDUCT;
 use crate::preset::{DoubleSpend, Fault, Plan, Preset};
 use crate::recording::{Player, Reader};
+use crate::run::SaveRun;
 use crate::run::save::MAX_NAME;
 use crate::run::{CommandRequest, LiveSimulation, Readers, RunSettings, Scenario, SocketBackend};
 use crate::state::diagnosis::block_time;
 use crate::state::model::{
-    LogLevel, Misconduct, Node, PaymentStatus, RunCommand, Snapshot, UserCommand,
+    FaultRequest, HostCommand, LogLevel, Misconduct, Node, NodeRequest, PaymentStatus, RunRequest,
+    Snapshot, UndoTarget,
 };
 use rumormill_node::net::Workers;
 use rumormill_node::proto::{Event, ProtocolFactories};
@@ -31,7 +33,8 @@ struct Game {
 
 impl Game {
     fn after(seconds: u32) -> Self {
-        let mut run = LiveSimulation::start(ring(), None, Rc::new(|_, _| "saved".to_owned()));
+        let save: SaveRun = Rc::new(|_, changes, name| format!("{} as {name:?}", changes.len()));
+        let mut run = LiveSimulation::start(ring(), None, save);
         let now = run.snapshot(Duration::ZERO);
         let mut game = Self { run, now };
         game.wait(seconds * SECOND);
@@ -61,14 +64,14 @@ impl Game {
     }
 
     /// Returns the answer.
-    fn send(&mut self, command: impl Into<RunCommand>) -> String {
-        self.run.execute(command.into());
+    fn send(&mut self, command: HostCommand) -> String {
+        self.run.perform(command);
         self.now = self.run.snapshot(Duration::ZERO);
         self.now.notice.clone().unwrap().1
     }
 
     fn inject(&mut self, fault: Fault) -> String {
-        self.send(UserCommand::inject(fault, None))
+        self.send(HostCommand::inject(fault, None))
     }
 
     /// A moment later, the hashes per second of each node.
@@ -82,8 +85,8 @@ impl Game {
     }
 }
 
-fn misbehave(how: Misconduct, seconds: u32) -> RunCommand {
-    RunCommand::Misbehave { node: 3, how, duration: seconds * SECOND }
+fn misbehave(how: Misconduct, seconds: u32) -> HostCommand {
+    HostCommand::Fault(FaultRequest::Misbehave { node: 3, how, duration: seconds * SECOND })
 }
 
 fn bans(snapshot: &Snapshot) -> usize {
@@ -109,7 +112,7 @@ fn node_is_banned_for_each_misconduct_and_rejoins_at_once_every_time() {
         game.within(30, |now| bans(now) == 2);
         assert!(game.now.nodes.iter().flat_map(|node| &node.bans).all(|ban| ban.name == "n3"));
 
-        game.send(RunCommand::Behave(3));
+        game.send(HostCommand::undo(UndoTarget::Misbehavior(3)));
         game.within(2, |now| now.nodes[3].peers.len() == 2 && bans(now) == 0);
         game.within(30, is_whole);
     }
@@ -134,16 +137,16 @@ fn misconduct_ends_by_itself_and_outlasts_a_restart() {
 fn ban_for_a_block_that_arrives_after_the_misconduct_is_lifted_too() {
     let mut game = Game::after(20);
     // A block that has lost a race is never validated.
-    game.send(RunCommand::Mining { node: None, is_on: false });
+    game.send(HostCommand::Run(RunRequest::AllMining { is_on: false }));
     let slow = crate::values::LinkChange::latency(2 * SECOND);
-    game.send(UserCommand::inject(
+    game.send(HostCommand::inject(
         Fault::Link { change: slow, from: 3.into(), to: 4.into(), one_way: true },
         None,
     ));
     game.send(misbehave(Misconduct::InvalidBlocks, 120));
     game.within(30, |now| bans(now) == 1);
 
-    game.send(RunCommand::Behave(3));
+    game.send(HostCommand::undo(UndoTarget::Misbehavior(3)));
     game.wait(4 * SECOND);
     let log: Vec<_> =
         game.now.logs.iter().filter(|line| line.node == Some(4)).map(|line| &line.text).collect();
@@ -174,15 +177,13 @@ fn pardon_waits_for_a_peer_that_is_down_and_leaves_a_ban_by_the_user() {
     // By then, the bans last ten minutes.
     game.wait(150 * SECOND);
     let id = game.now.nodes[3].id.clone();
-    game.send(UserCommand::Ban {
-        node: 4,
-        id,
-        name: "n3".to_owned(),
-        duration: Some(600 * SECOND),
-    });
-    game.send(UserCommand::inject(Fault::Leave(2.into()), Some(100 * SECOND)));
+    game.send(HostCommand::Node(
+        4,
+        NodeRequest::Ban { id, name: "n3".to_owned(), duration: Some(600 * SECOND) },
+    ));
+    game.send(HostCommand::inject(Fault::Leave(2.into()), Some(100 * SECOND)));
 
-    game.send(RunCommand::Behave(3));
+    game.send(HostCommand::undo(UndoTarget::Misbehavior(3)));
     game.wait(105 * SECOND);
     let peers: Vec<_> = game.now.nodes[3].peers.iter().map(|peer| &peer.name).collect();
     assert_eq!(peers, ["n2"]);
@@ -192,13 +193,10 @@ fn pardon_waits_for_a_peer_that_is_down_and_leaves_a_ban_by_the_user() {
 fn payment_that_the_node_rejects_is_refused_and_not_saved() {
     let mut game = Game::after(1);
     let to = game.now.nodes[1].id.clone();
-    let answer = game.send(UserCommand::Pay {
-        node: 0,
-        to,
-        name: "n1".to_owned(),
-        amount: u64::MAX / 2,
-        fee: 1,
-    });
+    let answer = game.send(HostCommand::Node(
+        0,
+        NodeRequest::Pay { to, name: "n1".to_owned(), amount: u64::MAX / 2, fee: 1 },
+    ));
 
     assert!(answer.starts_with("n0: "), "{answer}");
     assert_eq!(game.run.manual_changes(), []);
@@ -217,21 +215,28 @@ fn misconduct_is_bounded_and_refused_with_a_reason() {
         "n3 is already misbehaving: undo fault #1 first"
     );
 
-    game.send(UserCommand::ClearFaults);
+    game.send(HostCommand::undo(UndoTarget::AllFaults));
     assert_eq!(
         game.send(misbehave(Misconduct::Spam, longest + 1)),
         "fault #2: n3 spams its peers for 1h (the limit)"
     );
-    game.send(UserCommand::Undo(None));
+    game.send(HostCommand::undo(UndoTarget::Fault(None)));
     assert_eq!(game.now.faults, []);
 
-    assert_eq!(game.send(RunCommand::Behave(3)), "you haven't made n3 misbehave");
+    assert_eq!(
+        game.send(HostCommand::undo(UndoTarget::Misbehavior(3))),
+        "you haven't made n3 misbehave"
+    );
     assert!(game.send(misbehave(Misconduct::Spam, 0)).starts_with("the duration is 0"));
     game.inject(Fault::Kill(3.into()));
     assert!(game.send(misbehave(Misconduct::Spam, 1)).starts_with("n3 is down"));
     assert!(
-        game.send(RunCommand::Misbehave { node: 8, how: Misconduct::Spam, duration: SECOND })
-            .starts_with("there is no n8")
+        game.send(HostCommand::Fault(FaultRequest::Misbehave {
+            node: 8,
+            how: Misconduct::Spam,
+            duration: SECOND
+        }))
+        .starts_with("there is no n8")
     );
 }
 
@@ -275,7 +280,7 @@ fn node_on_sockets_is_banned_and_rejoins() {
     let mut runner = scenario.sink(Arc::new(move |event| drop(sender.send(event)))).into_runner();
     runner.start();
 
-    let mut send_and_await = |command: RunCommand, is_awaited: &mut dyn FnMut(&Event) -> bool| {
+    let mut send_and_await = |command: HostCommand, is_awaited: &mut dyn FnMut(&Event) -> bool| {
         runner.handle_command(CommandRequest::from(command));
         let start = Instant::now();
         while !events.try_iter().any(|event| event.node == 2 && is_awaited(&event.event)) {
@@ -286,15 +291,17 @@ fn node_on_sockets_is_banned_and_rejoins() {
     send_and_await(misbehave(Misconduct::ForgedPayments, 600), &mut |event| {
         matches!(event, Event::Banned { .. })
     });
-    send_and_await(RunCommand::UndoLatest, &mut |event| matches!(event, Event::NewPeer { .. }));
+    send_and_await(HostCommand::undo(UndoTarget::Latest(None)), &mut |event| {
+        matches!(event, Event::NewPeer { .. })
+    });
 }
 
-fn double_spend(share: u32) -> RunCommand {
-    RunCommand::DoubleSpend {
+fn double_spend(share: u32) -> HostCommand {
+    HostCommand::Fault(FaultRequest::DoubleSpend {
         attacker: 3,
         attempt: DoubleSpend { give_up: 6, ..DoubleSpend::against(2) },
-        share,
-    }
+        share: Some(share),
+    })
 }
 
 fn has_reversal(snapshot: &Snapshot) -> bool {
@@ -317,12 +324,18 @@ fn double_spend_borrows_its_hash_power_and_returns_it() {
 
 #[test]
 fn double_spend_ends_when_it_is_undone_or_its_attacker_dies() {
-    for end in [RunCommand::UndoLatest, UserCommand::inject(Fault::Restart(3.into()), None).into()]
-    {
+    for end in [
+        HostCommand::undo(UndoTarget::Latest(None)),
+        HostCommand::inject(Fault::Restart(3.into()), None),
+    ] {
         let mut game = Game::after(20);
         let before = game.speeds();
         let attempt = DoubleSpend { confirmations: 20, ..DoubleSpend::against(2) };
-        game.send(RunCommand::DoubleSpend { attacker: 3, attempt, share: 750_000 });
+        game.send(HostCommand::Fault(FaultRequest::DoubleSpend {
+            attacker: 3,
+            attempt,
+            share: Some(750_000),
+        }));
         game.within(30, |now| now.chain.iter().any(|block| block.is_secret));
 
         game.send(end);
@@ -337,7 +350,11 @@ fn double_spend_ends_when_it_is_undone_or_its_attacker_dies() {
 fn secret_blocks_are_timed_from_their_publication() {
     let mut game = Game::after(20);
     let attempt = DoubleSpend { wait: 6 * SECOND, ..DoubleSpend::against(2) };
-    game.send(RunCommand::DoubleSpend { attacker: 3, attempt, share: 750_000 });
+    game.send(HostCommand::Fault(FaultRequest::DoubleSpend {
+        attacker: 3,
+        attempt,
+        share: Some(750_000),
+    }));
     game.within(60, has_reversal);
     game.within(10, is_whole);
 
@@ -350,7 +367,11 @@ fn secret_blocks_do_not_set_the_pace_of_the_chain() {
     let mut game = Game::after(40);
     let attempt = DoubleSpend { confirmations: 20, ..DoubleSpend::against(2) };
     let pace = block_time(&game.now, None);
-    game.send(RunCommand::DoubleSpend { attacker: 3, attempt, share: 750_000 });
+    game.send(HostCommand::Fault(FaultRequest::DoubleSpend {
+        attacker: 3,
+        attempt,
+        share: Some(750_000),
+    }));
     game.inject(Fault::Mine { blocks: 5, node: 3 });
 
     game.within(1, |now| now.nodes[3].height >= now.nodes[2].height + 5);
@@ -362,11 +383,11 @@ fn secret_blocks_do_not_set_the_pace_of_the_chain() {
 fn attacker_that_gives_up_before_any_public_block_leaves_its_secret_tip() {
     let mut game = Game::after(20);
     game.send(double_spend(750_000));
-    game.send(RunCommand::Mining { node: None, is_on: false });
+    game.send(HostCommand::Run(RunRequest::AllMining { is_on: false }));
     game.inject(Fault::Mine { blocks: 2, node: 3 });
     game.within(1, |now| now.nodes[3].height == now.nodes[2].height + 2);
 
-    game.send(RunCommand::Behave(3));
+    game.send(HostCommand::undo(UndoTarget::Misbehavior(3)));
     game.within(1, is_whole);
 }
 
@@ -379,7 +400,7 @@ fn double_spend_with_its_own_hash_power_borrows_none_and_can_be_undone() {
     assert_eq!(game.speeds(), before);
     assert!(game.now.nodes[3].spends_twice());
 
-    game.send(RunCommand::UndoLatest);
+    game.send(HostCommand::undo(UndoTarget::Latest(None)));
     game.within(1, |now| now.nodes[3].adversary.is_none());
 }
 
@@ -388,11 +409,11 @@ fn double_spend_without_coins_ends_too() {
     let mut game = Game::after(5);
     game.inject(Fault::Add { node: 8, to: 0.into() });
     game.wait(SECOND);
-    game.send(RunCommand::DoubleSpend {
+    game.send(HostCommand::Fault(FaultRequest::DoubleSpend {
         attacker: 8,
         attempt: DoubleSpend::against(0),
-        share: 750_000,
-    });
+        share: Some(750_000),
+    }));
 
     game.within(30, |now| now.faults.is_empty());
     assert_eq!(game.speeds()[8], 0);
@@ -401,7 +422,11 @@ fn double_spend_without_coins_ends_too() {
 #[test]
 fn links_of_a_newcomer_are_slow_until_it_has_caught_up() {
     let mut game = Game::after(45);
-    game.send(RunCommand::AddSlowly { to: 0.into(), bandwidth: 2_000 });
+    game.send(HostCommand::Fault(FaultRequest::Add {
+        node: None,
+        to: 0.into(),
+        bandwidth: Some(2_000),
+    }));
     game.wait(3 * SECOND);
     assert!(
         (1..game.now.nodes[0].height).contains(&game.now.nodes[8].height),
@@ -422,16 +447,19 @@ fn mining_stops_and_starts_at_the_speed_that_it_had() {
     let before = game.speeds();
 
     assert_eq!(
-        game.send(RunCommand::Mining { node: None, is_on: false }),
+        game.send(HostCommand::Run(RunRequest::AllMining { is_on: false })),
         "all miners stop mining"
     );
-    assert_eq!(game.send(RunCommand::Mining { node: Some(1), is_on: false }), "n1 isn't mining");
+    assert_eq!(
+        game.send(HostCommand::Node(1, NodeRequest::Mining { is_on: false })),
+        "n1 isn't mining"
+    );
     game.inject(Fault::Restart(2.into()));
     assert_eq!(game.speeds(), [0; 9]);
 
-    game.send(RunCommand::Mining { node: None, is_on: true });
+    game.send(HostCommand::Run(RunRequest::AllMining { is_on: true }));
     assert_eq!(game.speeds(), before);
-    game.send(RunCommand::Mining { node: Some(8), is_on: true });
+    game.send(HostCommand::Node(8, NodeRequest::Mining { is_on: true }));
     assert_eq!(game.speeds()[8], before[0]);
 }
 
@@ -443,13 +471,14 @@ fn undo_takes_back_changes_and_faults_in_reverse_order() {
     game.inject(Fault::Kill(6.into()));
     game.inject(Fault::Connect { from: 0, to: 4 });
     game.inject(Fault::Unlink { from: 0, to: 1 });
-    game.send(RunCommand::Mining { node: None, is_on: false });
+    game.send(HostCommand::Run(RunRequest::AllMining { is_on: false }));
     for _ in 0..3 {
-        game.send(UserCommand::Publish(0));
+        game.send(HostCommand::Node(0, NodeRequest::Publish));
     }
     game.wait(SECOND);
 
-    let answers: Vec<String> = (0..6).map(|_| game.send(RunCommand::UndoLatest)).collect();
+    let answers: Vec<String> =
+        (0..6).map(|_| game.send(HostCommand::undo(UndoTarget::Latest(None)))).collect();
     let expected = [
         "undid the last change: all miners stop mining",
         "undid the last change: unlink n0 and n1",
@@ -468,7 +497,7 @@ fn undo_of_earlier_releases_still_skips_lasting_changes() {
     let mut game = Game::after(1);
     game.inject(Fault::Kill(6.into()));
     game.inject(Fault::Connect { from: 0, to: 4 });
-    assert_eq!(game.send(UserCommand::Undo(None)), "undid fault #1: kill n6");
+    assert_eq!(game.send(HostCommand::undo(UndoTarget::Fault(None))), "undid fault #1: kill n6");
 }
 
 #[test]
@@ -477,8 +506,9 @@ fn only_the_latest_hundred_changes_can_be_undone() {
     for share in 1..=101 {
         game.inject(Fault::HashPower { share: share * 1_000, node: 1 });
     }
-    let undone =
-        (0..102).filter(|_| game.send(RunCommand::UndoLatest).starts_with("undid")).count();
+    let undone = (0..102)
+        .filter(|_| game.send(HostCommand::undo(UndoTarget::Latest(None))).starts_with("undid"))
+        .count();
     assert_eq!(undone, 100);
 }
 
@@ -486,10 +516,7 @@ fn only_the_latest_hundred_changes_can_be_undone() {
 fn save_takes_a_name_and_says_what_it_has_left_out() {
     let mut game = Game::after(1);
     game.inject(Fault::Kill(6.into()));
-    let save = |name: &str| RunCommand::SaveAs(name.to_owned());
-    assert_eq!(game.send(save("demo")), "this run chooses the name itself: save it without one");
-
-    game.run.on_save_as(Rc::new(|_, changes, name| format!("{} as {name:?}", changes.len())));
+    let save = |name: &str| HostCommand::Run(RunRequest::SavePreset(Some(name.to_owned())));
     assert_eq!(game.send(save("demo.toml")), "1 as Some(\"demo\")");
     assert!(game.send(save(&"a".repeat(MAX_NAME))).starts_with("1 as"));
     for name in ["", "../demo", "a/b", "a\\b", ".demo", "-demo", "a b", &"a".repeat(MAX_NAME + 1)] {
@@ -497,7 +524,10 @@ fn save_takes_a_name_and_says_what_it_has_left_out() {
     }
 
     game.send(misbehave(Misconduct::Spam, 5));
-    assert_eq!(game.send(UserCommand::SavePreset), "1 as None; without the misbehavior of nodes");
+    assert_eq!(
+        game.send(HostCommand::Run(RunRequest::SavePreset(None))),
+        "1 as None; without the misbehavior of nodes"
+    );
 }
 
 #[test]
@@ -513,18 +543,15 @@ fn clearing_or_undoing_nothing_leaves_the_verdict() {
         "a fault is active from the start"
     );
 
-    for command in
-        [UserCommand::ClearFaults.into(), UserCommand::Undo(None).into(), RunCommand::UndoLatest]
-    {
+    for command in [
+        HostCommand::undo(UndoTarget::AllFaults),
+        HostCommand::undo(UndoTarget::Fault(None)),
+        HostCommand::undo(UndoTarget::Latest(None)),
+    ] {
         runner.handle_command(command.into());
         assert!(!runner.judge.is_waived());
     }
 
-    // Programs have always been able to clear an empty list.
-    let (request, mut reply) = CommandRequest::with_reply(UserCommand::ClearFaults);
-    runner.handle_command(request);
-    assert_eq!(reply.try_recv(), Ok(Ok("there is no fault to undo".to_owned())));
-
-    runner.handle_command(UserCommand::Publish(0).into());
+    runner.handle_command(HostCommand::Node(0, NodeRequest::Publish).into());
     assert!(runner.judge.is_waived());
 }

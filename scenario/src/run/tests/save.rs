@@ -3,6 +3,7 @@
 use super::*;
 use crate::preset::TimelineEntry;
 use crate::run::backend::NodeAction;
+use crate::state::model::{NodeRequest, RunRequest, UndoTarget};
 use rumormill_node::proto::{Command, Mining};
 
 /// Acts on a simulation of [`quiet`] with more keys, and saves it. Returns the timeline of the
@@ -13,7 +14,7 @@ fn saved(keys: &str, act: impl FnOnce(&mut ScenarioRunner<'_>)) -> (Vec<String>,
     let (listener, text) =
         (Arc::new(RecordingListener::default()), Arc::new(Mutex::new(String::new())));
     let (plan, slot) = (Plan::new(&preset), Arc::clone(&text));
-    let save: SavePreset = Box::new(move |changes| {
+    let save: SavePreset = Box::new(move |changes, _| {
         let (text, remark) = preset_with_faults(&preset, changes);
         *slot.lock().unwrap() = text;
         format!("saved{remark}")
@@ -27,7 +28,7 @@ fn saved(keys: &str, act: impl FnOnce(&mut ScenarioRunner<'_>)) -> (Vec<String>,
         .into_runner();
     runner.start();
     act(&mut runner);
-    runner.handle_command(UserCommand::SavePreset.into());
+    runner.handle_command(HostCommand::Run(RunRequest::SavePreset(None)).into());
     let saved = Preset::parse("saved", &text.lock().unwrap())
         .unwrap_or_else(|error| panic!("{error}\n{:?}", listener.notices()));
     (saved.timeline.iter().map(TimelineEntry::to_toml).collect(), listener.notices().pop().unwrap())
@@ -41,8 +42,9 @@ pub(super) fn wait_until(runner: &mut ScenarioRunner<'_>, seconds: u64) {
 
 fn pay(runner: &mut ScenarioRunner<'_>, to: u32, amount: u64) {
     let to = node_keys(7, to).node_id().to_string();
-    runner
-        .handle_command(UserCommand::Pay { node: 0, name: to.clone(), to, amount, fee: 1 }.into());
+    runner.handle_command(
+        HostCommand::Node(0, NodeRequest::Pay { name: to.clone(), to, amount, fee: 1 }).into(),
+    );
 }
 
 /// Sends a command as the RPC server does.
@@ -57,7 +59,9 @@ fn commands_to_nodes_are_saved_as_faults_or_named() {
         pay(runner, 1, 1_250);
         pay(runner, 99, 5);
         for _ in 0..2 {
-            runner.handle_command(UserCommand::Connect { node: 0, address: "n2".into() }.into());
+            runner.handle_command(
+                HostCommand::Node(0, NodeRequest::Connect { address: "n2".into() }).into(),
+            );
         }
         send(runner, 1, Command::Mine(None));
         send(runner, 2, Command::Mine(Some(Mining { tries_per_second: 200 })));
@@ -103,7 +107,7 @@ fn idle_minutes_before_the_first_change_are_left_out() {
     let undo_and_pay = |at| {
         saved(r#"timeline = [{ at = "20s", fault = { kill = "n2" } }]"#, |runner| {
             wait_until(runner, at);
-            runner.handle_command(UserCommand::Undo(None).into());
+            runner.handle_command(HostCommand::undo(UndoTarget::Fault(None)).into());
             wait_until(runner, at + 100);
             pay(runner, 1, 100);
         })
@@ -148,7 +152,7 @@ fn saving_again_repeats_nothing() {
 #[test]
 fn blocks_on_request_are_saved() {
     let (timeline, _) = saved("", |runner| {
-        runner.handle_command(UserCommand::Mine { node: 2, blocks: 3 }.into());
+        runner.handle_command(HostCommand::Node(2, NodeRequest::Mine { blocks: 3 }).into());
         for _ in 0..101 {
             runner.handle_command(CommandRequest::sent_to(1, Command::MineBlock));
         }

@@ -1,18 +1,23 @@
 use super::*;
 use crate::preset::Scene;
 use crate::state::model::ClockMode;
+use crate::state::model::PlaybackRequest;
 use std::assert_matches;
 
 /// Continues a run that pauses.
 struct Continuing {
     recording: RecordingListener,
-    sender: Mutex<std::sync::mpsc::Sender<UserCommand>>,
+    sender: Mutex<std::sync::mpsc::Sender<HostCommand>>,
 }
 
 impl RunListener for Continuing {
     fn control(&self, at: Time, control: RunEvent) {
         if matches!(control, RunEvent::Clock { mode: ClockMode::Paused, .. }) {
-            self.sender.lock().unwrap().send(UserCommand::TogglePause).unwrap();
+            self.sender
+                .lock()
+                .unwrap()
+                .send(HostCommand::Playback(PlaybackRequest::TogglePause))
+                .unwrap();
         }
         self.recording.control(at, control);
     }
@@ -212,7 +217,7 @@ fn skipping_to_the_time_of_a_note_shows_that_note() {
 
 fn skipped_to(preset: Preset, moment: Duration) -> Arc<crate::state::model::Snapshot> {
     let mut simulation =
-        crate::run::LiveSimulation::start(preset, None, std::rc::Rc::new(|_, _| String::new()));
+        crate::run::LiveSimulation::start(preset, None, std::rc::Rc::new(|_, _, _| String::new()));
     simulation.skip_to(moment);
     while simulation.is_skipping() {
         simulation.turn();
@@ -249,7 +254,7 @@ fn failure_pauses_the_run_once_and_at_its_moment() {
         runner.cluster.backend.elapsed().as_millis()
     };
     assert_eq!(run_until(&mut runner, 10), 3_100);
-    runner.handle_command(UserCommand::TogglePause.into());
+    runner.handle_command(HostCommand::Playback(PlaybackRequest::TogglePause).into());
     assert!(run_until(&mut runner, 10) >= 10_000);
     assert_eq!(
         listener

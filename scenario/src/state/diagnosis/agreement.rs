@@ -2,7 +2,7 @@
 
 use super::finding::{Finding, MinorityFork};
 use super::{Survey, WARM_UP, has_no_peers, is_settled};
-use crate::state::model::{Host, HostKind, Link, LinkEnd, Node, NodeState, Snapshot};
+use crate::state::model::{HostKind, Link, LinkEnd, Node, NodeState, Snapshot};
 use rumormill_node::chain::BlockId;
 use rumormill_node::small_map::SmallMap;
 use std::cmp::Reverse;
@@ -19,8 +19,8 @@ const MAX_NAMES: usize = 6;
 pub(crate) fn partitions(snapshot: &Snapshot) -> Vec<Vec<&Node>> {
     // In a class, the dashboard gets the blocks of all members, but does not pass them on between
     // those that a fault separates.
-    let is_class_with_cuts = Host::deduced_from(snapshot).kind == HostKind::Class
-        && snapshot.links.iter().any(|link| link.cut);
+    let is_class_with_cuts =
+        snapshot.host.kind == HostKind::Class && snapshot.links.iter().any(|link| link.cut);
 
     let mut sets = DisjointSets::new(snapshot.nodes.len());
     for link in &snapshot.links {

@@ -49,28 +49,7 @@ pub(crate) fn examine(snapshot: &Snapshot, since_action: Option<Duration>) -> Di
     Diagnosis { assessment, problems, causes }
 }
 
-fn ungrouped(problem: &Problem) -> ProblemGroup {
-    let headline = problem.text.clone();
-    ProblemGroup {
-        headline,
-        advice: String::new(),
-        problem: problem.clone(),
-        parts: Vec::new(),
-        remedy: None,
-    }
-}
-
 impl Assessment {
-    /// Assesses a snapshot. If a program has put problems of its own into the snapshot, they are
-    /// listed unchanged and ungrouped.
-    pub fn new(snapshot: &Snapshot) -> Self {
-        let Diagnosis { mut assessment, problems, .. } = examine(snapshot, None);
-        if snapshot.problems != problems {
-            assessment.problems = snapshot.problems.iter().map(ungrouped).collect();
-        }
-        assessment
-    }
-
     /// Decides the condition of each node, from its own reports and from what the other nodes and
     /// the runner know about it.
     fn rank_nodes(&mut self, Survey { snapshot, links, .. }: &Survey<'_>) {

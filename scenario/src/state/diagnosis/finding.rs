@@ -4,7 +4,7 @@ use super::is_settled;
 use super::links::BadLink;
 use super::readiness::{is_harmless, needs_peers};
 use crate::state::model::{
-    AbsentPeer, Ban, ExpectationLine, FaultKind, Host, HostKind, Node, Obstacle, Payment, Peer,
+    AbsentPeer, Ban, ExpectationLine, FaultKind, HostKind, Node, Obstacle, Payment, Peer,
     ProblemKind, Severity, Snapshot, Subject,
 };
 use crate::state::records::Reason;
@@ -257,7 +257,7 @@ impl<'a> Finding<'a> {
     /// Returns whether the user caused the finding on purpose, with a command or a preset.
     pub(super) fn is_intended(&self, snapshot: &'a Snapshot) -> bool {
         // Only a cluster is under the user's control. The members of a class act on their own.
-        let is_cluster = Host::deduced_from(snapshot).kind == HostKind::Cluster;
+        let is_cluster = snapshot.host.kind == HostKind::Cluster;
         match self {
             Self::Down(node)
                 if is_cluster

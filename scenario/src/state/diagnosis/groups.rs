@@ -34,13 +34,7 @@ impl Group<'_> {
         let mut problem = self.cause.problem(snapshot);
         problem.severity =
             parts.iter().map(|part| part.severity).fold(problem.severity, Severity::max);
-        ProblemGroup {
-            headline: explanation.sentence,
-            advice: explanation.advice,
-            problem,
-            parts,
-            remedy: explanation.remedy,
-        }
+        ProblemGroup { headline: explanation.sentence, advice: explanation.advice, problem, parts }
     }
 }
 

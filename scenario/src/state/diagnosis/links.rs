@@ -246,7 +246,9 @@ impl Snapshot {
 mod tests {
     use super::*;
     use crate::state::RunEvent;
-    use crate::state::diagnosis::{Assessment, Condition, diagnose};
+    use crate::state::diagnosis::Condition;
+    use crate::testing::diagnosis::assess;
+    use crate::testing::diagnosis::diagnose;
     use crate::testing::run::Run;
 
     /// Three nodes, whose link n0-n1 breaks at these seconds and returns at once.
@@ -278,7 +280,7 @@ mod tests {
 
         let mut run = with_breaks(&[10, 20, 30]);
         let snapshot = run.snapshot(89_999);
-        let assessment = Assessment::new(&snapshot);
+        let assessment = assess(&snapshot);
         let conditions: Vec<_> =
             snapshot.nodes.iter().map(|node| assessment.condition(node)).collect();
         assert_eq!(conditions, [Condition::BadLinks, Condition::BadLinks, Condition::InSync]);

@@ -3,7 +3,7 @@
 //! `examine` does it once, in these steps:
 //!
 //! 1. The detectors make a typed `Finding` of each symptom. Scripts get all of those, as the
-//!    [`Problem`]s of the snapshot.
+//!    [`Problem`](super::model::Problem)s of the snapshot.
 //! 2. `groups` keeps those that are wrong now, and puts the ones of one incident under their cause.
 //!    The dashboard gets each group that the user hasn't asked for, as a [`ProblemGroup`].
 //! 3. Each node gets its worst [`Condition`], and `status` and `health` sum up the run.
@@ -15,7 +15,7 @@
 //! To avoid false alarms, changes within [`SETTLED`] do not count as disagreement, and two blocks
 //! found at the same time are a race until the next block, not a split.
 
-use crate::state::model::{ExpectationLine, Node, PaymentStatus, Problem, Snapshot, Verdict};
+use crate::state::model::{ExpectationLine, Node, PaymentStatus, Snapshot, Verdict};
 use crate::values::format;
 use finding::Finding;
 use links::BadLinks;
@@ -55,7 +55,7 @@ pub use crate::state::model::assessment::{
 };
 pub use crate::state::model::condition::Condition;
 pub(crate) use agreement::partitions;
-pub(super) use assessment::examine;
+pub(crate) use assessment::examine;
 pub use block_time::block_time;
 pub use health::health;
 pub(super) use history::{Cause, History};
@@ -74,11 +74,6 @@ const WARM_UP: Duration = Duration::from_secs(5);
 /// The most reversed payments that are listed as separate problems. A deep reorg can cause
 /// hundreds.
 const LISTED_REVERSALS: usize = 5;
-
-/// Returns all problems in a snapshot, worst first and ungrouped, as scripts get them.
-pub fn diagnose(snapshot: &Snapshot) -> Vec<Problem> {
-    examine(snapshot, None).problems
-}
 
 /// A snapshot, with the facts about its network that several steps of the diagnosis need.
 struct Survey<'a> {

@@ -179,9 +179,10 @@ pub(super) fn warnings<'a>(snapshot: &'a Snapshot, findings: &mut Vec<Finding<'a
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::state::diagnosis::{diagnose, health};
+    use crate::state::diagnosis::health;
     use crate::state::model::{Clock, Peer, Sync, SyncPhase};
     use crate::state::model::{ProblemKind, Severity};
+    use crate::testing::diagnosis::diagnose;
     use crate::testing::run::{Run, id};
     use rumormill_node::proto::Direction;
 

@@ -6,7 +6,7 @@ use super::payment_status::describe_payment;
 use super::{LinkTrouble, behind, time_since};
 use crate::state::limits::BREAKS_WINDOW;
 use crate::state::model::{
-    Ban, Capability, Host, Node, Obstacle, Payment, PaymentStatus, Peer, Problem, Remedy, RunKind,
+    Ban, Capability, Node, Obstacle, Payment, PaymentStatus, Peer, Problem, Remedy, RunKind,
     Snapshot,
 };
 use crate::state::records::Reason;
@@ -59,15 +59,11 @@ impl Explanation {
 impl Finding<'_> {
     pub(super) fn problem(&self, snapshot: &Snapshot) -> Problem {
         let explanation = self.explain(snapshot);
-        let keys = explanation
-            .remedy
-            .map(|remedy| remedy.with_key(remedy.default_key()))
-            .unwrap_or_default();
         Problem {
             kind: self.kind(),
             severity: self.severity(snapshot),
             text: explanation.text(),
-            keys,
+            remedy: explanation.remedy,
             subject: self.subject(),
         }
     }
@@ -148,7 +144,7 @@ impl Finding<'_> {
                     "This machine is overloaded, so the run is {} late",
                     format::millis(snapshot.load.lag)
                 ));
-                if snapshot.controls.speed {
+                if snapshot.host.abilities.speed {
                     explanation.remedy(Remedy::SlowDown)
                 } else {
                     explanation.advice("Run fewer nodes")
@@ -251,7 +247,7 @@ fn down(snapshot: &Snapshot, node: &Node) -> Explanation {
         _ => say(format!("{name} is down")),
     };
     let remedy = match snapshot.kind {
-        _ if Host::deduced_from(snapshot).can(Capability::ClusterFaults) => Remedy::Restart,
+        _ if snapshot.host.can(Capability::ClusterFaults) => Remedy::Restart,
         RunKind::Watch if !snapshot.is_single() => Remedy::ShowLastLines,
         _ => Remedy::ShowLog,
     };
@@ -279,7 +275,7 @@ fn no_peers(snapshot: &Snapshot, node: &Node, why: Isolation<'_>) -> Explanation
         Isolation::SameKey => {
             say(format!("{alone}, because another node has its key")).advice(OWN_KEY)
         }
-        Isolation::NoAddress if snapshot.is_single() && snapshot.controls.peers => {
+        Isolation::NoAddress if snapshot.is_single() && snapshot.host.abilities.peers => {
             say(alone).remedy(Remedy::Connect)
         }
         Isolation::NoAddress => {

@@ -244,11 +244,12 @@ mod tests {
     use super::*;
     use crate::state::model::{Direction, RunKind, SyncPhase};
     use crate::state::{Happening, Incident, RunEvent};
+    use crate::testing::diagnosis::assess;
     use crate::testing::run::{Run, id};
     use rumormill_node::proto::{Event, PeerTraffic};
 
     fn text(run: &mut Run, millis: u64) -> String {
-        Assessment::new(&run.snapshot(millis)).status().text.clone()
+        assess(&run.snapshot(millis)).status().text.clone()
     }
 
     #[test]
@@ -304,7 +305,7 @@ mod tests {
         run.peer_tip(1_000, 0, 1, 180);
         assert_eq!(text(&mut run, 5_000), "in sync at block 134");
 
-        let status = Assessment::new(&run.snapshot(15_000)).status().clone();
+        let status = assess(&run.snapshot(15_000)).status().clone();
         assert_eq!(
             (status.severity, status.text.as_str()),
             (None, "at block 134; a peer reports 180")

@@ -72,45 +72,4 @@ pub struct ProblemGroup {
     /// The other entries of [`Snapshot::problems`](super::Snapshot::problems) that have the same
     /// cause.
     pub parts: Vec<Problem>,
-    #[doc(hidden)]
-    pub remedy: Option<Remedy>,
-}
-
-/// An action that helps with a problem while its node is selected.
-#[doc(hidden)]
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Remedy {
-    Restart,
-    Connect,
-    SlowDown,
-    ShowPeers,
-    ShowLog,
-    ShowLastLines,
-}
-
-impl Remedy {
-    pub fn with_key(self, key: &str) -> String {
-        let purpose = match self {
-            Self::Restart => "restart it",
-            Self::Connect => "connect to one",
-            Self::SlowDown => "slow down the run",
-            Self::ShowPeers => "see the peers",
-            Self::ShowLog => "see the log",
-            Self::ShowLastLines => "see its last log lines",
-        };
-        format!("Press {key} to {purpose}")
-    }
-
-    /// Returns the default key binding for the remedy. It is only used for [`Problem::keys`], which
-    /// is part of the released API. The dashboard shows the user's own key bindings instead.
-    pub(crate) const fn default_key(self) -> &'static str {
-        match self {
-            Self::Restart => "r",
-            Self::Connect => "a",
-            Self::SlowDown => "-",
-            Self::ShowPeers => "3",
-            Self::ShowLog => "8",
-            Self::ShowLastLines => "Enter",
-        }
-    }
 }

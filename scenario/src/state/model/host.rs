@@ -78,18 +78,6 @@ pub enum Capability {
     Seek,
 }
 
-/// The set of commands that the program behind a dashboard understands. A program written for an
-/// earlier release understands only some of them.
-#[doc(hidden)]
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum CommandSet {
-    All,
-    /// The commands that a [`RunCommand`](super::RunCommand) can express.
-    Extended,
-    /// The commands that a [`UserCommand`](super::UserCommand) can express.
-    Basic,
-}
-
 /// Describes the program that carries out a dashboard's commands: what kind of run it has, and what
 /// it can do.
 #[doc(hidden)]
@@ -105,7 +93,6 @@ pub struct Host {
     pub is_public: bool,
     /// The class or the cluster that a single node has joined.
     pub joined: Option<HostKind>,
-    pub commands: CommandSet,
 }
 
 /// A host that can do nothing.
@@ -124,7 +111,6 @@ impl Host {
             has_proof_of_work: true,
             is_public: false,
             joined: None,
-            commands: CommandSet::All,
         }
     }
 
@@ -195,9 +181,6 @@ impl Host {
         let takes_requests = is_live && abilities.peers;
 
         match capability {
-            Capability::Mining | Capability::Misbehavior if self.commands == CommandSet::Basic => {
-                false
-            }
             Capability::NodeRequests => takes_requests,
             // In a class, the teacher decides how the members mine.
             Capability::Mining => takes_requests && kind != HostKind::Class,
@@ -235,9 +218,6 @@ impl Host {
             _ if !self.abilities.peers => READ_ONLY,
             Capability::NodeRequests => READ_ONLY,
 
-            Capability::Mining | Capability::Misbehavior if self.commands == CommandSet::Basic => {
-                "this program cannot do that"
-            }
             Capability::AddNodes if self.kind != HostKind::Node => {
                 self.reason(Capability::ClusterFaults)
             }
@@ -266,7 +246,7 @@ impl Host {
     fn obstacle_to_practice(&self) -> Option<&'static str> {
         if self.kind == HostKind::Cluster {
             Some("only for a single node: a cluster's nodes are added in the Cluster view")
-        } else if !self.can(Capability::OwnFaults) || self.commands != CommandSet::All {
+        } else if !self.can(Capability::OwnFaults) {
             Some("only on the dashboard of `rumormill node`")
         } else if self.joined == Some(HostKind::Class) {
             Some("not in a class, where the teacher chooses your peers")

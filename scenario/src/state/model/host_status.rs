@@ -1,7 +1,7 @@
 //! The status of the host that carries out commands: its capabilities, its answers, its next undo
 //! and its settings. Only its own dashboard needs them, so recordings and watchers don't get them.
 
-use super::{Answer, EntryId, FaultKind, FaultLine, Host, Snapshot};
+use super::{Answer, EntryId, FaultKind, FaultLine, Host};
 use std::net::SocketAddr;
 
 /// The number of recent answers to commands that are kept: more than a held key causes between two
@@ -10,23 +10,22 @@ const ANSWERS: usize = 32;
 /// The most characters of a fault's description that fit beside the undo key in the footer.
 const SHORT_TEXT: usize = 12;
 
-/// A change of the [`HostStatus`].
+/// A change of the [`Host`] or its [`HostStatus`].
 #[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum HostReport {
     Answer(Answer),
     NextUndo(Option<Undoable>),
+    /// The host declares itself, which it does before its first snapshot.
     Identity(Host),
     JoinHints(JoinHints),
     HiddenExpectations(usize),
+    Unreachable(Vec<String>),
 }
 
 #[doc(hidden)]
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct HostStatus {
-    /// The host's description of itself, or `None` for the programs of earlier releases, which
-    /// don't declare one.
-    identity: Option<Host>,
     /// The latest answers to commands, oldest first.
     answers: Vec<Answer>,
     /// The number of answers since the run began.
@@ -43,28 +42,10 @@ pub struct HostStatus {
 }
 
 impl HostStatus {
-    pub fn update(&mut self, report: HostReport) {
-        match report {
-            HostReport::Answer(answer) => {
-                self.answers.push(answer);
-                self.answers.drain(..self.answers.len().saturating_sub(ANSWERS));
-                self.answer_count += 1;
-            }
-            HostReport::NextUndo(next) => self.next_undo = next,
-            HostReport::Identity(host) => self.identity = Some(host),
-            HostReport::JoinHints(join_hints) => self.join_hints = join_hints,
-            HostReport::HiddenExpectations(count) => self.hidden_expectations = count,
-        }
-    }
-
-    /// Returns the host's description, with the abilities that `snapshot` lists. Those come from
-    /// the snapshot because a program can restrict its [`controls`](Snapshot::controls) at any
-    /// time.
-    pub fn identity(&self, snapshot: &Snapshot) -> Host {
-        match self.identity {
-            Some(host) => Host { abilities: snapshot.controls, ..host },
-            None => Host::deduced_from(snapshot),
-        }
+    pub fn add_answer(&mut self, answer: Answer) {
+        self.answers.push(answer);
+        self.answers.drain(..self.answers.len().saturating_sub(ANSWERS));
+        self.answer_count += 1;
     }
 
     /// Returns the answers to commands after the first `count`, as far as they are still kept.
@@ -133,7 +114,7 @@ mod tests {
     fn reader_that_has_fallen_behind_gets_the_latest_answers() {
         let mut status = HostStatus::default();
         for number in 0..=ANSWERS {
-            status.update(HostReport::Answer(Ok(Receipt::plain(number.to_string()))));
+            status.add_answer(Ok(Receipt::plain(number.to_string())));
         }
 
         assert_eq!(status.answers_after(0)[0], Ok(Receipt::plain("1")));

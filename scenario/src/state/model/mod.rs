@@ -6,6 +6,9 @@
 //! counted from the Unix epoch; see [`Clock::began`].
 
 use crate::preset::{Moment, Stage, StageFigure};
+use assessment::Assessment;
+use rumormill_node::chain::BlockId;
+use rumormill_node::small_map::SmallMap;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -39,16 +42,13 @@ mod problem;
 mod recent_event;
 mod relay;
 mod reputation;
-mod run_snapshot;
 mod sequence;
 mod sync_details;
 mod sync_status;
 
-pub use crate::compat::commands::{RunCommand, UserCommand};
 pub use crate::topology::Layout;
 pub use absent_peer::{Absence, AbsentPeer, EndedBy};
 pub use answer::{Answer, CommandEffect, Receipt, Refusal, Sent, answer_text};
-pub use assessment::Remedy;
 pub use blocks::{
     BlockLine, BlockPlace, Branch, ChainBlock, EarlierBlocks, RefusedCopy, Reorg, branch_letter,
 };
@@ -60,7 +60,7 @@ pub use conversation::{Conversation, ConversationFilter, ConversationLine, Field
 pub use curve::Curve;
 pub use discovery::{AddressBook, Dials, KnownAddress};
 pub use failure::{FailureKind, FailureMark, RunFailure};
-pub use host::{Abilities, Capability, CommandSet, Host, HostKind};
+pub use host::{Abilities, Capability, Host, HostKind};
 pub use host_status::{HostReport, HostStatus, JoinHints, Undoable};
 pub(crate) use ids::{replace_ids, with_short_ids};
 pub use known::Known;
@@ -72,7 +72,7 @@ pub use past::{EventGroup, Past};
 pub use payment::{Involvement, Payment, PaymentStep};
 pub use peer::{Ban, ExternalPeer, Outbox, Peer, Penalties, ReputationChange};
 pub use peer_trouble::PeerTrouble;
-pub use problem::{Problem, ProblemKind, Severity, Stall, Subject};
+pub use problem::{Problem, ProblemKind, Remedy, Severity, Stall, Subject};
 pub use recent_event::{RecentEvent, TrackRecord, Trouble};
 pub use relay::{Hop, Relay, RelayKind};
 pub use reputation::{ReputationCause, ReputationTerm};
@@ -82,7 +82,6 @@ pub use rumormill_node::link::LinkConditions;
 pub use rumormill_node::proto::{
     DialState, Direction, KindTraffic, Obstacle, ProtocolValue, Reachability, SyncPhase, Time,
 };
-pub use run_snapshot::RunSnapshot;
 pub use sequence::{
     Delivery, Mark, NodeValues, Sequence, SequenceEntry, SequenceMessage, SequenceRow,
 };
@@ -137,8 +136,9 @@ pub struct Snapshot {
     pub ranking: Option<Vec<Standing>>,
     /// The message counters of all nodes together, sorted by message kind.
     pub messages: Vec<MessageCount>,
-    /// The commands that this run accepts from the user.
-    pub controls: Abilities,
+    /// The program that runs the nodes, and what it lets the user do.
+    pub host: Host,
+    pub host_status: Arc<HostStatus>,
     /// The recording that is being replayed, or `None` in a live run.
     pub recording: Option<Recording>,
     /// The result of the last command, and when it was carried out.
@@ -186,6 +186,24 @@ pub struct Snapshot {
     pub slide: u32,
     /// The highest index of a removed node.
     pub last_removed: Option<u32>,
+    /// What the [diagnosis](super::diagnosis) has concluded from the other fields.
+    pub assessment: Arc<Assessment>,
+    pub past: Past,
+    /// The details of each running node's sync, by node index.
+    pub sync_details: BTreeMap<u32, SyncDetails>,
+    /// The reason why each invalid block is invalid, by block id. A block's `place` only says that
+    /// it is on no main chain.
+    pub flaws: SmallMap<BlockId, String>,
+    /// The name of each chat message's sender, by the [key](Relay::key) of the message's entry in
+    /// the feed of relayed messages. That entry's `note` holds the message's text.
+    pub rumor_senders: SmallMap<u64, String>,
+}
+
+impl Snapshot {
+    /// Returns whether the run is one node in a network of others, and not a cluster or a class.
+    pub const fn is_single(&self) -> bool {
+        self.host.is_single(self.nodes.len())
+    }
 }
 
 /// The kind of a run, by the nodes that it observes: its own, remote ones, or a cluster.
@@ -230,7 +248,7 @@ impl Clock {
         (self.mode == ClockMode::Live).then_some(self.speed_percent)
     }
 
-    /// The speed that means "as fast as the machine can go". [`UserCommand::Speed`] accepts it too.
+    /// The speed that means "as fast as the machine can go". [`PlaybackRequest::Speed`] accepts it too.
     pub const FULL_SPEED: u32 = u32::MAX;
 }
 

@@ -1,6 +1,5 @@
 //! The event history of a network, as the dashboard lists it.
 
-use super::assessment::Assessment;
 use super::{RecentEvent, TrackRecord};
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -10,8 +9,6 @@ use std::sync::Arc;
 #[derive(Clone, Debug, Default, PartialEq)]
 #[non_exhaustive]
 pub struct Past {
-    /// The name of the network, as in [`Snapshot::network`](super::Snapshot::network).
-    pub network: Option<String>,
     /// The network's notable events, with one group for each incident, newest first.
     pub events: Arc<[EventGroup]>,
     /// The grouped events as each of several watched nodes sees them, by node index.
@@ -19,9 +16,6 @@ pub struct Past {
     /// The [record](super::Node::record) of each watched node, with the times at which its watcher
     /// has seen it in trouble.
     pub records: BTreeMap<u32, TrackRecord>,
-    /// The diagnosis of the network's current state.
-    #[doc(hidden)]
-    pub assessment: Option<Arc<Assessment>>,
 }
 
 /// An entry in the list of events, with the individual events that it summarizes.

@@ -10,21 +10,34 @@ pub struct Problem {
     pub severity: Severity,
     /// A description of the problem, such as `n2 is down (its process has ended)`.
     pub text: String,
-    /// The keys of the dashboard that help while the subject is selected: `Press r to restart it`.
-    /// May be empty.
-    pub keys: String,
+    pub remedy: Option<Remedy>,
     /// The node or peer that the problem is about, which the dashboard opens on Enter.
     pub subject: Subject,
 }
 
-impl Problem {
-    /// Returns the problem's description followed by the hint about keys, for the dashboard.
-    pub fn text_with_keys(&self) -> String {
-        if self.keys.is_empty() {
-            self.text.clone()
-        } else {
-            format!("{}. {}", self.text, self.keys)
-        }
+/// An action that helps with a problem while its node is selected.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Remedy {
+    Restart,
+    Connect,
+    SlowDown,
+    ShowPeers,
+    ShowLog,
+    ShowLastLines,
+}
+
+impl Remedy {
+    pub fn with_key(self, key: &str) -> String {
+        let purpose = match self {
+            Self::Restart => "restart it",
+            Self::Connect => "connect to one",
+            Self::SlowDown => "slow down the run",
+            Self::ShowPeers => "see the peers",
+            Self::ShowLog => "see the log",
+            Self::ShowLastLines => "see its last log lines",
+        };
+        format!("Press {key} to {purpose}")
     }
 }
 

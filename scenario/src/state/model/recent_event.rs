@@ -2,7 +2,6 @@
 
 use super::{Reorg, Severity};
 use rumormill_node::proto::Time;
-use rumormill_node::shared_sort::SharedSort;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
@@ -31,28 +30,6 @@ pub struct RecentEvent {
     /// The node that reported the event, and whose log has the details. If there are several, the
     /// first one.
     pub reporter: Option<u32>,
-}
-
-impl RecentEvent {
-    /// Chooses which events to show in a list of `rows` rows, and returns their positions in order.
-    ///
-    /// `events` has each event's time and whether it has a severity, newest first. Events of the
-    /// last [`TrackRecord::LENGTH`] that have a severity are preferred.
-    #[deprecated(note = "lists show the newest events: take the first ones")]
-    pub fn choose(
-        events: impl Iterator<Item = (Time, bool)>,
-        rows: usize,
-        now: Time,
-    ) -> Vec<usize> {
-        let mut events: Vec<_> = events.enumerate().collect();
-        events.shared_sort_by_key(|(_, (time, has_severity))| {
-            !(*has_severity && now.since(*time) < TrackRecord::LENGTH)
-        });
-        let mut positions: Vec<_> =
-            events.into_iter().take(rows).map(|(position, _)| position).collect();
-        positions.sort_unstable();
-        positions
-    }
 }
 
 /// The recent uptime history of a watched node: its restarts and periods of trouble. For any other
@@ -87,20 +64,4 @@ pub struct Trouble {
     pub severity: Severity,
     /// Whether the node was down because it had been asked to stop.
     pub is_planned: bool,
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    #[allow(deprecated, reason = "it was released")]
-    fn routine_does_not_displace_recent_trouble() {
-        let now = Time::from_millis(100 * 60_000);
-        let events = [(99, false), (98, false), (97, false), (90, true), (20, true)];
-        let events = events
-            .into_iter()
-            .map(|(minute, has_severity)| (Time::from_millis(minute * 60_000), has_severity));
-        assert_eq!(RecentEvent::choose(events, 3, now), [0, 1, 3]);
-    }
 }

@@ -13,6 +13,7 @@ pub use queue::{EventQueue, Queue, tee};
 pub(crate) use reason::Reason;
 
 use crate::preset::{NodeRole, Preset, Scene, Stage};
+use crate::state::model::HostKind;
 use crate::state::model::{
     ClockMode, ExpectationLine, FaultLine, LinkConditions, LogLevel, RunFailure, RunKind, Standing,
     TimelineLine,
@@ -90,6 +91,17 @@ fn real_time() -> u32 {
 }
 
 impl RunInfo {
+    /// Returns the kind of host that a run has until it declares one, which a recording never does.
+    pub(crate) const fn host_kind(&self) -> HostKind {
+        match self.kind {
+            RunKind::Node => HostKind::Node,
+            RunKind::Watch => HostKind::Watch,
+            RunKind::Experiment if self.seed.is_some() => HostKind::Cluster,
+            // The first releases recorded a single node as an experiment.
+            RunKind::Experiment => HostKind::Node,
+        }
+    }
+
     /// Describes the run of a preset with the given number of nodes.
     pub fn new(preset: &Preset, nodes: u32, start: Time, speed: Speed) -> Self {
         let about = match preset.draws.drawn() {

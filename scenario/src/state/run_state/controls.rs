@@ -4,6 +4,7 @@ use super::{RunState, opened, wording_context};
 use crate::preset::{Moment, Scene, Stage};
 use crate::state::fold::History;
 use crate::state::limits::{CONVERSATIONS, FAILURES, MOMENTS};
+use crate::state::model::HostKind;
 use crate::state::model::{Conversation, LogLevel, RunFailure, RunKind};
 use crate::state::records::{Captured, EVENTS, FAULTS, Happening, Incident, RunEvent};
 use crate::state::topics::bounded::push_bounded;
@@ -30,7 +31,11 @@ impl RunState {
             RunEvent::Faults { faults } => self.base.faults.clone_from(faults),
             RunEvent::Timeline { lines } => self.base.timeline.clone_from(lines),
             RunEvent::Expectations { lines } => self.base.expectations.clone_from(lines),
-            RunEvent::Ranking { places } => self.base.ranking = Some(places.clone()),
+            RunEvent::Ranking { places } => {
+                // In a recording, this is the only sign of a class.
+                self.base.host.kind = HostKind::Class;
+                self.base.ranking = Some(places.clone());
+            }
             RunEvent::Headline { text } => self.base.headline.clone_from(text),
             RunEvent::Notice { text } => self.base.notice = Some((at.output(), text.clone())),
             RunEvent::Scene(scene) => self.add_scene(at, scene),
@@ -74,7 +79,7 @@ impl RunState {
             }
             RunEvent::Log { level, node, target, text } => {
                 if target == FAULTS {
-                    self.events.add_fault(wording_context(self.host(), &self.fold), now, text);
+                    self.events.add_fault(wording_context(self.base.host, &self.fold), now, text);
                     self.fold.sequence.add_fault(at.output(), text);
                 }
                 self.log(now, *level, *node, target, text);
@@ -116,7 +121,7 @@ impl RunState {
     }
 
     fn add_failure(&mut self, now: Time, failure: &RunFailure) {
-        if failure.is_of_protocol() || self.host.hidden_expectations == 0 {
+        if failure.is_of_protocol() || self.base.host_status.hidden_expectations == 0 {
             self.log(now, LogLevel::Error, None, "verdict", &failure.text);
         }
         if self.base.failures.len() < FAILURES {
@@ -213,7 +218,7 @@ impl RunState {
         }
 
         self.fold.learn_id(index, id);
-        self.fold.learn_address(index, address, self.base.controls.joining);
+        self.fold.learn_address(index, address, self.base.host.abilities.joining);
         if let Some(journal) = self.fold.journal_mut(index) {
             journal.adopt(incidents.to_vec());
         }

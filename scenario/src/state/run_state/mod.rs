@@ -8,10 +8,10 @@ pub use event_fold::EventFold;
 
 use crate::limits::{MAX_PAYMENT, MAX_SAMPLE_PAYMENT};
 use crate::preset::Stage;
-use crate::state::diagnosis::{Assessment, History, OwnSanctions, examine};
+use crate::state::diagnosis::{History, OwnSanctions, examine};
 use crate::state::fold::{Fold, Novelty};
 use crate::state::model::{
-    Clock, Host, HostKind, HostReport, HostStatus, LogLevel, Past, RunKind, RunSnapshot, Snapshot,
+    Abilities, Clock, Host, HostKind, HostReport, LogLevel, RunKind, Snapshot,
 };
 use crate::state::records::{Incident, Record, RunInfo};
 use crate::state::topics::journal::Journal;
@@ -21,7 +21,6 @@ use crate::state::wording::{self, Echoes, RecentEvents, Routine, WordingContext,
 use networks::Networks;
 use rumormill_node::proto::{ConnectionId, Event, NodeEvent, Time};
 use serde_json::value::RawValue;
-use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -38,12 +37,9 @@ pub struct RunState {
     events: RecentEvents,
     history: History,
     own_sanctions: OwnSanctions,
-    /// The diagnosis of the last snapshot.
-    assessment: Arc<Assessment>,
     echoes: Echoes,
     routine: Routine,
     networks: Networks,
-    host: Arc<HostStatus>,
 }
 
 impl RunState {
@@ -62,6 +58,7 @@ impl RunState {
             seed: run.seed,
             clock,
             kind: run.kind,
+            host: Host::new(run.host_kind(), Abilities::default()),
             is_chainless: run.is_chainless,
             stage: run.stage.as_ref().and_then(opened),
             ..Snapshot::default()
@@ -83,20 +80,15 @@ impl RunState {
     /// confirms a command also lists the fault that the command injected.
     #[doc(hidden)]
     pub fn report(&mut self, report: HostReport) {
-        if let HostReport::Identity(host) = report {
-            self.base.controls = host.abilities;
+        let status = Arc::make_mut(&mut self.base.host_status);
+        match report {
+            HostReport::Identity(host) => self.base.host = host,
+            HostReport::Answer(answer) => status.add_answer(answer),
+            HostReport::NextUndo(next) => status.next_undo = next,
+            HostReport::JoinHints(join_hints) => status.join_hints = join_hints,
+            HostReport::HiddenExpectations(count) => status.hidden_expectations = count,
+            HostReport::Unreachable(sentences) => status.unreachable = sentences,
         }
-        Arc::make_mut(&mut self.host).update(report);
-    }
-
-    /// Sets [`HostStatus::unreachable`], for which [`HostReport`] has no variant.
-    #[doc(hidden)]
-    pub fn set_unreachable(&mut self, sentences: Vec<String>) {
-        Arc::make_mut(&mut self.host).unreachable = sentences;
-    }
-
-    fn host(&self) -> Host {
-        self.host.identity(&self.base)
     }
 
     /// Handles an event of a node.
@@ -108,7 +100,7 @@ impl RunState {
         let NodeEvent { at: time, node: index, ref event } = *event;
         let at = self.fold.run_time(time);
         self.fold.advance(at);
-        self.fold.identify(at, index, event, self.base.controls.joining);
+        self.fold.identify(at, index, event, self.base.host.abilities.joining);
 
         let Some(node) = self.fold.node_mut(index) else { return };
         // The tasks of a killed node can still emit events. Those are logged, but change nothing.
@@ -126,7 +118,7 @@ impl RunState {
         // An event is described before it is applied, while the connection that it closes still has
         // a name.
         let happening =
-            incidents::happening(wording_context(self.host(), &self.fold), at, index, event);
+            incidents::happening(wording_context(self.base.host, &self.fold), at, index, event);
         self.fold.apply_event(at, index, event);
         if self.base.is_own_node() {
             self.own_sanctions.observe(time, event, &self.fold.names);
@@ -169,7 +161,7 @@ impl RunState {
             .unwrap_or_else(|| wording::describe(event, names, &connection_name));
         text.extend(self.routine.summary(index, event));
 
-        let is_cluster = wording_context(self.host(), &self.fold).is_cluster;
+        let is_cluster = wording_context(self.base.host, &self.fold).is_cluster;
         let max_generated = if is_cluster { MAX_PAYMENT } else { MAX_SAMPLE_PAYMENT };
         self.fold.log.add(LogEntry {
             at,
@@ -210,7 +202,7 @@ impl RunState {
         if self.fold.has_journals() {
             self.fold.add_to_journal(index, incident);
         } else if is_news {
-            self.events.add_incident(wording_context(self.host(), &self.fold), index, incident);
+            self.events.add_incident(wording_context(self.base.host, &self.fold), index, incident);
         }
     }
 
@@ -231,7 +223,7 @@ impl RunState {
     /// Returns whether the run shows a single node, as [`Snapshot::is_single`] does, without the
     /// cost of a snapshot.
     pub(crate) fn is_single(&self) -> bool {
-        wording_context(self.host(), &self.fold).is_single
+        wording_context(self.base.host, &self.fold).is_single
     }
 
     /// Returns the time since the run began up to which the time-dependent state has been updated.
@@ -242,6 +234,12 @@ impl RunState {
     /// Takes a snapshot of the run at `now`.
     pub fn snapshot(&mut self, now: Time) -> Arc<Snapshot> {
         self.snapshot_without(0, now)
+    }
+
+    /// Takes a snapshot of the run at `now` for its dashboard, which hides the expectations of a
+    /// built-in preset while nobody has asked for a verdict.
+    pub fn run_snapshot(&mut self, now: Time) -> Arc<Snapshot> {
+        self.snapshot_without(self.base.host_status.hidden_expectations, now)
     }
 
     /// Takes a snapshot that leaves out the first `hidden_expectations` expectations. If that
@@ -263,8 +261,9 @@ impl RunState {
             snapshot.failures.retain(|failure| failure.is_of_protocol());
         }
         self.fold.fill(&mut snapshot, at);
+        self.fill_details(&mut snapshot);
         // A class gets no sequence diagram, because its teacher doesn't watch its protocol.
-        if self.host().kind != HostKind::Class {
+        if self.base.host.kind != HostKind::Class {
             snapshot.sequence = self.fold.sequence.snapshot(&snapshot.failures, &self.fold.names);
         }
 
@@ -272,54 +271,30 @@ impl RunState {
         let with_miners = !self.is_single();
         let relays = self.fold.relays.output(&self.fold.names, with_miners);
         snapshot.relays = feed::with_reorgs(relays, &snapshot.reorgs, &self.fold.names);
-        self.events.fill(wording_context(self.host(), &self.fold), &mut snapshot);
+        self.events.fill(wording_context(self.base.host, &self.fold), &mut snapshot);
 
         let mut diagnosis = examine(&snapshot, self.events.last_action().map(|at| now.since(at)));
         if snapshot.is_own_node() {
             self.own_sanctions.amend(&mut diagnosis.assessment, &snapshot);
         }
         self.history.observe(&snapshot, &diagnosis.assessment, diagnosis.causes, now);
-        self.assessment = Arc::new(diagnosis.assessment);
+        snapshot.assessment = Arc::new(diagnosis.assessment);
         snapshot.problems = diagnosis.problems;
+        let context = wording_context(self.base.host, &self.fold);
+        snapshot.past = self.events.past(context, &snapshot, &self.history);
 
         self.fill_networks(&mut snapshot, now);
         Arc::new(snapshot)
     }
 
-    /// Takes a snapshot of the run at `now`, with the further facts that only a dashboard needs.
-    pub fn run_snapshot(&mut self, now: Time) -> RunSnapshot {
-        let snapshot = self.snapshot_without(self.host.hidden_expectations, now);
-
-        let mut sync_details = BTreeMap::new();
-        for node in
-            snapshot.networks().flat_map(|network| &network.nodes).filter(|node| node.is_running())
-        {
-            if let Some(topics) = self.home_of(node.index).fold.nodes.get(&node.index) {
-                sync_details.insert(node.index, topics.sync.details(node));
+    fn fill_details(&self, snapshot: &mut Snapshot) {
+        for node in snapshot.nodes.iter().filter(|node| node.is_running()) {
+            if let Some(topics) = self.fold.nodes.get(&node.index) {
+                snapshot.sync_details.insert(node.index, topics.sync.details(node));
             }
         }
-        let pasts = self.pasts(&snapshot).into();
-        RunSnapshot {
-            snapshot,
-            sync_details: Arc::new(sync_details),
-            pasts,
-            host: Arc::clone(&self.host),
-            flaws: Arc::new(self.flaws()),
-            rumor_senders: Arc::new(self.rumor_senders()),
-        }
-    }
-
-    /// Returns the event history of this state's own network.
-    fn past(&mut self, snapshot: &Snapshot) -> Past {
-        let past =
-            self.events.past(wording_context(self.host(), &self.fold), snapshot, &self.history);
-        Past { assessment: Some(self.assessment()), ..past }
-    }
-
-    /// Returns the diagnosis of the last snapshot.
-    #[doc(hidden)]
-    pub fn assessment(&self) -> Arc<Assessment> {
-        Arc::clone(&self.assessment)
+        self.fold.tree.list_flaws(&mut snapshot.flaws);
+        self.fold.relays.list_rumor_senders(&self.fold.names, &mut snapshot.rumor_senders);
     }
 
     /// The bytes that a node has sent to its peers since it started, as of its last report.

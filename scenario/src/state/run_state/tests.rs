@@ -1,11 +1,11 @@
 use super::*;
-use crate::state::diagnosis::diagnose;
 use crate::state::model::{
     self, ClockMode, ExpectationLine, FaultLine, LinkConditions, Outbox, RelayKind, TimelineLine,
     Verdict,
 };
 use crate::state::model::{LinkEnd, NodeState};
 use crate::state::{LinkLine, RunEvent, limits};
+use crate::testing::diagnosis::diagnose;
 use crate::testing::run::{Run, block, id};
 use rumormill_node::chain::{AccountId, NodeId};
 use rumormill_node::proto::{

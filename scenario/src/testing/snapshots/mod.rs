@@ -2,8 +2,8 @@
 //! and has a low reputation, with a ban and two faults. They depend only on the tick, so they are
 //! reproducible.
 
-use crate::state::diagnosis::diagnose;
 use crate::state::model::*;
+use crate::testing::diagnosis::diagnose;
 use rumormill_node::chain::BlockId;
 use rumormill_node::util::id_prefix;
 use std::collections::BTreeMap;
@@ -187,14 +187,17 @@ pub fn cluster(count: u32, tick: u64) -> Snapshot {
             drops: 412,
         },
         messages: messages(tick),
-        controls: Abilities {
-            faults: ring.has_problems,
-            peers: true,
-            pause: true,
-            step: true,
-            speed: true,
-            ..Abilities::default()
-        },
+        host: Host::new(
+            HostKind::Cluster,
+            Abilities {
+                faults: ring.has_problems,
+                peers: true,
+                pause: true,
+                step: true,
+                speed: true,
+                ..Abilities::default()
+            },
+        ),
         logs: logs(tick),
         load: Load { cpu_percent: Some(24.0), lag: Duration::ZERO },
         ..Snapshot::default()
@@ -525,7 +528,7 @@ pub fn downloading(tick: u64) -> Snapshot {
 pub fn single_node(tick: u64) -> Snapshot {
     let mut snapshot = cluster(1, tick);
     snapshot.title = "n0".into();
-    snapshot.controls = Abilities::default();
+    snapshot.host = Host::new(HostKind::Node, Abilities::default());
     snapshot.seed = None;
     for position in 0..6_u32 {
         let mut peer = peer(0, position + 10, tick, 12_000 + u64::from(position));
@@ -549,7 +552,8 @@ pub fn single_node(tick: u64) -> Snapshot {
 /// Returns a sample snapshot of the replay of a ten-minute recording.
 pub fn replay(tick: u64) -> Snapshot {
     let mut snapshot = snapshot(tick);
-    snapshot.controls = Abilities { pause: true, speed: true, ..Abilities::default() };
+    snapshot.host.abilities = Abilities { pause: true, speed: true, ..Abilities::default() };
+    snapshot.host.is_replay = true;
     snapshot.recording = Some(Recording {
         unknown_events: 0,
         notes: Vec::new(),

@@ -276,13 +276,13 @@ enum Inner<'a> {
 impl Rig<'_> {
     pub(super) fn host(&mut self) -> Host {
         let run = match &mut self.inner {
-            Inner::Cluster(run) => run.run_snapshot(Duration::ZERO),
-            Inner::Replay(player) => player.run_snapshot(),
+            Inner::Cluster(run) => run.snapshot(Duration::ZERO),
+            Inner::Replay(player) => player.snapshot(),
             Inner::Node(..) => return Host::single_node(),
             Inner::Watch(watcher) | Inner::Class(_, watcher) => return watcher.host,
             Inner::Browser(..) => return Host::browser_node(),
         };
-        run.host.identity(&run)
+        run.host
     }
 
     /// The state as the host's dashboard has it.
@@ -298,10 +298,14 @@ impl Rig<'_> {
     pub(super) async fn perform(&mut self, command: HostCommand) -> Option<Answer> {
         match &mut self.inner {
             Inner::Cluster(run) => {
-                let before = run.run_snapshot(Duration::ZERO);
+                let before = run.snapshot(Duration::ZERO);
                 run.perform(command);
-                let after = run.run_snapshot(Duration::ZERO);
-                let answer = after.host.answers_after(before.host.answer_count).first().cloned();
+                let after = run.snapshot(Duration::ZERO);
+                let answer = after
+                    .host_status
+                    .answers_after(before.host_status.answer_count)
+                    .first()
+                    .cloned();
                 answer.or_else(|| refusal_in_notice(&after, "only in a replay"))
             }
             Inner::Node(host, changes) => {

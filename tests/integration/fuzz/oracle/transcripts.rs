@@ -7,7 +7,7 @@ use super::views::{Viewer, Views};
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use rumormill_node::proto::Time;
-use rumormill_scenario::state::model::{Past, RunSnapshot};
+use rumormill_scenario::state::model::{Past, Snapshot};
 use rumormill_scenario::state::{Record, RunEvent};
 use rumormill_scenario::values::format;
 use rumormill_scenario::{
@@ -15,6 +15,7 @@ use rumormill_scenario::{
 };
 use rumormill_ui::{App, Options};
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -85,7 +86,7 @@ fn act(name: &str, steps: &[(&str, u32)]) {
             table.choose(entry);
             for _ in 0..*seconds {
                 table.pass(SECOND);
-                transcript.look(table.shown.clock.elapsed, &mut table.app, &table.shown.pasts[0]);
+                transcript.look(table.shown.clock.elapsed, &mut table.app, &table.shown.past);
             }
         }
         transcript.approve(name, table.truth.borrow().start_time());
@@ -138,10 +139,8 @@ fn observe(name: &str, viewer: Viewer, begins: u32, tables: &str) {
                 && view.only.is_none_or(|node| node + 1 == plan.count)
                 && at >= begins * SECOND
             {
-                let mut run = RunSnapshot::from(view.snapshot);
-                run.pasts = [view.past.clone()].into();
-                app.set_run_snapshot(run);
-                transcript.look(at, &mut app, &view.past);
+                app.set_run_snapshot(Arc::clone(&view.snapshot));
+                transcript.look(at, &mut app, &view.snapshot.past);
             }
         }
     }

@@ -30,10 +30,6 @@ pub(super) enum Viewer {
 pub(super) struct View {
     pub viewer: Viewer,
     pub snapshot: Arc<Snapshot>,
-    pub assessment: Arc<Assessment>,
-    pub past: Past,
-    /// The sender of each rumor, by the key of its relay.
-    pub rumor_senders: Arc<SmallMap<u64, String>>,
     /// The bytes that `status` says the first node has sent.
     pub bytes_sent: u64,
     /// The only node that the view shows, or `None` if it shows all.
@@ -204,14 +200,10 @@ impl Views {
 }
 
 fn view(viewer: Viewer, state: &mut RunState, only: Option<u32>, now: Time) -> View {
-    let run = state.run_snapshot(now);
     View {
         viewer,
-        assessment: state.assessment(),
-        past: run.pasts[0].clone(),
-        rumor_senders: run.rumor_senders,
+        snapshot: state.snapshot(now),
         bytes_sent: state.bytes_sent(0),
-        snapshot: run.snapshot,
         only,
         journal: state.journal(0).to_vec(),
         while_attaching: None,

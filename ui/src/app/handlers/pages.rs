@@ -197,6 +197,6 @@ impl Pages {
 /// Returns whether the Cluster view is open although the run has only one node, which no others can
 /// join.
 pub(crate) fn has_nothing_to_compare(ui: &UiState) -> bool {
-    let is_alone = ui.snapshot.nodes.len() == 1 && !ui.host.abilities.joining;
+    let is_alone = ui.snapshot.nodes.len() == 1 && !ui.snapshot.host.abilities.joining;
     is_alone && matches!(ui.screen(), Screen::View(ViewId::Cluster))
 }

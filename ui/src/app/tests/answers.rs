@@ -3,8 +3,8 @@
 use super::menu::keys;
 use super::*;
 use rumormill_scenario::state::model::{
-    Answer, CommandEffect, EntryId, HostReport, Problem, ProblemKind, Receipt, Refusal, RunKind,
-    Severity, Subject, Undoable,
+    Answer, CommandEffect, EntryId, Problem, ProblemKind, Receipt, Refusal, RunKind, Severity,
+    Subject, Undoable,
 };
 
 const PROBLEM: &str = "alice has no peers";
@@ -13,7 +13,8 @@ const OUTCOME: &str = "isn't mining";
 fn mining_node() -> Snapshot {
     let mut snapshot = snapshots::single_node(snapshots::TICK);
     snapshot.kind = RunKind::Watch;
-    snapshot.controls.peers = true;
+    snapshot.host.kind = HostKind::Watch;
+    snapshot.host.abilities.peers = true;
     snapshot.problems.clear();
     snapshot
 }
@@ -24,10 +25,10 @@ fn stopped_miner() -> Snapshot {
     snapshot
 }
 
-fn with_answers(snapshot: Snapshot, answers: impl IntoIterator<Item = Answer>) -> RunSnapshot {
+fn with_answers(snapshot: Snapshot, answers: impl IntoIterator<Item = Answer>) -> Arc<Snapshot> {
     let mut run = snapshot.into_run();
     for answer in answers {
-        Arc::make_mut(&mut run.host).update(HostReport::Answer(answer));
+        Arc::make_mut(&mut edit(&mut run).host_status).add_answer(answer);
     }
     run
 }
@@ -36,7 +37,7 @@ fn stop_receipt() -> Receipt {
     Receipt { text: "alice stops mining".to_owned(), effect: CommandEffect::Mining(vec![(0, 0)]) }
 }
 
-fn last_lines(app: &mut App, snapshot: &RunSnapshot) -> String {
+fn last_lines(app: &mut App, snapshot: &Arc<Snapshot>) -> String {
     show(app, snapshot.clone());
     text(&drawn(app, 120, 36)).lines().skip(34).collect()
 }
@@ -51,7 +52,7 @@ fn outcome_is_shown_for_six_seconds_before_an_urgent_problem_takes_the_line() {
         kind: ProblemKind::NoPeers,
         severity: Severity::Warning,
         text: PROBLEM.to_owned(),
-        keys: String::new(),
+        remedy: None,
         subject: Subject::Node(0),
     });
     let snapshot = with_answers(snapshot, [Ok(stop_receipt())]);
@@ -113,7 +114,7 @@ fn undo_names_what_the_screen_offers_unless_the_user_is_ahead_of_it() {
         text: "n0 gets 30% of the hash power".to_owned(),
     };
     let mut run = snapshots::snapshot(snapshots::TICK).into_run();
-    Arc::make_mut(&mut run.host).update(HostReport::NextUndo(Some(offer)));
+    Arc::make_mut(&mut edit(&mut run).host_status).next_undo = Some(offer);
     let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, run);
 
     let screen = text(&drawn(&mut app, 80, 24));

@@ -52,7 +52,7 @@ fn mixed_chain() -> Run {
 
 #[test]
 fn stale_blocks_and_blocks_with_payments_keep_their_rows() {
-    let mut app = showing(mixed_chain().run_snapshot(10_000));
+    let mut app = showing(mixed_chain().snapshot(10_000));
     let expected = [
         "blocks 7 to 9, empty",
         "block 7 by you, stale",
@@ -67,14 +67,14 @@ fn stale_blocks_and_blocks_with_payments_keep_their_rows() {
 fn blocks_that_arrive_out_of_order_are_one_run() {
     let mut run = node_with_peers(1);
     mine_empty_blocks(&mut run, 1..=5);
-    let mut snapshot = run.run_snapshot(6_000);
+    let mut snapshot = run.snapshot(6_000);
     edit(&mut snapshot).relays.swap(1, 3);
     assert_eq!(block_rows(&mut showing(snapshot)), ["blocks 1 to 5, empty"]);
 }
 
 #[test]
 fn filter_and_messages_view_have_each_block() {
-    let mut app = showing(mixed_chain().run_snapshot(10_000));
+    let mut app = showing(mixed_chain().snapshot(10_000));
     press(&mut app, "w/block\n");
     assert_eq!(block_rows(&mut app).len(), 10);
 
@@ -85,13 +85,13 @@ fn filter_and_messages_view_have_each_block() {
 #[test]
 fn clicked_run_stays_selected_while_it_grows_and_opens_its_newest_block() {
     let mut run = mixed_chain();
-    let mut app = showing(run.run_snapshot(10_000));
+    let mut app = showing(run.snapshot(10_000));
     let row = screen(&mut app, SIZE).lines().position(|row| row.contains("blocks 7 to 9")).unwrap();
-    app.command_for(&Input::Click { column: 20, row: row as u16 }.into());
+    app.command_for(&Input::Click { column: 20, row: row as u16 });
 
     mine_empty_blocks(&mut run, 10..=11);
     run.mined(12_000, 0, 12, 12);
-    show(&mut app, run.run_snapshot(13_000));
+    show(&mut app, run.snapshot(13_000));
     press(&mut app, "\n");
     assert!(
         matches!(app.ui.screen(), Screen::Trace(relay) if relay.height == Some(11)),
@@ -105,7 +105,7 @@ fn blocks_that_the_chain_no_longer_has_are_not_called_empty() {
     let mut run = node_with_peers(1);
     mine_empty_blocks(&mut run, 1..=120);
     assert_eq!(
-        block_rows(&mut showing(run.run_snapshot(121_000))),
+        block_rows(&mut showing(run.snapshot(121_000))),
         ["blocks 21 to 120, empty", "blocks 1 to 20"]
     );
 }

@@ -7,8 +7,8 @@ use std::time::Duration;
 
 const BOB: u32 = 2;
 
-fn handshake() -> RunSnapshot {
-    static RUN: LazyLock<RunSnapshot> =
+fn handshake() -> Arc<Snapshot> {
+    static RUN: LazyLock<Arc<Snapshot>> =
         LazyLock::new(|| played("handshake", Duration::from_secs(10)));
     RUN.clone()
 }

@@ -209,7 +209,7 @@ fn spread_of_a_block_tells_that_it_is_slow() {
 #[test]
 fn footer_invites_play_on_narrow_screens() {
     let cluster = Snapshot { faults: Vec::new(), ..snapshots::cluster(8, snapshots::TICK) };
-    let class = Snapshot { ranking: Some(Vec::new()), ..cluster.clone() };
+    let class = as_class(cluster.clone());
     for (snapshot, switching, offer) in [
         (cluster.clone(), Switching::Allowed, "O presets"),
         (cluster, Switching::Refused("it is being recorded"), "$ pay"),

@@ -52,9 +52,9 @@ fn elections(count: u32) -> Run {
     run
 }
 
-fn simulated(run: &mut Run, millis: u64) -> RunSnapshot {
-    let mut snapshot = run.run_snapshot(millis);
-    edit(&mut snapshot).controls = Abilities { pause: true, ..Abilities::default() };
+fn simulated(run: &mut Run, millis: u64) -> Arc<Snapshot> {
+    let mut snapshot = run.snapshot(millis);
+    edit(&mut snapshot).host.abilities = Abilities { pause: true, ..Abilities::default() };
     snapshot
 }
 
@@ -169,7 +169,7 @@ fn nodes_of_a_large_cluster_can_be_chosen() {
     assert!(page(&mut app).contains("9 of 40 nodes"));
     let choose = |app: &mut App, text: &str| {
         press(app, "|");
-        app.command_for(&Input::Key(Key { code: KeyCode::Char('u'), control: true }).into());
+        app.command_for(&Input::Key(Key { code: KeyCode::Char('u'), control: true }));
         press(app, &format!("{text}\n"));
         page(app)
     };
@@ -189,10 +189,10 @@ fn nodes_of_a_large_cluster_can_be_chosen() {
 fn failure_among_real_nodes_freezes_the_screen() {
     let mut run = elections(3);
     run.violation(650, [(140, 0), (640, 2)]);
-    let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, run.run_snapshot(650));
-    assert!(!show(&mut app, run.run_snapshot(900)) && page(&mut app).contains("Space continues"));
+    let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, run.snapshot(650));
+    assert!(!show(&mut app, run.snapshot(900)) && page(&mut app).contains("Space continues"));
     press(&mut app, " ");
-    assert!(show(&mut app, run.run_snapshot(1_200)));
+    assert!(show(&mut app, run.snapshot(1_200)));
 }
 
 #[test]
@@ -209,7 +209,7 @@ fn missed_expectation_without_a_protocol_opens_the_expectations() {
     );
     state.apply(Default::default(), &RunEvent::Failure { failure });
     for (pause, view) in [(true, ViewId::Faults), (false, ViewId::Cluster)] {
-        state.base.controls = Abilities { pause, ..Abilities::default() };
+        state.base.host.abilities = Abilities { pause, ..Abilities::default() };
         let snapshot = state.run_snapshot(Default::default());
         let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);
         assert!(

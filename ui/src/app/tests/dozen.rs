@@ -18,7 +18,7 @@ pub(super) fn screen(app: &mut App, (width, height): (u16, u16)) -> String {
 
 pub(super) fn node_with_peers(count: u32) -> Run {
     let mut run = Run::of_kind(RunKind::Node, &["alice"], 1_700_000_000);
-    run.run_state.base.controls.peers = true;
+    run.run_state.base.host.abilities.peers = true;
     run.started(0, 0, 0);
     for peer in 1..=count {
         run.connect_end(100, 0, id(peer), peer.into(), Direction::Inbound);
@@ -32,7 +32,7 @@ fn last_peers_are_in_sight_when_they_are_in_trouble() {
         let mut run = node_with_peers(count);
         run.penalize(1_000, 0, count, count.into());
         run.disconnect(2_000, 0, count - 1, (count - 1).into());
-        let mut app = showing(run.run_snapshot(3_000));
+        let mut app = showing(run.snapshot(3_000));
 
         for view in ["2", "3"] {
             press(&mut app, view);
@@ -55,7 +55,7 @@ fn last_peers_are_in_sight_when_they_are_in_trouble() {
 fn peers_view_explains_a_peer_and_stays_on_it_when_it_leaves() {
     let mut run = node_with_peers(12);
     run.penalize(1_000, 0, 7, 7);
-    let mut app = showing(run.run_snapshot(61_000));
+    let mut app = showing(run.snapshot(61_000));
     press(&mut app, "3");
     insta::assert_snapshot!(
         "twelve_peers",
@@ -63,7 +63,7 @@ fn peers_view_explains_a_peer_and_stays_on_it_when_it_leaves() {
     );
 
     run.disconnect(62_000, 0, 7, 7);
-    show(&mut app, run.run_snapshot(65_000));
+    show(&mut app, run.snapshot(65_000));
     let page = screen(&mut app, (130, 40));
     for expected in [
         "─ :8007 ─",
@@ -84,7 +84,8 @@ pub(super) fn thirteen_nodes() -> Run {
         &names.iter().map(String::as_str).collect::<Vec<_>>(),
         1_700_000_000,
     );
-    run.run_state.base.controls = Abilities { peers: true, joining: true, ..Abilities::default() };
+    run.run_state.base.host.abilities =
+        Abilities { peers: true, joining: true, ..Abilities::default() };
     for node in 0..13 {
         run.started(0, node, 0);
     }
@@ -98,7 +99,7 @@ pub(super) fn thirteen_nodes() -> Run {
 
 #[test]
 fn first_view_of_watched_nodes_has_their_peers_reputation_and_rates() {
-    let page = screen(&mut showing(thirteen_nodes().run_snapshot(7_000)), (130, 40));
+    let page = screen(&mut showing(thirteen_nodes().snapshot(7_000)), (130, 40));
     let titles = page.lines().find(|line| line.contains(" height ")).unwrap_or_default();
     for title in ["state", "peers", "reputation", "in/s", "out/s", "last 30 minutes"] {
         assert!(titles.contains(title), "{title} in\n{page}");
@@ -120,7 +121,7 @@ fn first_view_of_a_sparse_network_has_the_bandwidth_too() {
             run.connect(100, node, node - 1, node.into());
         }
 
-        let page = screen(&mut showing(run.run_snapshot(7_000)), (130, 40));
+        let page = screen(&mut showing(run.snapshot(7_000)), (130, 40));
         assert!(page.contains("─ Bandwidth ─"), "{page}");
     }
 }
@@ -130,7 +131,7 @@ fn dead_nodes_are_in_sight_on_any_screen() {
     let mut run = thirteen_nodes();
     run.apply(5_000, RunEvent::Down { node: 12, reason: "its process has ended".to_owned() });
     run.apply(6_000, RunEvent::Silent { node: 11, reason: "no answer".to_owned() });
-    let mut app = showing(run.run_snapshot(6_500));
+    let mut app = showing(run.snapshot(6_500));
 
     for size in SCREENS.into_iter().chain([(60, 15)]) {
         let page = screen(&mut app, size);
@@ -155,7 +156,7 @@ fn event_opens_the_log_of_its_node_at_its_time() {
             },
         );
     }
-    let mut app = showing(run.run_snapshot(20_000));
+    let mut app = showing(run.snapshot(20_000));
     // The crash is the older of the two parts of the restart.
     press(&mut app, "w\njj\n");
 
@@ -179,7 +180,7 @@ fn short_help_fits_a_small_screen_and_has_only_keys_that_work() {
             press(&mut app, &format!("{}?", view.digit()));
             let page = screen(&mut app, (80, 24));
 
-            let has_menu = snapshot.controls.peers
+            let has_menu = snapshot.host.abilities.peers
                 && snapshot.recording.is_none()
                 && "1237".contains(app.ui.view().digit());
             assert_eq!(page.contains("menu of actions"), has_menu, "{page}");
@@ -205,7 +206,7 @@ fn short_help_of_a_cluster_has_its_main_actions() {
 
 #[test]
 fn form_proposes_the_selected_peer_and_shows_a_mistake_at_its_field() {
-    let mut app = showing(node_with_peers(3).run_snapshot(1_000));
+    let mut app = showing(node_with_peers(3).snapshot(1_000));
     press(&mut app, "j$1,50\n");
     let page = screen(&mut app, (80, 24));
     let lines: Vec<&str> =
@@ -218,7 +219,7 @@ fn form_proposes_the_selected_peer_and_shows_a_mistake_at_its_field() {
 
 #[test]
 fn enter_goes_to_the_next_empty_field() {
-    let mut app = showing(node_with_peers(3).run_snapshot(1_000));
+    let mut app = showing(node_with_peers(3).snapshot(1_000));
     press(&mut app, "9$8001\n7");
     let popup = app.popup.as_ref().unwrap();
     assert_eq!((popup.text("receiver"), popup.text("amount"), popup.error()), ("8001", "7", None));
@@ -229,7 +230,7 @@ fn paste_is_taken_whole_or_refused() {
     let paste = |keys: &str, pasted: &str| {
         let mut app = app();
         press(&mut app, keys);
-        app.command_for(&Input::Paste(pasted.to_owned()).into());
+        app.command_for(&Input::Paste(pasted.to_owned()));
         app
     };
 
@@ -266,12 +267,12 @@ fn column_chooser_scrolls_on_a_small_screen() {
 fn peer_can_be_named_wherever_an_address_is_expected() {
     let mut run = node_with_peers(2);
     run.disconnect(500, 0, 2, 2);
-    let mut app = showing(run.run_snapshot(1_000));
+    let mut app = showing(run.snapshot(1_000));
     let expected =
         HostCommand::Node(0, NodeRequest::Connect { address: "127.0.0.1:8002".to_owned() });
-    assert_eq!(app.command_for(&Gesture::Command("connect :8002".to_owned())), Some(expected));
+    assert_eq!(app.command_for(&Input::Command("connect :8002".to_owned())), Some(expected));
 
-    assert_eq!(app.command_for(&Gesture::Command("pay 8001 1,50".to_owned())), None);
+    assert_eq!(app.command_for(&Input::Command("pay 8001 1,50".to_owned())), None);
     assert!(
         app.notices
             .message
@@ -286,7 +287,7 @@ fn peer_can_be_named_wherever_an_address_is_expected() {
 fn node_that_others_complain_about_says_so_on_its_own_page() {
     let mut run = thirteen_nodes();
     run.penalize(1_000, 1, 0, 1);
-    let mut app = showing(run.run_snapshot(2_000));
+    let mut app = showing(run.snapshot(2_000));
     press(&mut app, "g\n");
     let page = screen(&mut app, (130, 40));
     assert!(page.lines().nth(2).unwrap().contains("penalized by node1 for spamming"), "{page}");
@@ -296,7 +297,7 @@ fn node_that_others_complain_about_says_so_on_its_own_page() {
 fn sync_view_does_not_make_up_progress() {
     let mut run = thirteen_nodes();
     run.apply(500, RunEvent::Named { node: 13, name: "late".to_owned() });
-    let mut snapshot = run.run_snapshot(1_000);
+    let mut snapshot = run.snapshot(1_000);
     let paused = &mut edit(&mut snapshot).nodes[1];
     paused.sync.phase = SyncPhase::Paused;
     paused.lag = 50;

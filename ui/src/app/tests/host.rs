@@ -1,52 +1,43 @@
-//! Drives the dashboard through the same entry points as the program. Only the tests in `compat`
-//! use those of earlier releases.
+//! Drives the dashboard through the same entry points as the program.
 
 use super::*;
 use rumormill_scenario::Preset;
-use rumormill_scenario::state::model::{EventGroup, Past, RunKind, SyncDetails};
+use rumormill_scenario::state::model::RunKind;
+use rumormill_scenario::testing::diagnosis::completed;
 use rumormill_scenario::testing::played::played_preset;
 
 /// What a test can show: the state of a run, or a snapshot that it has made up.
 pub(super) trait Sample: Clone {
-    fn into_run(self) -> RunSnapshot;
+    fn into_run(self) -> Arc<Snapshot>;
 }
 
-impl Sample for RunSnapshot {
-    fn into_run(self) -> RunSnapshot {
+impl Sample for Arc<Snapshot> {
+    fn into_run(self) -> Arc<Snapshot> {
         self
     }
 }
 
-/// A run always supplies a past and sync details. Without them, the panels would draw their
-/// fallbacks for older programs.
+/// Fills in what a run would have derived from the made-up facts.
 impl Sample for Snapshot {
-    fn into_run(self) -> RunSnapshot {
-        let mut run = RunSnapshot::from(Arc::new(self));
-        run.pasts = run.networks().map(past_of).collect();
-
-        let running =
-            run.networks().flat_map(|network| &network.nodes).filter(|node| node.is_running());
-        run.sync_details =
-            Arc::new(running.map(|node| (node.index, SyncDetails::default())).collect());
-        run
+    fn into_run(self) -> Arc<Snapshot> {
+        completed(self)
     }
 }
 
-fn past_of(network: &Snapshot) -> Past {
-    let mut past = Past::default();
-    past.network.clone_from(&network.network);
-    past.events = network.events.iter().cloned().map(EventGroup::from).collect();
-    past
-}
-
 /// A built-in preset at a moment of its simulation.
-pub(super) fn played(name: &str, until: Duration) -> RunSnapshot {
+pub(super) fn played(name: &str, until: Duration) -> Arc<Snapshot> {
     played_preset(&Preset::find(name).unwrap(), until)
 }
 
 /// Lets a test change a run's snapshot without losing its other facts.
-pub(super) fn edit(run: &mut RunSnapshot) -> &mut Snapshot {
-    Arc::make_mut(&mut run.snapshot)
+pub(super) fn edit(run: &mut Arc<Snapshot>) -> &mut Snapshot {
+    Arc::make_mut(run)
+}
+
+pub(super) fn as_class(mut cluster: Snapshot) -> Snapshot {
+    cluster.host.kind = HostKind::Class;
+    cluster.ranking = Some(Vec::new());
+    cluster
 }
 
 /// Returns whether the screen changes.
@@ -81,7 +72,7 @@ pub(super) fn press(app: &mut App, keys: &str) -> Option<HostCommand> {
 }
 
 pub(super) fn press_code(app: &mut App, code: KeyCode) -> Option<HostCommand> {
-    app.command_for(&Input::Key(Key { code, control: false }).into())
+    app.command_for(&Input::Key(Key { code, control: false }))
 }
 
 /// Presses the first key of an action and returns its command.
@@ -94,5 +85,5 @@ pub(super) fn act(app: &mut App, action: Action) -> Option<HostCommand> {
     };
 
     let key = binding.keys[0];
-    app.command_for(&Input::Key(key).into())
+    app.command_for(&Input::Key(key))
 }

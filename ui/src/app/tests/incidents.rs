@@ -11,7 +11,7 @@ const SMALL: (u16, u16) = (80, 24);
 const LARGE: (u16, u16) = (130, 40);
 
 fn watching(run: &mut Run, millis: u64) -> App {
-    app_with(ThemeName::Default, GlyphSet::Unicode, run.run_snapshot(millis))
+    app_with(ThemeName::Default, GlyphSet::Unicode, run.snapshot(millis))
 }
 
 /// `node0` and `node1` have banned all others.

@@ -3,8 +3,8 @@
 use super::*;
 use crate::input::fault_keys::LINK_FAULT;
 use rumormill_scenario::preset::{DoubleSpend, Fault};
-use rumormill_scenario::state::diagnosis::diagnose;
 use rumormill_scenario::state::model::{NodeState, RunKind};
+use rumormill_scenario::testing::diagnosis::diagnose;
 use rumormill_scenario::values::{LinkChange, Selection};
 use std::assert_matches;
 use std::time::Duration;
@@ -159,10 +159,7 @@ fn check_key(action: Action) {
             assert!(page(&mut app).contains("Events"));
         }
         Action::Ranking => {
-            show(
-                &mut app,
-                Snapshot { ranking: Some(Vec::new()), ..snapshots::snapshot(snapshots::TICK) },
-            );
+            show(&mut app, as_class(snapshots::snapshot(snapshots::TICK)));
             act(&mut app, action);
             let ranking = page(&mut app);
             assert!(ranking.contains("no members yet") && !ranking.contains("Events"));
@@ -485,9 +482,10 @@ fn check_run_key(app: &mut App, action: Action) {
             assert_eq!(act(app, Action::Confirm), None, "the address is empty");
             assert!(page(app).contains("type the address first"));
             for character in "10.0.0.1:80-81x".chars() {
-                app.command_for(
-                    &Input::Key(Key { code: KeyCode::Char(character), control: false }).into(),
-                );
+                app.command_for(&Input::Key(Key {
+                    code: KeyCode::Char(character),
+                    control: false,
+                }));
             }
             for _ in 0..4 {
                 act(app, Action::DeleteInputCharacter);
@@ -574,7 +572,7 @@ fn check_run_key(app: &mut App, action: Action) {
         }
         Action::Traffic => {
             let mut snapshot = snapshots::single_node(snapshots::TICK);
-            snapshot.controls.traffic = true;
+            snapshot.host.abilities.traffic = true;
             show(app, snapshot);
             assert_eq!(act(app, action), Some(HostCommand::Run(RunRequest::ToggleTraffic)));
         }
@@ -617,9 +615,9 @@ fn check_run_key(app: &mut App, action: Action) {
             assert_eq!(act(app, action), seek(wanted));
         }
         Action::Dismiss => {
-            let controls = Abilities::default();
+            let host = Host::new(HostKind::Watch, Abilities::default());
             let mut snapshot =
-                Snapshot { kind: RunKind::Watch, controls, ..Snapshot::clone(&app.ui.snapshot) };
+                Snapshot { kind: RunKind::Watch, host, ..Snapshot::clone(&app.ui.snapshot) };
             snapshot.nodes[0].state = NodeState::Down;
             show(app, snapshot);
             assert_eq!(act(app, action), Some(HostCommand::Run(RunRequest::Dismiss(0))));
@@ -628,7 +626,7 @@ fn check_run_key(app: &mut App, action: Action) {
             let named = |name: &str| Snapshot {
                 kind: RunKind::Watch,
                 network: Some(name.to_owned()),
-                controls: Abilities::default(),
+                host: Host::new(HostKind::Watch, Abilities::default()),
                 ..snapshots::snapshot(snapshots::TICK)
             };
             show(app, Snapshot { other_networks: vec![Arc::new(named("trial"))], ..named("lab") });
@@ -666,9 +664,9 @@ fn check_edit(action: Action, expected: &str) {
     for (key, prompt) in keys.iter().flat_map(|key| [(key, "/"), (key, ":")]) {
         let mut app = app();
         press(&mut app, prompt);
-        app.command_for(&Input::Paste("ab\tc\nd\n".to_owned()).into());
+        app.command_for(&Input::Paste("ab\tc\nd\n".to_owned()));
         act(&mut app, Action::CursorLeft);
-        app.command_for(&Input::Key(*key).into());
+        app.command_for(&Input::Key(*key));
         press(&mut app, "X");
         assert!(
             page(&mut app).lines().last().unwrap().starts_with(&format!(" {prompt}{expected} ")),
@@ -686,7 +684,7 @@ fn check_edit(action: Action, expected: &str) {
 fn field_of_a_form_is_edited_like_a_command_and_scrolls_with_its_cursor() {
     let mut app = app();
     press(&mut app, "$");
-    app.command_for(&Input::Paste(format!("Zoë{}end\n", "-".repeat(100))).into());
+    app.command_for(&Input::Paste(format!("Zoë{}end\n", "-".repeat(100))));
     assert!(page(&mut app).contains("---end") && !page(&mut app).contains("Zoë"));
     for action in [Action::CursorToStart, Action::CursorRight, Action::DeleteNextCharacter] {
         act(&mut app, action);
@@ -754,9 +752,9 @@ fn popup_receives_all_keys() {
     assert_eq!(press(&mut app, "P8x"), None, "letters have no effect");
     assert_eq!(app.ui.view(), ViewId::Cluster);
     let control_c = Key { code: KeyCode::Char('c'), control: true };
-    assert_eq!(app.command_for(&Input::Key(control_c).into()), None);
+    assert_eq!(app.command_for(&Input::Key(control_c)), None);
     assert_eq!(
-        app.command_for(&Input::Key(control_c).into()),
+        app.command_for(&Input::Key(control_c)),
         Some(HostCommand::Playback(PlaybackRequest::Quit))
     );
 }
@@ -764,7 +762,7 @@ fn popup_receives_all_keys() {
 #[test]
 fn readonly_runs_and_replays_have_no_fault_keys() {
     let mut snapshot = snapshots::snapshot(snapshots::TICK);
-    (snapshot.controls.faults, snapshot.controls.peers) = (false, false);
+    (snapshot.host.abilities.faults, snapshot.host.abilities.peers) = (false, false);
     snapshot.problems = diagnose(&snapshot);
     let mut readonly = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);
     let mut replay =
@@ -792,7 +790,8 @@ fn readonly_runs_and_replays_have_no_fault_keys() {
 #[test]
 fn link_to_an_external_peer_cannot_be_changed() {
     let mut snapshot = snapshots::single_node(snapshots::TICK);
-    snapshot.controls.faults = true;
+    snapshot.host.kind = HostKind::Cluster;
+    snapshot.host.abilities.faults = true;
     let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);
     press(&mut app, "3l");
     assert!(page(&mut app).contains("is not a node of this run"));
@@ -886,7 +885,7 @@ fn wheel_scrolls_the_panel_under_the_mouse() {
     press(&mut app, "7");
     page(&mut app);
     let wheel = |app: &mut App, column: u16, row: u16| {
-        app.command_for(&Input::Wheel { column, row, up: false }.into());
+        app.command_for(&Input::Wheel { column, row, up: false });
     };
     let selected_fault =
         |page: &str| page.lines().find(|line| line.contains("▎ #")).map(str::to_owned);

@@ -24,7 +24,7 @@ fn panels(app: &mut App) -> Vec<(ViewId, (u16, u16), Vec<Rect>)> {
 }
 
 /// Shows one snapshot after the other, and checks that the panels stay where they were at first.
-fn assert_still(snapshots: impl IntoIterator<Item = (&'static str, RunSnapshot)>) {
+fn assert_still(snapshots: impl IntoIterator<Item = (&'static str, Arc<Snapshot>)>) {
     let mut app = App::new(Options::default());
     let mut first = None;
     for (what, snapshot) in snapshots {
@@ -43,21 +43,21 @@ fn problem_fork_and_new_node_move_no_panel_of_a_cluster() {
     (1..4).for_each(|peer| run.connect(10, 0, peer, peer.into()));
     run.mined(1_000, 0, 1, 1);
     (1..4).for_each(|node| run.received(1_010, node, 1, 1, (0, node.into())));
-    let healthy = run.run_snapshot(2_000);
+    let healthy = run.snapshot(2_000);
     assert_eq!(healthy.problems, []);
 
     run.apply(
         3_000,
         RunEvent::Down { node: 3, reason: "a reason that is too long for a line ".repeat(9) },
     );
-    let problem = run.run_snapshot(3_100);
+    let problem = run.snapshot(3_100);
     assert!(!problem.problems.is_empty());
 
     for height in 2..5 {
         run.mined(4_000 + height, 0, height, height);
         run.mined(4_000 + height, 1, 100 + height, height);
     }
-    let fork = run.run_snapshot(5_000);
+    let fork = run.snapshot(5_000);
     assert!(fork.fork().is_some());
 
     run.started(6_000, 4, 0);
@@ -66,7 +66,7 @@ fn problem_fork_and_new_node_move_no_panel_of_a_cluster() {
         ("healthy", healthy),
         ("a problem", problem),
         ("a fork", fork),
-        ("a new node", run.run_snapshot(7_000)),
+        ("a new node", run.snapshot(7_000)),
     ]);
 }
 
@@ -74,19 +74,20 @@ fn problem_fork_and_new_node_move_no_panel_of_a_cluster() {
 fn problem_and_new_peer_move_no_panel_of_a_node() {
     let mut run = Run::new(1);
     run.run_state.base.seed = None;
+    run.run_state.base.host.kind = HostKind::Node;
     run.connect_end(50, 0, id(1), 1, Direction::Inbound);
-    let healthy = run.run_snapshot(100);
+    let healthy = run.snapshot(100);
     assert!(healthy.is_single() && healthy.problems.is_empty());
 
     for peer in 2..=4 {
         run.connect_end(1_000, 0, id(peer), peer.into(), Direction::Inbound);
     }
-    let peers = run.run_snapshot(2_000);
+    let peers = run.snapshot(2_000);
 
     for peer in 1..=4 {
         run.disconnect(3_000, 0, peer, peer.into());
     }
-    let problem = run.run_snapshot(40_000);
+    let problem = run.snapshot(40_000);
     assert!(!problem.problems.is_empty());
     assert_still([("healthy", healthy), ("peers", peers), ("a problem", problem)]);
 }
@@ -95,6 +96,7 @@ fn problem_and_new_peer_move_no_panel_of_a_node() {
 fn table_of_peers_grows_in_steps_and_shrinks_late() {
     let mut run = Run::new(1);
     run.run_state.base.seed = None;
+    run.run_state.base.host.kind = HostKind::Node;
     let mut app = App::new(Options::default());
     let mut table_rows = |snapshot| {
         show(&mut app, snapshot);
@@ -105,7 +107,7 @@ fn table_of_peers_grows_in_steps_and_shrinks_late() {
     let mut heights = Vec::new();
     for peer in 1..=14 {
         run.connect_end(100, 0, id(peer), peer.into(), Direction::Inbound);
-        heights.push(table_rows(run.run_snapshot(200)));
+        heights.push(table_rows(run.snapshot(200)));
     }
     heights.dedup();
     assert_eq!(heights, [7, 11, 17]);
@@ -113,7 +115,7 @@ fn table_of_peers_grows_in_steps_and_shrinks_late() {
     for peer in 1..=14 {
         run.disconnect(1_000, 0, peer, peer.into());
     }
-    assert_eq!([30_000, 61_000].map(|millis| table_rows(run.run_snapshot(millis))), [17, 7]);
+    assert_eq!([30_000, 61_000].map(|millis| table_rows(run.snapshot(millis))), [17, 7]);
 }
 
 #[test]
@@ -133,13 +135,13 @@ fn added_node_and_link_move_no_node() {
                 .filter(|(area, hit)| matches!(hit, Hit::Node(_)) && area.width < 10);
             nodes.map(|(area, _)| *area).collect::<Vec<_>>()
         };
-        let before = places(run.run_snapshot(100));
+        let before = places(run.snapshot(100));
         for node in 9..12 {
             run.started(200, node, 0);
             run.connect(200, node, 0, node.into());
         }
         run.connect(300, 2, 6, 20);
-        let after = places(run.run_snapshot(400));
+        let after = places(run.snapshot(400));
         assert_eq!((before.len(), after.len()), (9, 12));
         assert_eq!(before, after[..9]);
     }
@@ -154,7 +156,7 @@ fn dense_network_shows_the_links_of_the_selected_node() {
         run.connect(10, one, other, number);
     }
     let mut app = App::new(Options::default());
-    show(&mut app, run.run_snapshot(100));
+    show(&mut app, run.snapshot(100));
     press(&mut app, "t");
     let first = page(&mut app);
     press(&mut app, "jjjjj");

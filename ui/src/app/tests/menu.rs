@@ -3,18 +3,19 @@
 use super::*;
 use rumormill_scenario::preset::Fault;
 use rumormill_scenario::state::model::{
-    FaultKind, FaultLine, Host, HostCommand, HostReport, Link, LinkConditions, LinkEnd, Misconduct,
-    NodeState, RunKind,
+    FaultKind, FaultLine, Host, HostCommand, Link, LinkConditions, LinkEnd, Misconduct, NodeState,
+    RunKind,
 };
 use std::sync::LazyLock;
 use std::time::Duration;
 
-fn ring() -> RunSnapshot {
-    static RUN: LazyLock<RunSnapshot> = LazyLock::new(|| played("ring-8", Duration::from_secs(40)));
+fn ring() -> Arc<Snapshot> {
+    static RUN: LazyLock<Arc<Snapshot>> =
+        LazyLock::new(|| played("ring-8", Duration::from_secs(40)));
     RUN.clone()
 }
 
-fn app_of(snapshot: RunSnapshot) -> App {
+fn app_of(snapshot: Arc<Snapshot>) -> App {
     app_with(ThemeName::Default, GlyphSet::Unicode, snapshot)
 }
 
@@ -47,7 +48,7 @@ fn find(app: &mut App, wanted: &str) -> (u16, u16) {
 
 fn click(app: &mut App, wanted: &str) -> Option<HostCommand> {
     let (column, row) = find(app, wanted);
-    app.command_for(&Input::Click { column, row }.into())
+    app.command_for(&Input::Click { column, row })
 }
 
 #[test]
@@ -55,7 +56,7 @@ fn menus_match_snapshots() {
     let ring = ring();
     let mut watch = ring.clone();
     edit(&mut watch).kind = RunKind::Watch;
-    edit(&mut watch).controls = Abilities { peers: true, ..Abilities::default() };
+    edit(&mut watch).host = Host::watch(false);
     let single = snapshots::single_node(snapshots::TICK).into_run();
 
     let mut pages = String::new();
@@ -176,8 +177,7 @@ fn menu_offers_no_fault_on_a_link_that_is_gone() {
 #[test]
 fn menu_offers_no_hashes_on_a_chain_without_proof_of_work() {
     let mut run = ring();
-    let host = Host { has_proof_of_work: false, ..run.host.identity(&run) };
-    Arc::make_mut(&mut run.host).update(HostReport::Identity(host));
+    edit(&mut run).host.has_proof_of_work = false;
     let remaining = offered(&app_of(run));
 
     let mut gone = offered(&app_of(ring()));
@@ -198,10 +198,10 @@ fn arrows_go_from_column_to_column() {
 fn right_click_opens_the_menu_of_a_node_or_a_link_and_a_click_beside_it_closes_it() {
     let mut app = app_of(ring());
     let (column, row) = find(&mut app, "n7 ");
-    app.command_for(&Gesture::RightClick { column, row });
+    app.command_for(&Input::RightClick { column, row });
     assert!(screen(&mut app).contains("What should n7 do?"));
 
-    app.command_for(&Gesture::RightClick { column: column + 10, row });
+    app.command_for(&Input::RightClick { column: column + 10, row });
     assert!(screen(&mut app).contains("What should happen to the link n0-n7?"));
 
     assert_eq!(click(&mut app, "Ring of eight"), None);
@@ -339,7 +339,7 @@ fn each_action_without_a_key_sends_its_command() {
     let mut app = app_of(ring());
     for (name, command) in commands {
         let sent = app
-            .command_for(&Gesture::Action(name.to_owned()))
+            .command_for(&Input::Action(name.to_owned()))
             .or_else(|| key(&mut app, KeyCode::Enter));
         assert_eq!(sent, Some(command));
     }

@@ -22,7 +22,7 @@ struct Spammer {
 impl Spammer {
     fn new() -> Self {
         let mut run = own_node(1);
-        let app = showing(run.run_snapshot(1_000));
+        let app = showing(run.snapshot(1_000));
         let mut spammer = Self { run, app, millis: 1_000, connection: 1 };
         spammer.start(1);
         spammer
@@ -62,7 +62,7 @@ impl Spammer {
     #[track_caller]
     fn assert_told(&mut self, in_header: &str, in_line: &str) {
         self.millis += 1_000;
-        show(&mut self.app, self.run.run_snapshot(self.millis));
+        show(&mut self.app, self.run.snapshot(self.millis));
 
         let page = screen(&mut self.app, SMALL);
         let header = page.lines().next().unwrap();

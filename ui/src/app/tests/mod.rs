@@ -1,15 +1,15 @@
 //! Compares pages with snapshots, and draws extreme sizes and data.
 
 use super::*;
-use crate::keys::{Action, Gesture, Input, InputMode, Key, KeyCode};
+use crate::keys::{Action, Input, InputMode, Key, KeyCode};
 use crate::style::glyphs::GlyphSet;
 use crate::style::theme::ThemeName;
 use host::{Sample, act, app_with, edit, played, press, press_code, show};
 use ratatui::buffer::Buffer;
 use ratatui::style::{Color, Modifier};
 use rumormill_scenario::state::model::{
-    Abilities, BlockRange, ExternalPeer, FaultRequest, NodeRequest, PlaybackRequest, RunRequest,
-    Standing, Sync, SyncPhase, UndoTarget,
+    Abilities, BlockRange, ExternalPeer, FaultRequest, Host, HostKind, NodeRequest,
+    PlaybackRequest, RunRequest, Standing, Sync, SyncPhase, UndoTarget,
 };
 use rumormill_scenario::testing::snapshots;
 use std::fmt::Write as _;
@@ -94,7 +94,6 @@ fn open_with_all_nodes(app: &mut App, view: ViewId) {
 mod answers;
 mod block_runs;
 mod colors;
-mod compat;
 mod conversation;
 mod details;
 mod diagram;
@@ -449,7 +448,7 @@ fn mouse_selects_and_scrolls() {
     let mut app = app();
     let shown = page(&mut app);
     let click = |app: &mut App, column: u16, row: u16| {
-        app.command_for(&Input::Click { column, row }.into());
+        app.command_for(&Input::Click { column, row });
     };
     let line = shown
         .lines()
@@ -457,7 +456,7 @@ fn mouse_selects_and_scrolls() {
         .expect("n5's row") as u16;
     click(&mut app, 70, line);
     assert_eq!(app.ui.node, 5);
-    app.command_for(&Input::Wheel { column: 70, row: line, up: true }.into());
+    app.command_for(&Input::Wheel { column: 70, row: line, up: true });
     assert_eq!(app.ui.node, 2);
     page(&mut app);
     click(&mut app, 26, 1);
@@ -468,14 +467,14 @@ fn mouse_selects_and_scrolls() {
 #[test]
 fn paste_is_ignored_outside_text_fields() {
     let mut app = app();
-    app.command_for(&Input::Paste("q".into()).into());
+    app.command_for(&Input::Paste("q".into()));
     act(&mut app, Action::Filter);
-    app.command_for(&Input::Paste("bl\nock\u{1b}".into()).into());
+    app.command_for(&Input::Paste("bl\nock\u{1b}".into()));
     assert_eq!(
         app.pages.view(&app.ui).filter(&app.ui).map(|filter| filter.clone()),
         Some("bl ock".to_owned())
     );
-    app.command_for(&Input::Paste("x".repeat(9000)).into());
+    app.command_for(&Input::Paste("x".repeat(9000)));
     assert_eq!(
         app.pages.view(&app.ui).filter(&app.ui).map(|filter| filter.len()),
         Some("bl ock".len())
@@ -602,6 +601,7 @@ fn ranking_matches_snapshot() {
             balance: blocks * 5_000 + 37,
         }
     };
+    snapshot.host.kind = HostKind::Class;
     snapshot.ranking = Some((1..120).map(standing).collect());
     assert_pages("ranking", &snapshot, "Rjjjj");
 }
@@ -609,7 +609,7 @@ fn ranking_matches_snapshot() {
 #[test]
 fn keys_that_do_not_work_say_why() {
     let snapshot = Snapshot {
-        controls: Abilities { peers: true, ..Abilities::default() },
+        host: Host::new(HostKind::Cluster, Abilities { peers: true, ..Abilities::default() }),
         ..snapshots::cluster(5, snapshots::TICK)
     };
     let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);

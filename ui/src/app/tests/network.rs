@@ -292,7 +292,7 @@ fn graph_and_messages_are_a_key_or_a_click_away_from_the_matrix() {
         .unwrap();
     let column =
         line.chars().count() - 1 - line.chars().rev().position(|cell| cell == '▲').unwrap();
-    app.command_for(&Input::Click { column: column as u16, row: row as u16 }.into());
+    app.command_for(&Input::Click { column: column as u16, row: row as u16 });
     assert!(screen(&mut app, (130, 40)).contains("▲ to n0: slow  Enter its messages"));
 
     for key in ["t", "m"] {

@@ -52,7 +52,7 @@ fn missing_node_is_the_one_that_the_user_has_named() {
                 Event::DialFailed { address, reason: DialError::Refused, retry_in: Duration::ZERO },
             );
         }
-        assert_shows(&mut showing(run.run_snapshot(1_000)), &[command]);
+        assert_shows(&mut showing(run.snapshot(1_000)), &[command]);
     }
 }
 
@@ -64,8 +64,8 @@ fn peer_is_awaited_for_a_minute_unless_it_has_died() {
         ..JoinHints::default()
     }));
     run.close(1_000, 0, 1, 1, DisconnectReason::Goodbye(GoodbyeReason::Idle));
-    assert_shows(&mut showing(run.run_snapshot(60_999)), &["Waiting for your peers"]);
-    assert_lacks(&mut showing(run.run_snapshot(61_000)), "Waiting for your peers");
+    assert_shows(&mut showing(run.snapshot(60_999)), &["Waiting for your peers"]);
+    assert_lacks(&mut showing(run.snapshot(61_000)), "Waiting for your peers");
 
     run.connect_end(62_000, 0, id(1), 2, Direction::Outbound);
     run.disconnect(63_000, 0, 1, 2);
@@ -75,7 +75,7 @@ fn peer_is_awaited_for_a_minute_unless_it_has_died() {
         0,
         Event::DialFailed { address, reason: DialError::Refused, retry_in: Duration::from_secs(1) },
     );
-    assert_shows(&mut showing(run.run_snapshot(64_000)), &["rumormill node 8001\n"]);
+    assert_shows(&mut showing(run.snapshot(64_000)), &["rumormill node 8001\n"]);
 }
 
 fn inviting(peers: u32, options: &[&str]) -> App {
@@ -89,7 +89,7 @@ fn inviting(peers: u32, options: &[&str]) -> App {
         options,
         ..JoinHints::default()
     }));
-    showing(run.run_snapshot(1_000))
+    showing(run.snapshot(1_000))
 }
 
 #[test]
@@ -121,7 +121,7 @@ fn command_for_a_friend_gives_way_only_to_peers() {
             ..Default::default()
         }));
 
-        let page = screen(&mut showing(run.run_snapshot(1_000)), SMALL);
+        let page = screen(&mut showing(run.snapshot(1_000)), SMALL);
         assert_eq!(
             page.contains("rumormill node 8081 '[fd00::1]:8080' --listen ::\n"),
             is_shown,
@@ -132,7 +132,7 @@ fn command_for_a_friend_gives_way_only_to_peers() {
 
 #[test]
 fn suggestion_stays_until_the_user_does_something() {
-    let mut app = showing(own_node(1).run_snapshot(1_000));
+    let mut app = showing(own_node(1).snapshot(1_000));
     press(&mut app, "32:connect 8080\n");
     assert_shows(
         &mut app,
@@ -146,7 +146,7 @@ fn suggestion_stays_until_the_user_does_something() {
 #[test]
 fn menu_and_help_have_the_faults_of_a_single_node() {
     let mut run = own_node(1);
-    let mut app = showing(run.run_snapshot(1_000));
+    let mut app = showing(run.snapshot(1_000));
     press(&mut app, "7f");
     assert_shows(
         &mut app,
@@ -155,7 +155,7 @@ fn menu_and_help_have_the_faults_of_a_single_node() {
     assert_lacks(&mut app, "Kill");
 
     run.run_state.report(HostReport::Identity(Host { is_public: true, ..Host::single_node() }));
-    show(&mut app, run.run_snapshot(2_000));
+    show(&mut app, run.snapshot(2_000));
     assert_lacks(&mut app, "Misbehave");
 
     press(&mut app, "f?");
@@ -168,7 +168,7 @@ fn ban_form_has_only_the_lengths_that_apply() {
     for (is_public, lengths) in [(false, "10 s at first"), (true, "10 min at first")] {
         let mut run = own_node(1);
         run.run_state.report(HostReport::Identity(Host { is_public, ..Host::single_node() }));
-        let mut app = showing(run.run_snapshot(1_000));
+        let mut app = showing(run.snapshot(1_000));
         press(&mut app, "B");
         assert_shows(&mut app, &["Ban :8001 ", lengths]);
     }
@@ -177,7 +177,7 @@ fn ban_form_has_only_the_lengths_that_apply() {
 #[test]
 fn first_view_offers_to_lift_the_ban_that_it_has_set() {
     let mut run = own_node(1);
-    let mut app = showing(run.run_snapshot(1_000));
+    let mut app = showing(run.snapshot(1_000));
     press(&mut app, "f");
     assert_shows(&mut app, &["Ban the peer"]);
     assert_lacks(&mut app, "Lift a ban");
@@ -192,7 +192,7 @@ fn first_view_offers_to_lift_the_ban_that_it_has_set() {
         },
     );
     run.close(1_500, 0, 1, 1, DisconnectReason::Banned(BanReason::UserRequest));
-    show(&mut app, run.run_snapshot(2_000));
+    show(&mut app, run.snapshot(2_000));
     assert_shows(&mut app, &["Lift a ban"]);
     assert_lacks(&mut app, "Ban the peer");
 
@@ -207,7 +207,7 @@ fn first_view_offers_to_lift_the_ban_that_it_has_set() {
 /// Neither a seed nor a ranking makes another kind of host of one that has said what it is.
 #[test]
 fn dashboard_believes_its_host() {
-    let mut run = own_node(1).run_snapshot(1_000);
+    let mut run = own_node(1).snapshot(1_000);
     edit(&mut run).seed = Some(1);
     edit(&mut run).ranking = Some(Vec::new());
 
@@ -222,7 +222,7 @@ fn drops_and_bans_are_one_event_and_the_return_is_another() {
     let mut run = own_node(2);
     run.close(10_000, 0, 1, 1, DisconnectReason::Goodbye(GoodbyeReason::Reputation));
     assert_eq!(
-        run.run_snapshot(10_100).pasts[0].events[0].event.text,
+        run.snapshot(10_100).past.events[0].event.text,
         ":8001 dropped you for your reputation"
     );
 
@@ -230,15 +230,15 @@ fn drops_and_bans_are_one_event_and_the_return_is_another() {
     run.close(14_000, 0, 1, 3, DisconnectReason::Goodbye(GoodbyeReason::Banned));
     run.close(15_000, 0, 2, 2, DisconnectReason::Goodbye(GoodbyeReason::Banned));
     assert_shows(
-        &mut showing(run.run_snapshot(16_000)),
+        &mut showing(run.snapshot(16_000)),
         &["The nodes reconnect a few seconds after the ban ends"],
     );
 
     run.connect_end(25_000, 0, id(1), 4, Direction::Inbound);
     run.connect_end(26_000, 0, id(2), 5, Direction::Inbound);
-    let snapshot = run.run_snapshot(27_000);
+    let snapshot = run.snapshot(27_000);
     let events: Vec<&str> =
-        snapshot.pasts[0].events.iter().map(|group| group.event.text.as_str()).collect();
+        snapshot.past.events.iter().map(|group| group.event.text.as_str()).collect();
     assert_eq!(
         events,
         [

@@ -75,7 +75,7 @@ fn selected_node_and_those_in_trouble_can_be_found_among_a_thousand() {
 
     let (row, line) = picture.iter().enumerate().find(|(_, row)| row.contains('✗')).unwrap();
     let column = line.chars().position(|symbol| symbol == '✗').unwrap();
-    app.command_for(&Input::Click { column: column as u16, row: row as u16 + 3 }.into());
+    app.command_for(&Input::Click { column: column as u16, row: row as u16 + 3 });
     assert_eq!(app.ui.node, 2, "{shown}");
 }
 

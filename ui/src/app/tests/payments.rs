@@ -11,7 +11,7 @@ use rumormill_scenario::testing::run::id;
 /// A single node with a peer that calls itself alice.
 fn node_with_alice() -> Snapshot {
     let mut snapshot = snapshots::single_node(snapshots::TICK);
-    snapshot.controls.peers = true;
+    snapshot.host.abilities.peers = true;
     let alice = &mut snapshot.nodes[0].peers[0];
     (alice.name, alice.id) = ("alice".to_owned(), "ab".repeat(32));
     snapshot
@@ -150,7 +150,7 @@ fn after_departure(peers: u32) -> App {
     let mut run = own_node(peers);
     run.disconnect(1_000, 0, peers, peers.into());
 
-    let mut snapshot = run.run_snapshot(2_000);
+    let mut snapshot = run.snapshot(2_000);
     edit(&mut snapshot).nodes[0].balance = 10_000;
     showing(snapshot)
 }

@@ -6,14 +6,14 @@ use rumormill_scenario::values::LinkChange;
 
 /// The position of the last occurrence of a text on the screen.
 #[track_caller]
-fn position(app: &mut App, part: &str) -> Gesture {
+fn position(app: &mut App, part: &str) -> Input {
     let shown = text(&drawn(app, 190, 40));
     let found = shown
         .lines()
         .enumerate()
         .filter_map(|(row, line)| Some((line[..line.rfind(part)?].chars().count(), row)));
     let (column, row) = found.last().unwrap_or_else(|| panic!("no {part} in\n{shown}"));
-    Input::Click { column: column as u16, row: row as u16 }.into()
+    Input::Click { column: column as u16, row: row as u16 }
 }
 
 #[track_caller]
@@ -62,11 +62,11 @@ fn controls_are_those_of_the_view() {
         ["kill", "cluster", "chain"].map(|name| app.actions().any(|action| action == name))
     };
     assert_eq!(offered(&app), [true, false, true]);
-    app.command_for(&Gesture::Action("kill".to_owned()));
+    app.command_for(&Input::Action("kill".to_owned()));
     assert!(app.popup.is_some());
-    app.command_for(&Gesture::Action("chain".to_owned()));
+    app.command_for(&Input::Action("chain".to_owned()));
     assert_eq!(offered(&app), [false, true, false]);
-    app.command_for(&Gesture::Action("kill".to_owned()));
+    app.command_for(&Input::Action("kill".to_owned()));
     assert!(app.popup.is_none());
 }
 
@@ -76,12 +76,12 @@ fn command_does_not_confirm_an_open_pop_up() {
     press(&mut app, "x");
     let delay = Fault::link(2, None, LinkChange::latency(Duration::from_millis(70)));
     assert_eq!(
-        app.command_for(&Gesture::Command("latency n2 70ms 5s".to_owned())),
+        app.command_for(&Input::Command("latency n2 70ms 5s".to_owned())),
         Some(HostCommand::inject(delay, Some(Duration::from_secs(5))))
     );
     assert!(app.popup.is_none());
     assert!(
-        app.command_for(&Gesture::Command("nonsense".to_owned())).is_none()
+        app.command_for(&Input::Command("nonsense".to_owned())).is_none()
             && app.notices.message.is_some()
     );
 }

@@ -41,18 +41,18 @@ fn is_addition(command: Option<HostCommand>) -> bool {
 
 #[test]
 fn lone_node_suggests_a_practice_peer_and_adds_one() {
-    let mut app = showing(own_node(0).run_snapshot(1_000));
+    let mut app = showing(own_node(0).snapshot(1_000));
     assert_shows(&mut app, &["Add a practice peer:", "press A"]);
     assert!(is_addition(press(&mut app, "A")));
     assert!(is_addition(press(&mut app, ":add\n")));
 
-    show(&mut app, with_practice_peer("127.0.0.1:50000").run_snapshot(2_000));
+    show(&mut app, with_practice_peer("127.0.0.1:50000").snapshot(2_000));
     assert_shows(&mut app, &["Try M to spread a rumor"]);
 }
 
 #[test]
 fn suggestion_begins_with_esc_while_the_user_types_a_rumor() {
-    let mut app = showing(own_node(0).run_snapshot(1_000));
+    let mut app = showing(own_node(0).snapshot(1_000));
     press(&mut app, "M");
     assert_shows(&mut app, &["press Esc, then A"]);
 }
@@ -65,7 +65,7 @@ fn member_of_a_class_is_told_why_it_cannot_have_one() {
         ..Host::single_node()
     }));
 
-    let mut app = showing(run.run_snapshot(1_000));
+    let mut app = showing(run.snapshot(1_000));
     assert_lacks(&mut app, "practice peer");
     assert_eq!(press(&mut app, "A"), None);
     assert_shows(&mut app, &["practice peer: not in a class"]);
@@ -74,11 +74,11 @@ fn member_of_a_class_is_told_why_it_cannot_have_one() {
 #[test]
 fn only_a_peer_on_this_machine_is_marked() {
     assert_shows(
-        &mut showing(with_practice_peer("127.0.0.1:50000").run_snapshot(1_000)),
+        &mut showing(with_practice_peer("127.0.0.1:50000").snapshot(1_000)),
         &["p1 practice"],
     );
     assert_lacks(
-        &mut showing(with_practice_peer("192.168.1.9:50000").run_snapshot(1_000)),
+        &mut showing(with_practice_peer("192.168.1.9:50000").snapshot(1_000)),
         "p1 practice",
     );
 }
@@ -87,5 +87,5 @@ fn only_a_peer_on_this_machine_is_marked() {
 fn removed_practice_peer_is_not_awaited() {
     let mut run = with_practice_peer("127.0.0.1:50000");
     run.close(1_000, 0, 1, 1, DisconnectReason::Goodbye(GoodbyeReason::ShuttingDown));
-    assert_shows(&mut showing(run.run_snapshot(2_000)), &["Add a practice peer:"]);
+    assert_shows(&mut showing(run.snapshot(2_000)), &["Add a practice peer:"]);
 }

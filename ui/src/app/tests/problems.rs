@@ -43,13 +43,13 @@ fn keys_in_the_list_apply_to_the_node_of_the_problem() {
 
     let ban = app
         .ui
-        .summary
+        .snapshot
         .assessment
         .problems()
         .iter()
         .position(|it| it.headline.contains("n3 has banned"))
         .unwrap();
-    assert!(app.ui.summary.assessment.problems()[ban].problem.keys.starts_with("Press 3 "));
+    assert!(app.ui.snapshot.assessment.problems()[ban].problem.keys.starts_with("Press 3 "));
     press(&mut app, &format!("E{}3", "j".repeat(ban)));
     assert!(
         page(&mut app).contains("Peers of n3") && page(&mut app).contains("banned for another")

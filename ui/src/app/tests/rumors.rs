@@ -8,7 +8,7 @@ use rumormill_node::proto::chat::MAX_LENGTH;
 use rumormill_node::proto::{ConnectionId, Event};
 use rumormill_scenario::state::limits::RELAYS;
 use rumormill_scenario::state::model::{
-    Answer, CommandEffect, Direction, HostReport, Receipt, Refusal, RelayKind, Sent,
+    Answer, CommandEffect, Direction, Receipt, Refusal, RelayKind, Sent,
 };
 use rumormill_scenario::testing::run::{Run, id, transaction};
 
@@ -49,15 +49,15 @@ fn say(run: &mut Run, millis: u64, text: &str) -> Hash256 {
 }
 
 /// Shows a snapshot that brings the host's next answer.
-fn answer(app: &mut App, mut snapshot: RunSnapshot, answer: Answer) {
-    snapshot.host = Arc::clone(&app.ui.host_status);
-    Arc::make_mut(&mut snapshot.host).update(HostReport::Answer(answer));
+fn answer(app: &mut App, mut snapshot: Arc<Snapshot>, answer: Answer) {
+    edit(&mut snapshot).host_status = Arc::clone(&app.ui.snapshot.host_status);
+    Arc::make_mut(&mut edit(&mut snapshot).host_status).add_answer(answer);
     show(app, snapshot);
 }
 
 /// The dashboard of a node whose user has pressed `M`.
 fn chatting(run: &mut Run) -> App {
-    let mut app = showing(run.run_snapshot(60_000));
+    let mut app = showing(run.snapshot(60_000));
     press(&mut app, "M");
     app
 }
@@ -79,7 +79,7 @@ fn rumor_stays_above_blocks_and_other_messages() {
         run.mined(2_000 + number, 0, number, number);
     }
 
-    let mut app = showing(run.run_snapshot(600_000));
+    let mut app = showing(run.snapshot(600_000));
     let page = screen(&mut app, SMALL);
     let row = page.lines().find(|row| row.contains("★ :8002  can you hear me?"));
     assert!(row.is_some_and(|row| row.ends_with(":8001 → you")), "{page}");
@@ -99,7 +99,7 @@ fn flood_leaves_the_blocks_and_the_rumors_of_others() {
     }
 
     for size in [SMALL, (130, 40), (200, 55)] {
-        let page = screen(&mut showing(run.run_snapshot(3_000)), size);
+        let page = screen(&mut showing(run.snapshot(3_000)), size);
         for part in ["hello", "buy now", "■ block 1", "■ block 2"] {
             assert!(page.contains(part), "{part} in\n{page}");
         }
@@ -114,7 +114,7 @@ fn flood_in_many_names_is_bounded_too() {
         hear(&mut run, 1_000 + u64::from(origin), origin, "buy now");
     }
 
-    let snapshot = run.run_snapshot(3_000);
+    let snapshot = run.snapshot(3_000);
     assert_eq!(snapshot.rumor_senders.len(), 72);
     assert_eq!(screen(&mut showing(snapshot), (200, 55)).matches("buy now").count(), 11);
 }
@@ -124,7 +124,7 @@ fn longest_rumor_fits_a_small_screen() {
     let mut run = node_with_peers(1);
     hear(&mut run, 1_000, 1, &"word ".repeat(MAX_LENGTH / 5));
 
-    let page = screen(&mut showing(run.run_snapshot(2_000)), SMALL);
+    let page = screen(&mut showing(run.snapshot(2_000)), SMALL);
     assert_eq!(page.matches("word").count(), MAX_LENGTH / 5, "{page}");
     assert!(page.contains(":8001 → you"), "{page}");
 }
@@ -134,7 +134,7 @@ fn rumor_neither_controls_the_terminal_nor_speaks_for_the_user() {
     let mut run = node_with_peers(1);
     hear(&mut run, 1_000, 0, "a\x1b[2J\nb");
 
-    let page = screen(&mut showing(run.run_snapshot(2_000)), SMALL);
+    let page = screen(&mut showing(run.snapshot(2_000)), SMALL);
     assert!(page.contains("★ someone  a\u{fffd}[2J\u{fffd}b"), "{page}");
 }
 
@@ -150,7 +150,7 @@ fn command_takes_a_sender_only_from_its_first_word() {
     assert_eq!(press(&mut cluster, ":publish is n2 down?\n"), rumor(0, "is n2 down?"));
     assert_eq!(press(&mut cluster, ":publish n99\n"), None);
 
-    let mut single = showing(node_with_peers(1).run_snapshot(1_000));
+    let mut single = showing(node_with_peers(1).snapshot(1_000));
     assert_eq!(press(&mut single, ":publish you there?\n"), rumor(0, "you there?"));
 }
 
@@ -168,7 +168,7 @@ fn text_that_is_too_long_can_be_shortened() {
 
 #[test]
 fn second_line_is_a_rumor_too() {
-    let mut app = showing(node_with_peers(1).run_snapshot(1_000));
+    let mut app = showing(node_with_peers(1).snapshot(1_000));
     assert_eq!(press(&mut app, "Mhello there\n"), rumor(0, "hello there"));
     assert_eq!(press(&mut app, "one more q"), None);
     assert_eq!(press(&mut app, "uestion\n"), rumor(0, "one more question"));
@@ -202,7 +202,7 @@ fn chat_is_above_the_line_and_the_other_messages_are_below_it() {
 #[test]
 fn line_opens_in_sight_from_anywhere() {
     for keys in ["6", "?", "E", "f", "Z", "w/nothing\n"] {
-        let mut app = showing(node_with_peers(1).run_snapshot(1_000));
+        let mut app = showing(node_with_peers(1).snapshot(1_000));
         press(&mut app, &format!("{keys}Mhello"));
         for size in [(130, 40), SMALL, (60, 15), (20, 4)] {
             let page = screen(&mut app, size);
@@ -218,12 +218,12 @@ fn clicks_leave_the_line_open_and_ctrl_c_closes_it() {
     press(&mut app, "half a thought");
     screen(&mut app, SMALL);
     for row in 0..SMALL.1 - 1 {
-        app.command_for(&Input::Click { column: 22, row }.into());
+        app.command_for(&Input::Click { column: 22, row });
     }
 
     assert_eq!(typed(&app), "half a thought");
     assert_eq!(app.ui.focus(), focus);
-    assert_eq!(app.command_for(&Input::Key(CONTROL_C).into()), None);
+    assert_eq!(app.command_for(&Input::Key(CONTROL_C)), None);
     assert!(app.typing.rumor_line().is_none());
 }
 
@@ -246,7 +246,7 @@ fn line_sends_neither_nothing_nor_too_much() {
 #[test]
 fn pasted_lines_wait_for_enter() {
     let mut app = chatting(&mut node_with_peers(1));
-    assert_eq!(app.command_for(&Input::Paste("one\nquestion\n".to_owned()).into()), None);
+    assert_eq!(app.command_for(&Input::Paste("one\nquestion\n".to_owned())), None);
     assert_eq!(press(&mut app, "\n"), rumor(0, "one question"));
 }
 
@@ -257,14 +257,14 @@ fn refused_rumor_returns_to_an_empty_line() {
     let mut app = chatting(&mut run);
     press(&mut app, "first\nsecond\n");
 
-    answer(&mut app, run.run_snapshot(61_000), Ok(Receipt::plain("sent")));
+    answer(&mut app, run.snapshot(61_000), Ok(Receipt::plain("sent")));
     assert_eq!(typed(&app), "");
-    answer(&mut app, run.run_snapshot(62_000), refusal());
+    answer(&mut app, run.snapshot(62_000), refusal());
     assert_eq!(typed(&app), "second");
     assert!(screen(&mut app, SMALL).contains("the node is busy"));
 
     press(&mut app, "\nthird");
-    answer(&mut app, run.run_snapshot(63_000), refusal());
+    answer(&mut app, run.snapshot(63_000), refusal());
     assert_eq!(typed(&app), "third");
 }
 
@@ -273,14 +273,14 @@ fn longest_rumor_of_wide_characters_can_be_read_on_a_small_screen() {
     let mut run = node_with_peers(1);
     hear(&mut run, 1_000, 1, &"漢".repeat(MAX_LENGTH));
 
-    let page = screen(&mut showing(run.run_snapshot(2_000)), SMALL);
+    let page = screen(&mut showing(run.snapshot(2_000)), SMALL);
     assert_eq!(page.matches('漢').count(), MAX_LENGTH, "{page}");
 }
 
 #[test]
 fn own_rumor_waits_until_a_peer_gets_it_or_its_time_is_up() {
     let row_at = |run: &mut Run, millis| {
-        let page = screen(&mut showing(run.run_snapshot(millis)), SMALL);
+        let page = screen(&mut showing(run.snapshot(millis)), SMALL);
         page.lines().find(|row| row.contains("anybody there?")).unwrap().to_owned()
     };
     let mut lonely = node_with_peers(0);
@@ -323,7 +323,7 @@ fn long_chat_leaves_no_rows_without_text() {
         let message = say(&mut run, millis, &format!("line {number}"));
 
         let effect = CommandEffect::Sent(Sent::Known { kind: RelayKind::Message, id: message });
-        answer(&mut app, run.run_snapshot(millis), Ok(Receipt { text: String::new(), effect }));
+        answer(&mut app, run.snapshot(millis), Ok(Receipt { text: String::new(), effect }));
     }
 
     let page = screen(&mut app, (130, 40));
@@ -340,7 +340,7 @@ fn selection_goes_from_the_chat_to_the_other_messages() {
         run.mined(2_000 + height, 0, height, height);
     }
 
-    let mut app = showing(run.run_snapshot(3_000));
+    let mut app = showing(run.snapshot(3_000));
     screen(&mut app, SMALL);
     for (keys, expected) in
         [("w", "first"), ("j", "second"), ("j", "block 30"), ("G", "block 1 "), ("g", "first")]

@@ -86,7 +86,7 @@ fn download_has_its_map_beside_all_other_parts() {
 #[test]
 fn node_without_peers_says_how_to_get_one() {
     let mut snapshot = snapshots::single_node(snapshots::TICK);
-    snapshot.controls.peers = true;
+    snapshot.host.abilities.peers = true;
     (snapshot.nodes[0].peers, snapshot.nodes[0].address) = (Vec::new(), "0.0.0.0:8080".to_owned());
     let page = text(&drawn(&mut single_node(snapshot), 80, 24));
     assert!(

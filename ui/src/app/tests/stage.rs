@@ -248,9 +248,9 @@ fn story_goes_on_beyond_its_listed_scenes() {
     for _ in 0..MOMENTS {
         run.apply(0, RunEvent::Scene(Scene::default()));
     }
-    let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, run.run_snapshot(0));
+    let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, run.snapshot(0));
 
     run.apply(1, RunEvent::Scene(Scene { select: Some(1), ..Scene::default() }));
-    show(&mut app, run.run_snapshot(1));
+    show(&mut app, run.snapshot(1));
     assert_eq!(app.ui.node, 1);
 }

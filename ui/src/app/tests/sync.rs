@@ -4,7 +4,7 @@ use super::*;
 use crate::style::palette::ColorDepth;
 use rumormill_scenario::Preset;
 use rumormill_scenario::run::LiveSimulation;
-use rumormill_scenario::state::model::RunSnapshot;
+use rumormill_scenario::state::model::Snapshot;
 use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::sync::LazyLock;
@@ -42,15 +42,15 @@ const LATE: u32 = 5;
 
 /// The run at one of the moments that the tests look at. It is played once, because mining its
 /// chain takes seconds.
-fn after(seconds: u64) -> RunSnapshot {
-    static MOMENTS: LazyLock<BTreeMap<u64, RunSnapshot>> =
+fn after(seconds: u64) -> Arc<Snapshot> {
+    static MOMENTS: LazyLock<BTreeMap<u64, Arc<Snapshot>>> =
         LazyLock::new(|| play(&[3, 18, 40, 160]));
     MOMENTS[&seconds].clone()
 }
 
-fn play(moments: &[u64]) -> BTreeMap<u64, RunSnapshot> {
+fn play(moments: &[u64]) -> BTreeMap<u64, Arc<Snapshot>> {
     let preset = Preset::parse("slow-line", SLOW_LINE).unwrap();
-    let mut run = LiveSimulation::start(preset, None, Rc::new(|_, _| String::new()));
+    let mut run = LiveSimulation::start(preset, None, Rc::new(|_, _, _| String::new()));
 
     let mut snapshots = BTreeMap::new();
     for &second in moments {
@@ -58,12 +58,12 @@ fn play(moments: &[u64]) -> BTreeMap<u64, RunSnapshot> {
         while run.is_skipping() {
             run.turn();
         }
-        snapshots.insert(second, run.run_snapshot(Duration::ZERO));
+        snapshots.insert(second, run.snapshot(Duration::ZERO));
     }
     snapshots
 }
 
-fn sync_view(snapshot: RunSnapshot, keys: &str) -> App {
+fn sync_view(snapshot: Arc<Snapshot>, keys: &str) -> App {
     let mut app =
         App::new(Options { theme: ThemeName::Dark, colors: ColorDepth::Rgb, ..Options::default() });
     app.set_run_snapshot(snapshot);

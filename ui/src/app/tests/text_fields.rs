@@ -13,10 +13,10 @@ use std::sync::LazyLock;
 
 const ESC: u8 = 0x1b;
 
-static HASHING: LazyLock<RunSnapshot> = LazyLock::new(|| stage_with("hash"));
-static TAMPERING: LazyLock<RunSnapshot> = LazyLock::new(|| stage_with("tamper"));
+static HASHING: LazyLock<Arc<Snapshot>> = LazyLock::new(|| stage_with("hash"));
+static TAMPERING: LazyLock<Arc<Snapshot>> = LazyLock::new(|| stage_with("tamper"));
 
-fn stage_with(panel: &str) -> RunSnapshot {
+fn stage_with(panel: &str) -> Arc<Snapshot> {
     let changes = [
         r#"engine="simulation""#.to_owned(),
         r#"stage=[{ panel = "chain" }]"#.to_owned(),
@@ -30,7 +30,7 @@ fn stage_with(panel: &str) -> RunSnapshot {
 /// A dashboard for each kind of field, which is open and empty.
 fn fields() -> Vec<App> {
     let cluster = snapshots::snapshot(snapshots::TICK).into_run();
-    let single = dozen::node_with_peers(1).run_snapshot(1_000);
+    let single = dozen::node_with_peers(1).snapshot(1_000);
     let mut fields = Vec::new();
     for (run, keys, mode) in [
         (&cluster, ":", InputMode::Command),
@@ -55,9 +55,9 @@ fn fields() -> Vec<App> {
 fn deliver(app: &mut App, events: Vec<Event>) -> Vec<HostCommand> {
     let mut commands = Vec::new();
     for event in events {
-        let Event::Gesture(gesture) = event else { panic!("nobody has asked the terminal") };
-        for gesture in meaning_of(gesture, app) {
-            commands.extend(app.command_for(&gesture));
+        let Event::Input(input) = event else { panic!("nobody has asked the terminal") };
+        for input in meaning_of(input, app) {
+            commands.extend(app.command_for(&input));
         }
     }
     commands
@@ -188,9 +188,9 @@ fn two_ctrl_cs_quit_from_a_command_over_a_text_on_the_stage() {
     let mut app = app();
     press(&mut app, ":");
     show(&mut app, HASHING.clone());
-    assert_eq!(app.command_for(&Input::Key(CONTROL_C).into()), None);
+    assert_eq!(app.command_for(&Input::Key(CONTROL_C)), None);
     assert_eq!(
-        app.command_for(&Input::Key(CONTROL_C).into()),
+        app.command_for(&Input::Key(CONTROL_C)),
         Some(HostCommand::Playback(PlaybackRequest::Quit))
     );
 }

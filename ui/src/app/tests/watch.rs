@@ -10,7 +10,7 @@ use std::time::Duration;
 
 /// Twenty minutes in which carol has crashed, alice has banned a peer, visitors have come and gone,
 /// and bob has fallen silent.
-fn watched() -> RunSnapshot {
+fn watched() -> Arc<Snapshot> {
     let mut run = Run::of_kind(RunKind::Watch, &["alice", "bob", "carol"], 1_700_000_000);
     (0..2).for_each(|node| run.started(0, node, 0));
     let peer = NamedPeer { id: id(9), name: "mallory".to_owned() };
@@ -41,7 +41,7 @@ fn watched() -> RunSnapshot {
     }
     run.traffic(1_188_000, 1, &[]);
     run.apply(1_192_000, RunEvent::Silent { node: 1, reason: "no answer within 3 s".to_owned() });
-    run.run_snapshot(1_200_000)
+    run.snapshot(1_200_000)
 }
 
 #[test]
@@ -68,7 +68,7 @@ fn node_that_crashed_before_anybody_watched_has_no_zeros() {
         1_000,
         RunEvent::Offline { node: 0, id: id(0), address: ([127, 0, 0, 1], 8080).into(), incidents },
     );
-    let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, run.run_snapshot(2_000));
+    let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, run.snapshot(2_000));
 
     for view in ViewId::ALL {
         press(&mut app, &view.digit().to_string());
@@ -114,7 +114,7 @@ fn log_has_no_generated_payments_and_one_warning_for_an_address_that_keeps_faili
         );
     }
 
-    let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, run.run_snapshot(10_000));
+    let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, run.snapshot(10_000));
     press(&mut app, "8");
     let page = text(&drawn(&mut app, 130, 40));
     assert_eq!(
@@ -137,7 +137,7 @@ fn time_beside_a_route_is_that_of_the_route() {
     run.received(2_500, 2, 1, 1, (1, 2));
 
     for size in [(80, 24), (130, 40), (200, 55)] {
-        let mut app = dozen::showing(run.run_snapshot(3_000));
+        let mut app = dozen::showing(run.snapshot(3_000));
         press(&mut app, ":alice\n2");
         let page = dozen::screen(&mut app, size);
         let row = page.lines().find(|row| row.contains("bob → alice")).expect(&page);
@@ -154,11 +154,11 @@ fn time_beside_a_route_is_that_of_the_route() {
 fn empty_watch_names_a_cluster_that_it_cannot_reach() {
     let mut run = Run::of_kind(RunKind::Watch, &[], 1_700_000_000);
     run.run_state.report(HostReport::Identity(Host::watch(true)));
-    let page = text(&drawn(&mut dozen::showing(run.run_snapshot(1_000)), 80, 24));
+    let page = text(&drawn(&mut dozen::showing(run.snapshot(1_000)), 80, 24));
     assert!(page.contains("None of your nodes runs"), "{page}");
 
     run.run_state.set_unreachable(vec!["your cluster hello has no RPC server".to_owned()]);
-    let page = text(&drawn(&mut dozen::showing(run.run_snapshot(2_000)), 80, 24));
+    let page = text(&drawn(&mut dozen::showing(run.snapshot(2_000)), 80, 24));
     assert!(
         page.contains("your cluster hello has no RPC server") && !page.contains("None of"),
         "{page}"

@@ -541,7 +541,7 @@ mod tests {
         assert!(error("pause n1").contains("use pause-node n1"));
         assert!(error("disconnect").contains("name a peer"));
         let mut ui = ui();
-        ui.host.abilities.faults = false;
+        ui.snapshot.host.abilities.faults = false;
         assert!(
             run("kill n1", &mut ui).is_err_and(|error| error.contains("not available in this run"))
         );

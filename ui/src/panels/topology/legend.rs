@@ -28,7 +28,7 @@ pub(super) type Entry = (&'static str, Style, String);
 pub(super) fn states(ctx: &RenderContext<'_>) -> Vec<Entry> {
     let theme = ctx.theme;
     let snapshot = ctx.snapshot;
-    let mut states = ctx.ui.summary.assessment.counts();
+    let mut states = ctx.ui.snapshot.assessment.counts();
     states.retain(|(condition, _)| *condition != Condition::InSync);
     // List the branches first, and then the worst conditions, so that a narrow legend loses the
     // mildest.

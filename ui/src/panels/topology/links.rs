@@ -299,7 +299,7 @@ fn is_of(link: &Link, node: u32) -> bool {
 fn is_wanted(ctx: &RenderContext<'_>, lines: Lines, link: &Link, kind: Kind) -> bool {
     // All members of a class are linked to the dashboard's node, n0. Hide those links unless they
     // are selected, because they would obscure the links among the members.
-    if ctx.ui.host.kind == HostKind::Class && link.from == 0 {
+    if ctx.ui.snapshot.host.kind == HostKind::Class && link.from == 0 {
         return kind.is_selected() || link.to == LinkEnd::Node(ctx.ui.node);
     }
     lines != Lines::OfSelected || is_of(link, ctx.ui.node) || kind >= Kind::Troubled

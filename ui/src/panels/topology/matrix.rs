@@ -50,7 +50,7 @@ pub(crate) fn width(nodes: usize, spare: u16) -> u16 {
 
 pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, rows: &SharedRows) {
     let snapshot = ctx.snapshot;
-    let states = LinkStates::new(snapshot, &ctx.ui.summary.assessment);
+    let states = LinkStates::new(snapshot, &ctx.ui.snapshot.assessment);
     let connected = states.iter().filter(|(_, state)| state.is_connected()).count();
     let inside =
         ctx.frame(area, "Links", &format!("{} connected", format::exact(connected as u64)));

@@ -147,7 +147,7 @@ fn has_groups(snapshot: &Snapshot) -> bool {
 /// are added later are placed between the others, but many cause a new layout.
 pub(super) fn points(ctx: &RenderContext<'_>) -> usize {
     let all = ctx.snapshot.nodes.len() + ctx.snapshot.external_peers.len();
-    if all > ctx.ui.planned + ADDED_NODES || ctx.ui.host.kind == HostKind::Class {
+    if all > ctx.ui.planned + ADDED_NODES || ctx.ui.snapshot.host.kind == HostKind::Class {
         all
     } else {
         ctx.ui.planned

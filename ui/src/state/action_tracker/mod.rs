@@ -90,9 +90,9 @@ impl ActionTracker {
         }
     }
 
-    pub(super) fn follow(&mut self, snapshot: &Snapshot, host: Host, assessment: &Assessment) {
+    pub(super) fn follow(&mut self, snapshot: &Snapshot) {
         let before = self.milestone();
-        self.update_progress(snapshot, host, assessment);
+        self.update_progress(snapshot, snapshot.host, &snapshot.assessment);
 
         self.age_of_news = match self.milestone() {
             None => None,

@@ -1,7 +1,7 @@
 //! The input of a Windows console, which reports whole events.
 
 use super::event::Event;
-use crate::keys::{Gesture, Input, Key, KeyCode};
+use crate::keys::{Input, Key, KeyCode};
 use ratatui::crossterm::event::{
     self, KeyEvent, KeyEventKind, KeyModifiers, MouseButton, MouseEvent, MouseEventKind,
 };
@@ -34,32 +34,32 @@ impl Events {
 
 /// Translates an event of the console, if the dashboard uses it.
 fn translate(event: event::Event) -> Option<Event> {
-    let gesture = match event {
+    let input = match event {
         event::Event::Key(key) if key.kind == KeyEventKind::Release => return None,
         event::Event::Key(key) if key.code.is_char(']') && key.modifiers == KeyModifiers::ALT => {
             return Some(Event::Answer);
         }
-        event::Event::Key(key) => gesture_of_key(key)?,
+        event::Event::Key(key) => input_of_key(key)?,
         event::Event::Mouse(MouseEvent { kind, column, row, .. }) => match kind {
-            MouseEventKind::Down(MouseButton::Left) => Input::Click { column, row }.into(),
-            MouseEventKind::Down(MouseButton::Right) => Gesture::RightClick { column, row },
-            MouseEventKind::ScrollUp => Input::Wheel { column, row, up: true }.into(),
-            MouseEventKind::ScrollDown => Input::Wheel { column, row, up: false }.into(),
+            MouseEventKind::Down(MouseButton::Left) => Input::Click { column, row },
+            MouseEventKind::Down(MouseButton::Right) => Input::RightClick { column, row },
+            MouseEventKind::ScrollUp => Input::Wheel { column, row, up: true },
+            MouseEventKind::ScrollDown => Input::Wheel { column, row, up: false },
             _ => return None,
         },
-        event::Event::Paste(text) => Input::Paste(text).into(),
+        event::Event::Paste(text) => Input::Paste(text),
         _ => return None,
     };
-    Some(Event::Gesture(gesture))
+    Some(Event::Input(input))
 }
 
-fn gesture_of_key(event: KeyEvent) -> Option<Gesture> {
+fn input_of_key(event: KeyEvent) -> Option<Input> {
     let key = Key {
         code: key_code(event.code)?,
         control: event.modifiers.contains(KeyModifiers::CONTROL),
     };
     if !event.modifiers.contains(KeyModifiers::ALT) {
-        return Some(Input::Key(key).into());
+        return Some(Input::Key(key));
     }
 
     // Windows reports AltGr as Ctrl and Alt, with the character that it has produced. A shortcut
@@ -69,9 +69,9 @@ fn gesture_of_key(event: KeyEvent) -> Option<Gesture> {
         _ => false,
     };
     Some(if key.control && is_symbol {
-        Input::Key(Key { control: false, ..key }).into()
+        Input::Key(Key { control: false, ..key })
     } else {
-        Gesture::Alt(key)
+        Input::Alt(key)
     })
 }
 
@@ -102,8 +102,8 @@ fn key_code(code: event::KeyCode) -> Option<KeyCode> {
 mod tests {
     use super::*;
 
-    fn pressed(character: char, modifiers: KeyModifiers) -> Gesture {
-        gesture_of_key(KeyEvent::new(event::KeyCode::Char(character), modifiers)).unwrap()
+    fn pressed(character: char, modifiers: KeyModifiers) -> Input {
+        input_of_key(KeyEvent::new(event::KeyCode::Char(character), modifiers)).unwrap()
     }
 
     fn key(name: &str) -> Key {
@@ -120,17 +120,17 @@ mod tests {
 
     #[test]
     fn modifiers_are_kept() {
-        assert_eq!(pressed('q', KeyModifiers::NONE), Input::Key(key("q")).into());
-        assert_eq!(pressed('q', KeyModifiers::CONTROL), Input::Key(key("Ctrl-Q")).into());
-        assert_eq!(pressed('q', KeyModifiers::ALT), Gesture::Alt(key("q")));
+        assert_eq!(pressed('q', KeyModifiers::NONE), Input::Key(key("q")));
+        assert_eq!(pressed('q', KeyModifiers::CONTROL), Input::Key(key("Ctrl-Q")));
+        assert_eq!(pressed('q', KeyModifiers::ALT), Input::Alt(key("q")));
     }
 
     #[test]
     fn character_typed_with_altgr_is_no_shortcut() {
         let altgr = KeyModifiers::CONTROL | KeyModifiers::ALT;
         for character in "[]{}|$@€ą".chars() {
-            assert_eq!(pressed(character, altgr), Input::Key(key(&character.to_string())).into());
+            assert_eq!(pressed(character, altgr), Input::Key(key(&character.to_string())));
         }
-        assert_eq!(pressed('q', altgr), Gesture::Alt(key("Ctrl-Q")));
+        assert_eq!(pressed('q', altgr), Input::Alt(key("Ctrl-Q")));
     }
 }

@@ -1,7 +1,7 @@
 //! What one character or escape sequence means, in the dialects of xterm, rxvt, kitty and the Linux
 //! console.
 
-use crate::keys::{Gesture, Input, Key, KeyCode};
+use crate::keys::{Input, Key, KeyCode};
 use std::ops::RangeInclusive;
 
 pub(super) const ESC: u8 = 0x1b;
@@ -28,7 +28,7 @@ const MOUSE_OFFSET: u32 = 32;
 
 /// Decodes one complete character or escape sequence into a key or mouse input. Returns `None` for
 /// anything that the dashboard has no use for.
-pub(super) fn decode(bytes: &[u8]) -> Option<Gesture> {
+pub(super) fn decode(bytes: &[u8]) -> Option<Input> {
     match bytes {
         // Mouse reports have three encodings: X10's raw bytes, SGR's numbers and rxvt's numbers.
         [ESC, b'[', b'M', button, column, row] => {
@@ -50,7 +50,7 @@ pub(super) fn decode(bytes: &[u8]) -> Option<Gesture> {
         [ESC, b'[' | b'O', parameters @ .., last] => special_key(&numbers(parameters)?, *last),
 
         [ESC, rest @ ..] if !rest.is_empty() => match decode(rest)? {
-            Gesture::Input(Input::Key(key)) => Some(Gesture::Alt(key)),
+            Input::Key(key) => Some(Input::Alt(key)),
             _ => None,
         },
         _ => character(str::from_utf8(bytes).ok()?.parse().ok()?, 0),
@@ -68,22 +68,22 @@ fn numbers(parameters: &[u8]) -> Option<Vec<u32>> {
     Some(numbers)
 }
 
-fn mouse(report: &[u32]) -> Option<Gesture> {
+fn mouse(report: &[u32]) -> Option<Input> {
     let &[button, column, row] = report else { return None };
     // Positions begin at 1. A 0, which screen sends beyond column 223, is ignored.
     let column = u16::try_from(column).ok()?.checked_sub(1)?;
     let row = u16::try_from(row).ok()?.checked_sub(1)?;
 
     match button & !MOUSE_MODIFIERS {
-        0 => Some(Input::Click { column, row }.into()),
-        2 => Some(Gesture::RightClick { column, row }),
-        64 => Some(Input::Wheel { column, row, up: true }.into()),
-        65 => Some(Input::Wheel { column, row, up: false }.into()),
+        0 => Some(Input::Click { column, row }),
+        2 => Some(Input::RightClick { column, row }),
+        64 => Some(Input::Wheel { column, row, up: true }),
+        65 => Some(Input::Wheel { column, row, up: false }),
         _ => None,
     }
 }
 
-fn special_key(parameters: &[u32], last: u8) -> Option<Gesture> {
+fn special_key(parameters: &[u32], last: u8) -> Option<Input> {
     let number = *parameters.first()?;
     let modifiers = parameters.get(1).map_or(0, |sum| sum.saturating_sub(1));
 
@@ -122,7 +122,7 @@ fn numbered_key(number: u32) -> Option<KeyCode> {
     })
 }
 
-fn character(character: char, modifiers: u32) -> Option<Gesture> {
+fn character(character: char, modifiers: u32) -> Option<Input> {
     let code = match character {
         '\r' => KeyCode::Enter,
         '\t' if modifiers & SHIFT != 0 => KeyCode::BackTab,
@@ -149,7 +149,7 @@ fn typed_with_control(code: u8) -> Option<char> {
     }
 }
 
-fn press(code: KeyCode, modifiers: u32) -> Gesture {
+fn press(code: KeyCode, modifiers: u32) -> Input {
     let key = Key { code, control: modifiers & CONTROL != 0 };
-    if modifiers & (ALT | META) == 0 { Input::Key(key).into() } else { Gesture::Alt(key) }
+    if modifiers & (ALT | META) == 0 { Input::Key(key) } else { Input::Alt(key) }
 }

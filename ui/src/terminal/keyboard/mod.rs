@@ -1,4 +1,4 @@
-//! Turns what the terminal sends into [`Gesture`]s, and never waits for longer than it's asked to.
+//! Turns what the terminal sends into [`Input`]s, and never waits for longer than it's asked to.
 
 #[cfg(any(not(unix), test))]
 #[cfg_attr(unix, expect(dead_code, reason = "only its tests run here"))]
@@ -15,7 +15,7 @@ mod unix;
 
 use super::background::{self, AnswerFilter};
 use crate::app::App;
-use crate::keys::{Gesture, Input, Key, KeyCode};
+use crate::keys::{Input, Key, KeyCode};
 use crate::style::contrast::Rgb;
 #[cfg(not(unix))]
 use console::Events;
@@ -35,7 +35,7 @@ impl Keyboard {
     }
 
     /// Returns the inputs that arrive within `wait`. It can return earlier without any.
-    pub(super) fn read(&mut self, wait: Duration) -> io::Result<Vec<Gesture>> {
+    pub(super) fn read(&mut self, wait: Duration) -> io::Result<Vec<Input>> {
         let mut inputs = Vec::new();
         for event in self.events.read(wait)? {
             inputs.extend(self.answers.filter(event, Instant::now()));
@@ -45,7 +45,7 @@ impl Keyboard {
 
     /// Waits briefly for the terminal to report its background color, so that the first frame has
     /// the right colors. Returns the keys typed meanwhile.
-    pub(super) fn await_background(&mut self) -> io::Result<Vec<Gesture>> {
+    pub(super) fn await_background(&mut self) -> io::Result<Vec<Input>> {
         let asked = Instant::now();
         self.answers.expect(asked);
 
@@ -69,13 +69,13 @@ impl Keyboard {
 ///
 /// In tmux and screen, Esc followed quickly by a key is indistinguishable from Alt+key, which only
 /// text fields use.
-pub(crate) fn meaning_of(gesture: Gesture, app: &App) -> Vec<Gesture> {
-    match gesture {
-        Gesture::Alt(key) if cfg!(unix) && !app.takes_alt(key) => {
+pub(crate) fn meaning_of(input: Input, app: &App) -> Vec<Input> {
+    match input {
+        Input::Alt(key) if cfg!(unix) && !app.takes_alt(key) => {
             let escape = Key { code: KeyCode::Esc, control: false };
-            vec![Input::Key(escape).into(), Input::Key(key).into()]
+            vec![Input::Key(escape), Input::Key(key)]
         }
-        gesture => vec![gesture],
+        input => vec![input],
     }
 }
 

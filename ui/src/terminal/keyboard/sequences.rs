@@ -178,7 +178,7 @@ impl Splitter {
     fn end_sequence(&mut self) {
         let sequence = mem::take(&mut self.pending);
         match decode(&sequence) {
-            Some(gesture) => self.events.push(Event::Gesture(gesture)),
+            Some(input) => self.events.push(Event::Input(input)),
             // Two escape bytes that don't decode as Alt are the Esc key, followed by a click or a
             // paste.
             None if sequence.starts_with(&[ESC, ESC]) => self.split(&sequence, 1),
@@ -195,7 +195,7 @@ impl Splitter {
 
         if let Some(paste) = self.pending.strip_suffix(PASTE_END) {
             let text = String::from_utf8_lossy(&paste[PASTE_START.len()..]);
-            self.events.push(Event::Gesture(Input::Paste(text.into_owned()).into()));
+            self.events.push(Event::Input(Input::Paste(text.into_owned())));
             self.pending.clear();
         }
     }
@@ -229,7 +229,7 @@ impl Splitter {
     /// Emits the first `length` bytes as a key, and parses the remaining bytes again as new input.
     fn split(&mut self, bytes: &[u8], length: usize) {
         let (first, rest) = bytes.split_at(length);
-        self.events.extend(decode(first).map(Event::Gesture));
+        self.events.extend(decode(first).map(Event::Input));
         self.push_all(rest);
     }
 }

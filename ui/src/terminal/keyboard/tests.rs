@@ -3,22 +3,22 @@
 use super::decode::ESC;
 use super::event::Event;
 use super::sequences::{MAX_PASTE, MAX_SEQUENCE, PAUSE, Splitter};
-use crate::keys::{Gesture, Input};
+use crate::keys::Input;
 use crate::style::glyphs::GlyphSet;
 use proptest::prelude::*;
 use std::time::Duration;
 
 fn describe(event: Event) -> String {
-    let Event::Gesture(gesture) = event else { return "answer".to_owned() };
-    match gesture {
-        Gesture::Input(Input::Key(key)) => key.label(GlyphSet::Ascii),
-        Gesture::Alt(key) => format!("Alt-{}", key.label(GlyphSet::Ascii)),
-        Gesture::Input(Input::Paste(text)) => format!("paste({})", text.replace('\x1b', "%")),
-        Gesture::Input(Input::Click { column, row }) => format!("click({column},{row})"),
-        Gesture::Input(Input::Wheel { up, .. }) => {
+    let Event::Input(input) = event else { return "answer".to_owned() };
+    match input {
+        Input::Key(key) => key.label(GlyphSet::Ascii),
+        Input::Alt(key) => format!("Alt-{}", key.label(GlyphSet::Ascii)),
+        Input::Paste(text) => format!("paste({})", text.replace('\x1b', "%")),
+        Input::Click { column, row } => format!("click({column},{row})"),
+        Input::Wheel { up, .. } => {
             format!("wheel({})", if up { "up" } else { "down" })
         }
-        Gesture::RightClick { column, row } => format!("right({column},{row})"),
+        Input::RightClick { column, row } => format!("right({column},{row})"),
         other => panic!("{other:?}"),
     }
 }

@@ -1,15 +1,17 @@
 //! One incident is one problem and one event.
 
 use super::headlines;
-use crate::state::diagnosis::{Assessment, Condition, ProblemGroup};
+use crate::state::diagnosis::{Condition, ProblemGroup};
 use crate::state::limits::{ACTIONS, GROUPED_REPORTS};
-use crate::state::model::{Direction, EventGroup, RunKind, RunSnapshot, Severity, Snapshot};
+use crate::state::model::{Direction, EventGroup, RunKind, Severity, Snapshot};
 use crate::state::{Happening, Incident, RunEvent};
+use crate::testing::diagnosis::assess;
 use crate::testing::run::{Run, block, id};
 use rumormill_node::proto::{
     BanReason, ConnectionId, DialError, DisconnectReason, Event, PeerTraffic, Time,
 };
 use rumormill_node::wire::GoodbyeReason;
+use std::sync::Arc;
 use std::time::Duration;
 
 const NAMES: [&str; 5] = ["ann", "ben", "cyd", "dee", "eve"];
@@ -37,13 +39,13 @@ fn mesh() -> Run {
     run
 }
 
-fn look(run: &mut Run, millis: u64) -> RunSnapshot {
+fn look(run: &mut Run, millis: u64) -> Arc<Snapshot> {
     let now = run.now(millis);
     run.run_state.run_snapshot(now)
 }
 
 fn events(run: &mut Run, millis: u64) -> Vec<EventGroup> {
-    look(run, millis).pasts[0].events.to_vec()
+    look(run, millis).past.events.to_vec()
 }
 
 fn texts(run: &mut Run, millis: u64) -> Vec<String> {
@@ -51,7 +53,7 @@ fn texts(run: &mut Run, millis: u64) -> Vec<String> {
 }
 
 fn problems(snapshot: &Snapshot) -> Vec<ProblemGroup> {
-    Assessment::new(snapshot).problems().to_vec()
+    assess(snapshot).problems().to_vec()
 }
 
 fn see_shutdown(run: &mut Run, millis: u64, node: u32, peer: u32, connection: u64) {
@@ -217,14 +219,14 @@ fn bad_links_of_one_node_are_one_problem_and_one_event_and_show_in_its_strip() {
         }
     }
     let first = look(&mut run, 11_000);
-    assert_eq!(Assessment::new(&first).status().text, "eve has bad links");
+    assert_eq!(assess(&first).status().text, "eve has bad links");
     assert_eq!(headlines(&first), ["3 of eve's links are silent or keep dropping"]);
 
     let later = look(&mut run, 15_000);
-    let troubles = &later.pasts[0].records[&4].troubles;
+    let troubles = &later.past.records[&4].troubles;
     assert_eq!(troubles.len(), 1);
     assert_eq!(troubles[0].until - troubles[0].from, Duration::from_secs(4));
-    assert_eq!(later.pasts[0].records[&0].troubles, []);
+    assert_eq!(later.past.records[&0].troubles, []);
     assert_eq!(
         texts(&mut run, 70_000),
         ["eve's links recovered", "eve's links began to fail", "5 nodes started"]
@@ -237,12 +239,12 @@ fn watcher_does_not_vouch_for_the_time_before_it_began() {
     let incident = Incident { at: Time(run.now(0).0 - 600_000_000), what: Happening::Started };
     run.apply(0, RunEvent::Incidents { node: 0, incidents: vec![incident] });
     let snapshot = look(&mut run, 1_000);
-    assert_eq!(snapshot.pasts[0].records[&0].since, snapshot.clock.began);
+    assert_eq!(snapshot.past.records[&0].since, snapshot.clock.began);
 }
 
 fn condition(run: &mut Run, millis: u64, node: usize) -> Condition {
     let snapshot = look(run, millis);
-    Assessment::new(&snapshot).condition(&snapshot.nodes[node])
+    assess(&snapshot).condition(&snapshot.nodes[node])
 }
 
 #[test]
@@ -254,8 +256,8 @@ fn node_is_unreachable_while_its_peers_keep_their_connections() {
 
     let snapshot = look(&mut run, 12_000);
     assert_eq!(headlines(&snapshot), ["ben is unreachable from here, but its peers reach it"]);
-    assert_eq!(snapshot.pasts[0].events[0].event.text, "ben stopped answering");
-    assert_eq!(snapshot.pasts[0].records[&1].troubles[0].severity, Severity::Warning);
+    assert_eq!(snapshot.past.events[0].event.text, "ben stopped answering");
+    assert_eq!(snapshot.past.records[&1].troubles[0].severity, Severity::Warning);
 }
 
 #[test]
@@ -303,10 +305,7 @@ fn watcher_names_both_nodes_with_one_key() {
     }
     assert_eq!(headlines(&look(&mut run, 10_000)), ["ann and ben have the same key"]);
     assert!(
-        Assessment::new(&look(&mut run, 10_000))
-            .status()
-            .text
-            .starts_with("two nodes have the same key")
+        assess(&look(&mut run, 10_000)).status().text.starts_with("two nodes have the same key")
     );
 
     run.started(11_000, 1, 0);
@@ -405,8 +404,7 @@ fn nodes_get_five_seconds_to_find_each_other_after_a_fault() {
     let mut run = Run::new(2);
     run.apply(10_000, RunEvent::action(Some(1), "n1 is back".to_owned()));
     for (millis, problems) in [(14_999, 0), (15_000, 2)] {
-        run.snapshot(millis);
-        assert_eq!(run.run_state.assessment().problems().len(), problems);
+        assert_eq!(run.snapshot(millis).assessment.problems().len(), problems);
     }
 }
 
@@ -432,6 +430,6 @@ fn only_an_address_that_does_not_answer_may_have_no_node() {
 
         let snapshot = look(&mut run, 6_000);
         assert_eq!(problems(&snapshot)[0].advice, advice);
-        assert_eq!(run.run_state.assessment().health.1, "DEGRADED no peers");
+        assert_eq!(snapshot.assessment.health.1, "DEGRADED no peers");
     }
 }

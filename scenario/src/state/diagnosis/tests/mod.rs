@@ -3,11 +3,15 @@ mod incidents;
 use super::agreement::names;
 use super::progress::MIN_RUN_LAG;
 use super::*;
+use crate::state::model::Host;
+use crate::state::model::Problem;
 use crate::state::model::{
     Ban, BlockLine, BlockPlace, ChainBlock, Clock, FaultKind, Fork, Link, LinkEnd, Load, Mining,
     NodeState, Outbox, Peer, ProblemKind, ReputationChange, RunKind, Severity, Stall, Subject,
     Sync, SyncPhase,
 };
+use crate::testing::diagnosis::assess;
+use crate::testing::diagnosis::diagnose;
 use crate::testing::snapshots;
 
 const NOW: u64 = 1000;
@@ -216,7 +220,7 @@ fn nodes_that_still_connect_are_not_split() {
 #[test]
 fn dashboard_of_a_class_does_not_connect_members_that_are_separated() {
     let mut snapshot = partitioned();
-    snapshot.ranking = Some(Vec::new());
+    snapshot.host = Host::class();
     snapshot.links = [(0, 1), (0, 2), (0, 3), (1, 2), (1, 3), (2, 3)]
         .map(|(from, to)| Link { from, to: LinkEnd::Node(to), cut: from == 1, ..Link::default() })
         .to_vec();
@@ -362,7 +366,7 @@ fn lagging_node_is_reported_with_the_state_of_its_peers() {
 
 #[test]
 fn watcher_names_a_paused_download_and_not_how_long_it_has_seen_the_lag() {
-    let mut snapshot = Snapshot { kind: RunKind::Watch, ..healthy() };
+    let mut snapshot = Snapshot { kind: RunKind::Watch, host: Host::watch(false), ..healthy() };
     let node = &mut snapshot.nodes[1];
     node.state = NodeState::Lagging;
     node.lag = 6;
@@ -373,7 +377,7 @@ fn watcher_names_a_paused_download_and_not_how_long_it_has_seen_the_lag() {
     assert!(problem(&snapshot).text.starts_with("n1 has its sync paused. "));
     snapshot.nodes[1].state = NodeState::Ok;
     snapshot.nodes[1].lag = 0;
-    assert_eq!(Assessment::new(&snapshot).status().text, "n1 has its sync paused");
+    assert_eq!(assess(&snapshot).status().text, "n1 has its sync paused");
 }
 
 #[test]
@@ -393,6 +397,7 @@ fn flood_is_reported_once() {
     assert_no_problems(&snapshot);
 
     snapshot.kind = RunKind::Watch;
+    snapshot.host = Host::watch(false);
     let found = problem(&snapshot);
     assert_eq!(found.text, "dave floods n0 with 1,500 messages a second");
     assert_eq!(found.subject, Subject::Peer { node: 0, connection: 99 });
@@ -633,6 +638,12 @@ fn overloaded_machine_is_reported() {
 fn problems_are_sorted_by_severity() {
     let problems = diagnose(&snapshots::snapshot(snapshots::TICK));
     assert!(problems.is_sorted_by_key(|problem| Reverse(problem.severity)));
-    let texts: Vec<_> = problems.into_iter().map(|problem| problem.text_with_keys()).collect();
+    let texts: Vec<_> = problems
+        .into_iter()
+        .map(|problem| match problem.remedy {
+            Some(remedy) => format!("{} ({remedy:?})", problem.text),
+            None => problem.text,
+        })
+        .collect();
     insta::assert_snapshot!(texts.join("\n"));
 }

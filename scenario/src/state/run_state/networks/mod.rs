@@ -5,8 +5,7 @@
 
 use super::RunState;
 use crate::state::limits::NETWORKS;
-use crate::state::model::{Past, RunKind, Snapshot};
-use rumormill_node::chain::BlockId;
+use crate::state::model::{RunKind, Snapshot};
 use rumormill_node::proto::Time;
 use rumormill_node::small_map::SmallMap;
 use rumormill_node::util::sanitize;
@@ -93,32 +92,6 @@ impl RunState {
             other.base.clone_from(&self.base);
             snapshot.other_networks.push(other.snapshot(now));
         }
-    }
-
-    /// Returns the reason why each invalid block is invalid, in all networks.
-    pub(super) fn flaws(&self) -> SmallMap<BlockId, String> {
-        let mut flaws = SmallMap::new();
-        for network in std::iter::once(self).chain(&self.networks.others) {
-            network.fold.tree.list_flaws(&mut flaws);
-        }
-        flaws
-    }
-
-    pub(super) fn rumor_senders(&self) -> SmallMap<u64, String> {
-        let mut senders = SmallMap::new();
-        for network in std::iter::once(self).chain(&self.networks.others) {
-            network.fold.relays.list_rumor_senders(&network.fold.names, &mut senders);
-        }
-        senders
-    }
-
-    /// Returns the event history of each network in a snapshot of this state.
-    pub(super) fn pasts(&mut self, snapshot: &Snapshot) -> Vec<Past> {
-        let mut pasts = vec![self.past(snapshot)];
-        for (other, network) in self.networks.others.iter_mut().zip(&snapshot.other_networks) {
-            pasts.push(other.past(network));
-        }
-        pasts
     }
 }
 

@@ -8,7 +8,7 @@ use rumormill_node::proto::Event;
 
 fn watched(names: &[&str]) -> Run {
     let mut run = Run::of_kind(RunKind::Watch, names, 1_700_000_000);
-    run.run_state.base.controls.joining = true;
+    run.run_state.base.host.abilities.joining = true;
     run
 }
 

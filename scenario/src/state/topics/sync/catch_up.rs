@@ -148,7 +148,7 @@ mod tests {
         run.tip(500, 0, 15, 15);
         run.sync(500, 0, SyncPhase::Synced, 15, 15);
 
-        let snapshot = run.run_snapshot(1_000);
+        let snapshot = run.snapshot(1_000);
         let last = snapshot.sync_details[&0].last.as_ref().unwrap();
         assert_eq!((last.blocks, last.heights), (15, (0, 15)));
         assert!((1..=15).all(|height| last.senders.of(height).is_some()));

@@ -159,7 +159,7 @@ impl RecentEvents {
             .iter()
             .filter_map(|node| Some((node.index, history.record_of(snapshot, node)?)))
             .collect();
-        Past { network: snapshot.network.clone(), records, ..self.past.clone() }
+        Past { records, ..self.past.clone() }
     }
 
     /// Builds the dashboard's list of events for the whole run.

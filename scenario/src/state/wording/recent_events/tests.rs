@@ -1,3 +1,4 @@
+use crate::state::model::HostKind;
 use crate::state::model::{Direction, RelayKind, RunKind, SyncPhase};
 use crate::state::{Incident, RunEvent};
 use crate::testing::run::{Run, block, id};
@@ -37,6 +38,7 @@ const TIMEOUT: DisconnectReason = DisconnectReason::PingTimeout(Duration::from_s
 fn single_node() -> Run {
     let mut run = Run::new(1);
     run.run_state.base.seed = None;
+    run.run_state.base.host.kind = HostKind::Node;
     run
 }
 

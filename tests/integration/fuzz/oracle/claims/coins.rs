@@ -18,7 +18,7 @@ pub(super) fn check(exam: &mut Examination<'_>, subject: Subject<'_>) {
     }
 
     let events: Vec<&RecentEvent> =
-        exam.view.past.events.iter().map(|group| &*group.event).collect();
+        exam.view.snapshot.past.events.iter().map(|group| &*group.event).collect();
     let payments = own_payments(exam, subject);
     for event in &events {
         loss_is_exact(exam, subject, event);

@@ -10,7 +10,7 @@ use rumormill_scenario::state::model::{Known, Node};
 pub(super) fn check(exam: &mut Examination<'_>) {
     for shown in &exam.view.snapshot.nodes {
         let index = exam.index(shown.index);
-        let condition = exam.view.assessment.condition(shown);
+        let condition = exam.view.snapshot.assessment.condition(shown);
         let is_true = is_true(exam, index, shown, condition);
         exam.expect(Claim::Condition, is_true, || format!("n{index} isn't {condition:?}"));
 
@@ -24,7 +24,7 @@ pub(super) fn check(exam: &mut Examination<'_>) {
 /// A node's own header blames a ban only if the node is alone, and another one has banned it.
 fn ban_in_header(exam: &mut Examination<'_>) {
     let truth = exam.truth;
-    let text = &exam.view.assessment.status().text;
+    let text = &exam.view.snapshot.assessment.status().text;
     let Some(index) = exam.view.only else { return };
     if !text.starts_with("banned by") {
         return;
@@ -100,7 +100,7 @@ fn last_values(exam: &mut Examination<'_>, index: u32, shown: &Node) {
     let tape = exam.truth.tape(index);
     let real = tape.tips.last().map(|(_, tip)| (tip.height, tape.balance));
     let values = shown.lasting((shown.height, shown.balance));
-    let text = exam.view.assessment.status_of(&exam.view.snapshot, shown).text;
+    let text = exam.view.snapshot.assessment.status_of(&exam.view.snapshot, shown).text;
     let told = text
         .split_once("block ")
         .map(|(_, height)| height.replace(',', "").parse::<u64>().unwrap());

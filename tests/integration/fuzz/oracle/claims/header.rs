@@ -9,11 +9,12 @@ use std::collections::BTreeSet;
 
 pub(super) fn check(exam: &mut Examination<'_>) {
     let view = exam.view;
-    let status = view.assessment.status();
+    let status = view.snapshot.assessment.status();
     let text = &status.text;
 
     let is_calm = status.severity < Some(Severity::Warning);
     let worst = view
+        .snapshot
         .assessment
         .problems()
         .first()

@@ -34,7 +34,7 @@ pub(super) fn check(exam: &mut Examination<'_>) {
 }
 
 fn events<'a>(exam: &Examination<'a>) -> Vec<&'a RecentEvent> {
-    exam.view.past.events.iter().map(|group| &*group.event).collect()
+    exam.view.snapshot.past.events.iter().map(|group| &*group.event).collect()
 }
 
 /// Returns whether an event is unrelated to the incident under test: miners race and nodes pay at
@@ -46,6 +46,7 @@ fn is_aside(event: &str) -> bool {
 
 fn warnings<'a>(exam: &Examination<'a>) -> Vec<&'a ProblemGroup> {
     exam.view
+        .snapshot
         .assessment
         .problems()
         .iter()
@@ -58,7 +59,7 @@ fn warnings<'a>(exam: &Examination<'a>) -> Vec<&'a ProblemGroup> {
 fn nothing_is_lost(exam: &mut Examination<'_>) {
     use ProblemKind::{Banned, LowReputation, PaymentReversed, Syncing, Warned};
     let view = exam.view;
-    let groups = view.assessment.problems();
+    let groups = view.snapshot.assessment.problems();
     let may_be_intended = view.viewer == Viewer::Cluster
         || view.snapshot.nodes.iter().any(|node| node.adversary.is_some());
 
@@ -115,7 +116,7 @@ fn numbered(words: &str) -> impl Iterator<Item = u32> {
 }
 
 fn headlines(exam: &mut Examination<'_>) {
-    for group in exam.view.assessment.problems() {
+    for group in exam.view.snapshot.assessment.problems() {
         // The headline of a failure may be longer, because it quotes the node's own words.
         if !matches!(group.problem.kind, ProblemKind::Failure(_)) {
             let fits = group.headline.chars().count() <= HEADLINE;
@@ -193,7 +194,7 @@ fn lossy_node(exam: &mut Examination<'_>) {
         .snapshot
         .nodes
         .iter()
-        .filter(|node| view.assessment.condition(node) == Condition::BadLinks);
+        .filter(|node| view.snapshot.assessment.condition(node) == Condition::BadLinks);
     let is_fair = blamed.all(|node| node.index == LOSSY_NODE);
     exam.expect(Claim::LossyNodeOnce, is_fair, || {
         "another node is blamed for its links".to_owned()

@@ -35,7 +35,7 @@ pub(super) fn check(exam: &mut Examination<'_>) {
 
 /// Returns the trouble that a view of all nodes shows for the link between two of them.
 fn trouble(exam: &Examination<'_>, one: u32, other: u32) -> Option<LinkTrouble> {
-    exam.view.assessment.link_trouble(&Link {
+    exam.view.snapshot.assessment.link_trouble(&Link {
         from: one.min(other),
         to: LinkEnd::Node(one.max(other)),
         ..Link::default()
@@ -144,7 +144,7 @@ fn is_warned(exam: &Examination<'_>) -> bool {
     let is_about_link =
         |kind: &ProblemKind| matches!(kind, ProblemKind::LinkDropping(_) | ProblemKind::PeerSilent);
     let is_listed = exam.view.snapshot.problems.iter().any(|problem| is_about_link(&problem.kind));
-    is_listed && exam.view.assessment.status().severity >= Some(Severity::Warning)
+    is_listed && exam.view.snapshot.assessment.status().severity >= Some(Severity::Warning)
 }
 
 /// Checks that a separation names its cause: "n0 has banned n2 for another 50 s".
@@ -180,7 +180,7 @@ pub(super) fn has_banned(view: &View, node: u32, other: u32) -> bool {
 fn cells(exam: &mut Examination<'_>) {
     let truth = exam.truth;
     let snapshot = &exam.view.snapshot;
-    let states = LinkStates::new(snapshot, &exam.view.assessment);
+    let states = LinkStates::new(snapshot, &exam.view.snapshot.assessment);
     let running: Vec<u32> =
         snapshot.nodes.iter().filter(|node| node.is_running()).map(|node| node.index).collect();
 

@@ -44,7 +44,7 @@ pub(super) fn causes_exist(exam: &mut Examination<'_>) {
 }
 
 pub(super) fn end_with_their_causes(exam: &mut Examination<'_>) {
-    for group in exam.view.assessment.problems() {
+    for group in exam.view.snapshot.assessment.problems() {
         let problem = &group.problem;
         if blamed(problem).is_none_or(|node| !exam.truth.scenario.is_adversary(exam.index(node))) {
             exam.expect(Claim::ProblemEnds, has_recent_cause(exam, problem), || {
@@ -54,7 +54,7 @@ pub(super) fn end_with_their_causes(exam: &mut Examination<'_>) {
     }
 
     if exam.view.viewer == Viewer::Cluster && !exam.view.snapshot.faults.is_empty() {
-        let mut problems = exam.view.assessment.problems().iter();
+        let mut problems = exam.view.snapshot.assessment.problems().iter();
         let fault = problems.find(|group| {
             matches!(group.problem.kind, ProblemKind::NodeDown | ProblemKind::NodePaused)
         });

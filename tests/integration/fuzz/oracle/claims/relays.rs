@@ -43,7 +43,7 @@ pub(super) fn waiting_rumors(exam: &mut Examination<'_>, author: u32) {
     let view = exam.view;
 
     for rumor in &view.snapshot.relays {
-        let is_rumor = rumor.key.is_some_and(|key| view.rumor_senders.contains_key(&key));
+        let is_rumor = rumor.key.is_some_and(|key| view.snapshot.rumor_senders.contains_key(&key));
         if !is_rumor || rumor.has_unknown_start {
             continue;
         }

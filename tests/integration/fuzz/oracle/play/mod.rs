@@ -8,7 +8,7 @@ use rand::rngs::ChaCha8Rng;
 use rand::{RngExt, SeedableRng};
 use rumormill_node::chain::NodeId;
 use rumormill_node::proto::Mining;
-use rumormill_ui::{Gesture, KeyCode};
+use rumormill_ui::{Input, KeyCode};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 use table::{FRAME, Table, play};
@@ -38,7 +38,7 @@ impl Table<'_> {
     /// Right-clicks on n3, chooses an entry, and accepts the defaults of any dialog.
     pub(super) fn choose(&mut self, entry: &str) {
         let (column, row) = self.find("n3   ");
-        self.respond(&Gesture::RightClick { column, row });
+        self.respond(&Input::RightClick { column, row });
         let answer = self.click(entry);
         if self.screen().contains("Spread a rumor from") {
             self.type_in("hello all");
@@ -265,7 +265,7 @@ fn act_at_random(table: &mut Table<'_>, rng: &mut ChaCha8Rng) {
 fn undo_offered(table: &mut Table<'_>) -> bool {
     table.type_in("f");
     let is_offered = table.screen().contains("u Undo ");
-    let offered = table.shown.host.next_undo.clone();
+    let offered = table.shown.host_status.next_undo.clone();
     let answer = table.type_in("u").unwrap();
     table.pass(FRAME);
 

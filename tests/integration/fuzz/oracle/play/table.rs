@@ -5,13 +5,13 @@ use ratatui::layout::Rect;
 use rumormill_node::chain::{Hash256, NodeId};
 use rumormill_node::proto::{Command, Counters, EventSink, Time};
 use rumormill_scenario::preset::EngineKind;
-use rumormill_scenario::state::model::{Answer, HostReport, Misconduct, RunSnapshot};
+use rumormill_scenario::state::model::{Answer, HostReport, Misconduct, Snapshot};
 use rumormill_scenario::state::{RunEvent, RunInfo, RunState};
 use rumormill_scenario::{
     Backend, NodeAction, NodeFactory, Plan, Preset, Readers, RunListener, RunSettings, Scenario,
     ScenarioRunner, SimulationBackend, Speed,
 };
-use rumormill_ui::{App, Gesture, Input, Key, KeyCode, Options, Switching};
+use rumormill_ui::{App, Input, Key, KeyCode, Options, Switching};
 use std::cell::RefCell;
 use std::net::SocketAddr;
 use std::sync::{Arc, Mutex};
@@ -41,7 +41,7 @@ impl RunListener for Audience {
 pub(crate) struct Table<'a> {
     pub truth: &'a RefCell<SimulationBackend>,
     pub app: App,
-    pub shown: RunSnapshot,
+    pub shown: Arc<Snapshot>,
     runner: ScenarioRunner<'a>,
     audience: Arc<Audience>,
     size: Rect,
@@ -78,7 +78,7 @@ pub(crate) fn play(seed: u64, (columns, rows): (u16, u16), game: impl FnOnce(&mu
     let mut table = Table {
         truth: &truth,
         app: App::new(Options::default()),
-        shown: RunSnapshot::default(),
+        shown: Arc::default(),
         runner,
         audience,
         size,
@@ -129,13 +129,13 @@ impl Table<'_> {
     }
 
     /// Returns the run's answer, if the dashboard has sent a command.
-    pub(super) fn respond(&mut self, gesture: &Gesture) -> Option<Answer> {
-        self.runner.handle_command(self.app.command_for(gesture)?.into());
+    pub(super) fn respond(&mut self, input: &Input) -> Option<Answer> {
+        self.runner.handle_command(self.app.command_for(input)?.into());
         self.audience.last_answer.lock().unwrap().take()
     }
 
     pub(super) fn press(&mut self, code: KeyCode) -> Option<Answer> {
-        self.respond(&Input::Key(Key { code, control: false }).into())
+        self.respond(&Input::Key(Key { code, control: false }))
     }
 
     /// Types a text, with a line feed for Enter.
@@ -158,7 +158,7 @@ impl Table<'_> {
 
     pub(super) fn click(&mut self, text: &str) -> Option<Answer> {
         let (column, row) = self.find(text);
-        self.respond(&Input::Click { column, row }.into())
+        self.respond(&Input::Click { column, row })
     }
 }
 

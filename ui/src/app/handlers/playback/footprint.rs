@@ -5,7 +5,7 @@
 //! traffic.
 
 use rumormill_scenario::state::model::{
-    ChainBlock, Node, Past, Peer, RecentEvent, Relay, Reorg, RunSnapshot, Snapshot,
+    ChainBlock, Node, Past, Peer, RecentEvent, Relay, Reorg, Snapshot,
 };
 use std::collections::HashSet;
 use std::sync::Arc;
@@ -29,16 +29,9 @@ pub(super) struct SizeEstimator {
 impl SizeEstimator {
     /// Returns the estimated bytes that a snapshot adds to the previously measured one, which must
     /// still exist.
-    pub(super) fn added_bytes(&mut self, snapshot: &RunSnapshot) -> usize {
+    pub(super) fn added_bytes(&mut self, snapshot: &Snapshot) -> usize {
         for network in snapshot.networks() {
             self.network(network);
-        }
-        for details in snapshot.sync_details.values() {
-            self.bytes += size_of_val(details);
-            self.list(&details.lag, 0);
-        }
-        for past in snapshot.pasts.iter() {
-            self.past(past);
         }
         self.earlier = std::mem::take(&mut self.current);
         std::mem::take(&mut self.bytes)
@@ -106,6 +99,16 @@ impl SizeEstimator {
         self.blocks(&snapshot.chain);
         self.events(&snapshot.events);
         self.messages(snapshot);
+
+        for details in snapshot.sync_details.values() {
+            self.bytes += size_of_val(details);
+            self.list(&details.lag, 0);
+        }
+        for group in snapshot.assessment.problems() {
+            self.list(std::slice::from_ref(group), TEXT);
+            self.list(&group.parts, TEXT);
+        }
+        self.past(&snapshot.past);
     }
 
     fn node(&mut self, node: &Node) {
@@ -182,10 +185,6 @@ impl SizeEstimator {
     }
 
     fn past(&mut self, past: &Past) {
-        for group in past.assessment.iter().flat_map(|assessment| assessment.problems()) {
-            self.list(std::slice::from_ref(group), TEXT);
-            self.list(&group.parts, TEXT);
-        }
         for groups in past.events_of_nodes.values().chain([&past.events]) {
             if self.row(groups) {
                 for group in groups.iter() {
@@ -242,7 +241,7 @@ mod tests {
         let second =
             Snapshot { logs: vec![Arc::clone(&first.logs[1]), line()], ..Snapshot::default() };
 
-        let [first, second] = [first, second].map(|snapshot| RunSnapshot::from(Arc::new(snapshot)));
+        let [first, second] = [first, second].map(|snapshot| Arc::new(snapshot));
         let mut estimator = SizeEstimator::default();
         assert_eq!(
             [&first, &second, &second].map(|snapshot| estimator.added_bytes(snapshot) / 100_000),

@@ -24,10 +24,9 @@ use crate::state::pacing::{Approach, Pacing};
 use crate::state::spread::Spread;
 use requests::Requests;
 use rewind::RewindBuffer;
-use rumormill_scenario::state::model::{
-    ClockMode, HostCommand, PlaybackRequest, RunSnapshot, Snapshot,
-};
+use rumormill_scenario::state::model::{ClockMode, HostCommand, PlaybackRequest, Snapshot};
 use slides::{Autoplay, Slides};
+use std::sync::Arc;
 use std::time::Duration;
 
 /// The time after a slide appears during which "next" key presses are ignored. Nobody reacts this
@@ -40,7 +39,7 @@ pub(crate) struct Playback {
     rewind: RewindBuffer,
     is_frozen: bool,
     /// The snapshot to show when the screen is unfrozen.
-    pending: Option<RunSnapshot>,
+    pending: Option<Arc<Snapshot>>,
     autoplay: Option<Autoplay>,
     requests: Requests,
     /// The slide that the presenter has advanced from, and whether the run plays or skips ahead.
@@ -58,7 +57,7 @@ impl Playback {
 
     /// Stores the latest snapshot. Returns the snapshot to show, or `None` while the screen is
     /// frozen or shows an earlier slide.
-    pub(crate) fn receive(&mut self, latest: RunSnapshot) -> Option<RunSnapshot> {
+    pub(crate) fn receive(&mut self, latest: Arc<Snapshot>) -> Option<Arc<Snapshot>> {
         self.leaving.take_if(|(slide, _)| *slide != latest.slide);
         if self.latest_slide != latest.slide {
             self.latest_slide = latest.slide;
@@ -92,7 +91,7 @@ impl Playback {
 
     /// Ends freezing, rewinding and viewing earlier slides. Returns the snapshot to show, or `None`
     /// if the present is already shown.
-    pub(crate) fn return_to_present(&mut self) -> Option<RunSnapshot> {
+    pub(crate) fn return_to_present(&mut self) -> Option<Arc<Snapshot>> {
         self.is_frozen = false;
         let pending = self.pending.take();
         let latest = self.rewind.end();
@@ -178,7 +177,7 @@ impl Playback {
         }
 
         let shown = &ui.snapshot;
-        if shown.controls.pause {
+        if shown.host.abilities.pause {
             let is_second_press = self.leaving.is_some() && shown.clock.mode == ClockMode::Live;
             self.leaving = Some((
                 shown.slide,
@@ -206,7 +205,7 @@ impl Playback {
         }
     }
 
-    fn show_slide(&mut self, slide: RunSnapshot, ui: &mut UiState) -> Outcome {
+    fn show_slide(&mut self, slide: Arc<Snapshot>, ui: &mut UiState) -> Outcome {
         self.is_frozen = false;
         self.pending = None;
         self.rewind.end();

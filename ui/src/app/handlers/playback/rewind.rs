@@ -1,7 +1,7 @@
 //! The rewind buffer: the recent snapshots of a live run, to which the user can go back.
 
 use super::footprint::SizeEstimator;
-use rumormill_scenario::state::model::{ClockMode, RunSnapshot};
+use rumormill_scenario::state::model::{ClockMode, Snapshot};
 use std::collections::VecDeque;
 use std::time::Duration;
 
@@ -21,7 +21,7 @@ struct Kept {
     number: usize,
     /// The estimated memory in bytes that this snapshot adds to the previous kept one.
     bytes: usize,
-    snapshot: RunSnapshot,
+    snapshot: Arc<Snapshot>,
 }
 
 /// A buffer of the last minute of a run's snapshots, within [`BUDGET`]. The larger the snapshots,
@@ -31,7 +31,7 @@ pub(super) struct RewindBuffer {
     /// The snapshots that the user can rewind to, oldest first.
     kept: VecDeque<Kept>,
     estimator: SizeEstimator,
-    latest: Option<RunSnapshot>,
+    latest: Option<Arc<Snapshot>>,
     /// The number of snapshots received so far, which is also the sequence number of the latest
     /// one.
     count: usize,
@@ -42,7 +42,7 @@ pub(super) struct RewindBuffer {
 impl RewindBuffer {
     /// Adds the latest snapshot to the rewind buffer. Returns the snapshot to show, which is an
     /// older one while the user has rewound.
-    pub(super) fn add(&mut self, snapshot: RunSnapshot) -> RunSnapshot {
+    pub(super) fn add(&mut self, snapshot: Arc<Snapshot>) -> Arc<Snapshot> {
         if snapshot.recording.is_some() {
             // A replay needs no buffer, because it can seek to any moment.
             return snapshot;
@@ -86,7 +86,7 @@ impl RewindBuffer {
         self.kept.front().map_or(0, |oldest| self.count - oldest.number)
     }
 
-    fn shown(&self) -> Option<&RunSnapshot> {
+    fn shown(&self) -> Option<&Arc<Snapshot>> {
         if self.behind == 0 {
             return self.latest.as_ref();
         }
@@ -98,7 +98,7 @@ impl RewindBuffer {
 
     /// Moves one rewind step back, or towards the present. Returns the snapshot to show, or `None`
     /// if it cannot go further.
-    pub(super) fn step(&mut self, back: bool) -> Option<RunSnapshot> {
+    pub(super) fn step(&mut self, back: bool) -> Option<Arc<Snapshot>> {
         let behind = if back {
             (self.behind + STEP).min(self.reach())
         } else {
@@ -113,7 +113,7 @@ impl RewindBuffer {
 
     /// Stops rewinding and returns to the present. Returns the latest snapshot, or `None` if it is
     /// already shown.
-    pub(super) fn end(&mut self) -> Option<RunSnapshot> {
+    pub(super) fn end(&mut self) -> Option<Arc<Snapshot>> {
         if std::mem::take(&mut self.behind) > 0 { self.latest.clone() } else { None }
     }
 
@@ -131,7 +131,7 @@ mod tests {
     use rumormill_scenario::state::model::{Clock, LogLine};
     use std::sync::Arc;
 
-    fn snapshot_at(seconds: u64) -> RunSnapshot {
+    fn snapshot_at(seconds: u64) -> Arc<Snapshot> {
         let clock = Clock { elapsed: Duration::from_secs(seconds), ..Clock::default() };
         Arc::new(Snapshot { generation: seconds, clock, ..Snapshot::default() }).into()
     }

@@ -1,8 +1,9 @@
 //! Presents a story like a slide deck: the next note, earlier ones with their pictures, and
 //! autoplay.
 
-use rumormill_scenario::state::model::{RunSnapshot, Snapshot};
+use rumormill_scenario::state::model::Snapshot;
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::time::Duration;
 
 /// The maximum number of slides that are kept for a story's repeating notes, which would otherwise
@@ -19,14 +20,14 @@ const WORD: Duration = Duration::from_millis(300);
 #[derive(Default)]
 pub(super) struct Slides {
     /// The snapshot that was taken at each of the story's notes, keyed by slide number.
-    kept: BTreeMap<u32, RunSnapshot>,
-    present: RunSnapshot,
+    kept: BTreeMap<u32, Arc<Snapshot>>,
+    present: Arc<Snapshot>,
     /// The number of the earlier slide that is shown in place of the present, if any.
     shown: Option<u32>,
 }
 
 impl Slides {
-    pub(super) fn add(&mut self, snapshot: &RunSnapshot) {
+    pub(super) fn add(&mut self, snapshot: &Arc<Snapshot>) {
         if snapshot.slide == 0 || snapshot.recording.is_some() {
             self.present = snapshot.clone();
             return;
@@ -36,7 +37,7 @@ impl Slides {
         // just before the pause. Stop replacing it when the faults change, since its note doesn't
         // describe them.
         let is_better =
-            |kept: &RunSnapshot| snapshot.waits_for_reader() && snapshot.faults == kept.faults;
+            |kept: &Arc<Snapshot>| snapshot.waits_for_reader() && snapshot.faults == kept.faults;
         if self.kept.get(&snapshot.slide).is_none_or(is_better) {
             self.kept.insert(snapshot.slide, snapshot.clone());
             self.drop_old_repeats();
@@ -64,7 +65,7 @@ impl Slides {
     }
 
     /// Goes back one slide and returns its snapshot, or returns `None` at the first slide.
-    pub(super) fn back(&mut self) -> Option<RunSnapshot> {
+    pub(super) fn back(&mut self) -> Option<Arc<Snapshot>> {
         let (slide, snapshot) =
             self.kept.range(..self.shown.unwrap_or(position(&self.present))).next_back()?;
         self.shown = Some(*slide);
@@ -73,7 +74,7 @@ impl Slides {
 
     /// Goes forward from an earlier slide. Returns the next slide's snapshot, or the present if
     /// there is none in between.
-    pub(super) fn forward(&mut self) -> RunSnapshot {
+    pub(super) fn forward(&mut self) -> Arc<Snapshot> {
         let after = self.shown.map_or(u32::MAX, |slide| slide + 1);
         let next =
             self.kept.range(after..).next().filter(|(slide, _)| **slide < position(&self.present));
@@ -83,7 +84,7 @@ impl Slides {
 
     /// Stops showing an earlier slide. Returns the present snapshot, or `None` if it is already
     /// shown.
-    pub(super) fn end(&mut self) -> Option<RunSnapshot> {
+    pub(super) fn end(&mut self) -> Option<Arc<Snapshot>> {
         self.shown.take().map(|_| self.present.clone())
     }
 }

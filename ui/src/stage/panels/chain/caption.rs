@@ -48,7 +48,7 @@ impl<'a> Branch<'a> {
     /// Returns how many nodes are on this branch. If the network's legend has a count for the
     /// branch, that count is used, which leaves out nodes that are about to switch branches.
     fn followers(&self, ctx: &RenderContext<'_>, number: u8) -> u64 {
-        let counts = ctx.ui.summary.assessment.counts();
+        let counts = ctx.ui.snapshot.assessment.counts();
         match counts.iter().find(|(condition, _)| *condition == Condition::Branch(number)) {
             Some((_, count)) => *count,
             None => self.blocks.iter().map(|block| block.tip_of.len() as u64).sum(),

@@ -21,8 +21,8 @@ fn node() -> Run {
 
 /// The dashboard's events since the node has started and found its peer.
 fn texts(run: &mut Run, millis: u64) -> Vec<String> {
-    let snapshot = run.run_snapshot(millis);
-    let later = snapshot.pasts[0].events.iter().filter(|group| group.event.time > run.now(0));
+    let snapshot = run.snapshot(millis);
+    let later = snapshot.past.events.iter().filter(|group| group.event.time > run.now(0));
     later.map(|group| group.event.text.clone()).collect()
 }
 
@@ -87,10 +87,7 @@ fn loss_takes_the_place_of_its_reorg() {
 
     lose(&mut run, 60_000, 2_000, 1);
     assert_eq!(texts(&mut run, 60_000), [LOST_ONE, LOST_THREE, "dropped 500 blocks in a reorg"]);
-    assert_eq!(
-        run.run_snapshot(60_000).pasts[0].events[0].event.reorg.as_ref().unwrap().fork,
-        2_000
-    );
+    assert_eq!(run.snapshot(60_000).past.events[0].event.reorg.as_ref().unwrap().fork, 2_000);
     assert_eq!(
         run.snapshot(60_000).events[0].text,
         "dropped 1 block in a reorg",
@@ -222,9 +219,7 @@ fn earlier_payments_are_listed_by_their_blocks_and_are_no_events() {
     let nonces: Vec<u64> =
         run.snapshot(30).payments.iter().map(|payment| payment.transfer.nonce).collect();
     assert_eq!(nonces, [9, 3, 2, 1]);
-    assert!(
-        !run.run_snapshot(30).pasts[0].events.iter().any(|group| group.event.text.contains("paid"))
-    );
+    assert!(!run.snapshot(30).past.events.iter().any(|group| group.event.text.contains("paid")));
 }
 
 #[test]

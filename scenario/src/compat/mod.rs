@@ -1,3 +1,0 @@
-pub(crate) mod commands;
-pub(crate) mod hosts;
-mod undeclared_host;
