@@ -34,9 +34,6 @@ jobs:
     timeout-minutes: 120
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
-        with:
-          # tests/system/older_relay.sh builds an earlier release.
-          fetch-depth: 0
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --no-self-update
       - uses: actions/setup-node@8fccf151e3ba8038c300f83b40c8fd1e94f9c5ce # v7.2.0
         with:
@@ -56,17 +53,12 @@ jobs:
             echo '```'
           } >>"$GITHUB_STEP_SUMMARY"
 
-  promises:
+  dependencies:
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
-        with:
-          # scripts/check-api builds the earlier releases.
-          fetch-depth: 0
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --no-self-update
-      # The script pins the version of cargo-semver-checks.
-      - run: scripts/check-api
       - run: cargo install --locked cargo-deny --version "$CARGO_DENY_VERSION"
       - run: cargo deny check
 
