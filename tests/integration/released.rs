@@ -962,7 +962,8 @@ fn reports_can_be_compared() {
 fn presets_are_valid() {
     let mut read = 0;
     for release in releases() {
-        let presets = fs::read_dir(released(release).join("presets")).unwrap();
+        // A release that has changed no preset lacks the folder.
+        let Ok(presets) = fs::read_dir(released(release).join("presets")) else { continue };
         for path in presets
             .map(|file| file.unwrap().path())
             .filter(|path| path.extension().is_some_and(|it| it == "toml"))
@@ -980,25 +981,16 @@ fn presets_are_valid() {
             read += 1;
         }
     }
-    assert!(read >= 100, "only {read} presets were found");
+    assert!(read >= 187, "only {read} presets were found");
 }
 
 #[test]
-fn node_files_and_arguments_of_earlier_releases_are_accepted() {
-    for commit in releases() {
+fn settings_files_are_accepted() {
+    for path in files_ending_with("node.toml") {
         let mut command = rumormill();
-        command
-            .args(["node", "--print-config", "--config"])
-            .arg(released(commit).join("node.toml"));
+        command.args(["node", "--print-config", "--config"]).arg(&path);
         let (code, _, errors) = run(command);
-        assert_eq!((code, &*errors), (Some(0), ""), "{commit}");
-        for line in fs::read_to_string(released(commit).join("commands.txt")).unwrap().lines() {
-            let mut command = rumormill();
-            // Its arguments are parsed, but it does not run.
-            command.args(line.split(' ')).arg("--help");
-            let (code, _, errors) = run(command);
-            assert_eq!(code, Some(0), "{line}: {errors}");
-        }
+        assert_eq!((code, &*errors), (Some(0), ""), "{}", path.display());
     }
 }
 

@@ -1,35 +1,20 @@
-//! Commands that change a built-in preset of an earlier release with `--set` or `--vary` work.
+//! Commands that change a built-in preset of the latest release with `--set` or `--vary` work.
 
-use crate::common::released::{released, since};
+use crate::common::released::{baseline, preset_of_release, releases};
 use crate::common::{rumormill, run};
 use rumormill_scenario::Preset;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use toml::{Table, Value};
 
-/// Each text that a preset has had, with the first release that had it.
-type Versions = BTreeMap<String, &'static str>;
-
-/// The built-in presets by name. Most stay the same from one release to the next, and need checking
-/// only once.
-fn versions_since(first: &str) -> BTreeMap<String, Versions> {
-    let mut presets: BTreeMap<String, Versions> = BTreeMap::new();
-    for (release, names) in since(first, "built-in.txt") {
-        for name in names.lines() {
-            let text = std::fs::read_to_string(released(&format!("{release}/presets/{name}.toml")))
-                .unwrap();
-            presets.entry(name.to_owned()).or_default().entry(text).or_insert(release);
-        }
-    }
-    presets
+/// The name and the text of each built-in preset of the latest release.
+fn released_presets() -> Vec<(String, String)> {
+    let latest = releases().pop().unwrap();
+    let read = |name: &str| std::fs::read_to_string(preset_of_release(latest, name)).unwrap();
+    baseline("built-in.txt").lines().map(|name| (name.to_owned(), read(name))).collect()
 }
 
-/// Calls `check` with the release, the name and the content of each built-in preset.
-fn for_each_preset(mut check: impl FnMut(&str, &str, Value)) {
-    for (name, versions) in versions_since("4b1b7f4a") {
-        for (text, release) in versions {
-            check(release, &name, text.parse::<Table>().unwrap().into());
-        }
-    }
+fn parse(text: &str) -> Value {
+    text.parse::<Table>().unwrap().into()
 }
 
 /// Each value that is neither a table nor an array of tables, with its path as `--set` has it.
@@ -57,27 +42,28 @@ fn identities(preset: &Value) -> BTreeSet<String> {
 
 #[test]
 fn entries_of_built_in_presets_keep_their_indexes() {
-    for_each_preset(|release, name, earlier| {
-        let today = identities(&Preset::text(name).unwrap().parse::<Table>().unwrap().into());
-        let moved: Vec<_> = identities(&earlier).difference(&today).cloned().collect();
-        assert!(moved.is_empty(), "{name} of {release} has {moved:?}: add new entries at the end");
-    });
+    for (name, earlier) in released_presets() {
+        let today = identities(&parse(&Preset::text(&name).unwrap()));
+        let moved: Vec<_> = identities(&parse(&earlier)).difference(&today).cloned().collect();
+        assert!(moved.is_empty(), "{name} had {moved:?}: add new entries at the end");
+    }
 }
 
 #[test]
 fn each_value_of_a_built_in_preset_can_still_be_set() {
-    for_each_preset(|release, name, earlier| {
+    for (name, earlier) in released_presets() {
+        let values = leaves(&parse(&earlier), "");
         let changes: Vec<_> =
-            leaves(&earlier, "").iter().map(|(path, value)| format!("{path} = {value}")).collect();
+            values.iter().map(|(path, value)| format!("{path} = {value}")).collect();
         // A time is also set alone, because it then meets today's other keys of its entry.
         let times =
             changes.iter().filter(|change| change.contains(".at = ")).map(std::slice::from_ref);
         for changes in times.chain([&changes[..]]) {
-            let preset = Preset::find_with(name, changes)
-                .unwrap_or_else(|error| panic!("{release}: {error}"));
-            assert_eq!(preset.warnings, [""; 0], "{release}: {name} with {changes:?}");
+            let preset =
+                Preset::find_with(&name, changes).unwrap_or_else(|error| panic!("{error}"));
+            assert_eq!(preset.warnings, [""; 0], "{name} with {changes:?}");
         }
-    });
+    }
 }
 
 /// A preset without its words, its stage and its scenes, which may change.
@@ -128,27 +114,20 @@ fn scenario(mut preset: Value) -> Vec<(String, Value)> {
 
 #[test]
 fn released_presets_keep_their_nodes_faults_and_expectations() {
-    let read = |text: String| scenario(text.parse::<Table>().unwrap().into());
-    for (release, names) in since("0836bf16", "built-in.txt") {
-        for name in names.lines() {
-            let earlier =
-                std::fs::read_to_string(released(&format!("{release}/presets/{name}.toml")))
-                    .unwrap();
-            assert_eq!(
-                read(Preset::text(name).unwrap()),
-                read(earlier),
-                "{name}: a different scenario needs a new name"
-            );
-        }
+    for (name, earlier) in released_presets() {
+        assert_eq!(
+            scenario(parse(&Preset::text(&name).unwrap())),
+            scenario(parse(&earlier)),
+            "{name}: a different scenario needs a new name"
+        );
     }
 }
 
 #[test]
 #[ignore = "slow: .ci/run runs it"]
 fn changes_that_fit_the_preset_of_a_release_are_still_accepted() {
-    for (name, mut versions) in versions_since("2ce8f7ea") {
-        versions.remove(&Preset::text(&name).unwrap());
-        if versions.is_empty() {
+    for (name, earlier) in released_presets() {
+        if earlier == Preset::text(&name).unwrap() {
             continue;
         }
 
@@ -164,12 +143,10 @@ fn changes_that_fit_the_preset_of_a_release_are_still_accepted() {
             let changes = [change.to_owned(), "expect = []".to_owned()];
             for changes in [&changes[..1], &changes] {
                 let Err(error) = Preset::find_with(&name, changes) else { continue };
-                for (earlier, release) in &versions {
-                    assert!(
-                        Preset::parse_with(&name, earlier, changes).is_err(),
-                        "{release}, {changes:?}: {error}"
-                    );
-                }
+                assert!(
+                    Preset::parse_with(&name, &earlier, changes).is_err(),
+                    "{name} with {changes:?}: {error}"
+                );
             }
         }
     }

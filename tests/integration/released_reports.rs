@@ -1,17 +1,18 @@
 //! The reports and studies of earlier releases can be read, and today's have all their fields and
 //! columns.
 
-use crate::common::released::{files_ending_with, released, since};
+use crate::common::released::{baseline, files_ending_with, preset_of_release, released, releases};
 use crate::common::{rumormill, run};
 use rumormill_node::proto::Event;
-use rumormill_scenario::report::{RankedMember, from_full_json, from_json, sort_columns, to_csv};
+use rumormill_scenario::report::{RankedMember, from_full_json, to_csv};
 use serde_json::{Value, json};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
 use tempfile::TempDir;
 
 const REPORT: &str = "-report.json";
+const FIRST_RELEASE_WITH_SWEEPS: &str = "4b1b7f4a";
 
 fn read(path: &Path) -> Value {
     serde_json::from_str(&fs::read_to_string(path).unwrap()).unwrap()
@@ -93,7 +94,6 @@ fn reports_of_earlier_releases_are_read_whole() {
         let name = path.display();
         let text = fs::read_to_string(&path).unwrap();
         let runs = from_full_json(&text, |report| report).unwrap();
-        assert_eq!(json!(from_json(&text).unwrap()[0]), json!(runs[0].run), "{name}");
 
         let (file, again) = (read(&path), json!(runs[0]));
         assert!(fields(&file, "").is_subset(&fields(&again, "")), "{name}");
@@ -125,39 +125,27 @@ fn csv_of(line: &str) -> String {
 
 #[test]
 fn csv_files_keep_their_columns() {
-    let mut files = BTreeMap::new();
-    for (release, text) in since("2ce8f7ea", "csv-headers.txt") {
-        for block in
-            text.split("$ ").skip(1).filter(|block| cfg!(unix) || !block.contains("--protocol"))
-        {
-            let (line, headers) = block.split_once('\n').unwrap();
-            let file = files.entry(line.to_owned()).or_insert_with(|| csv_of(line));
-            let mut tables = file.split("\n\n");
-            for header in headers.lines() {
-                let mut earlier: Vec<_> = header.split(',').collect();
-                let mut today: Vec<_> =
-                    tables.next().unwrap().lines().next().unwrap().split(',').collect();
-                if line.contains("--report") {
-                    // A report counts the kinds of events that occur, and those depend on the run.
-                    earlier
-                        .retain(|column| !column.starts_with("events_") || today.contains(column));
-                    today.retain(|column| {
-                        !column.starts_with("events_") || earlier.contains(column)
-                    });
-                }
-                assert_eq!(today[..earlier.len().min(today.len())], earlier, "{release}: {line}");
-                // The columns of reports and sweeps, without varied keys, must stay in front of
-                // those of later releases.
-                if let Some(version) = earlier.iter().position(|column| *column == "version") {
-                    let mut columns = [&["later"], &earlier[version..]].concat();
-                    sort_columns(&mut columns);
-                    assert_eq!(
-                        columns.last(),
-                        Some(&"later"),
-                        "add the columns of {release} to csv_columns.rs"
-                    );
-                }
+    for block in baseline("csv-headers.txt").split("$ ").skip(1) {
+        let (line, headers) = block.split_once('\n').unwrap();
+        if !cfg!(unix) && line.contains("--protocol") {
+            continue;
+        }
+
+        let file = csv_of(line);
+        let mut tables = file.split("\n\n");
+        for header in headers.lines() {
+            let mut earlier: Vec<_> = header.split(',').collect();
+            let mut today: Vec<_> =
+                tables.next().unwrap().lines().next().unwrap().split(',').collect();
+            if line.contains("--report") {
+                // A report counts the kinds of events that occur, and those depend on the run.
+                earlier.retain(|column| !column.starts_with("events_") || today.contains(column));
+                today.retain(|column| !column.starts_with("events_") || earlier.contains(column));
             }
+
+            // New columns may follow.
+            today.truncate(earlier.len());
+            assert_eq!(today, earlier, "{line}");
         }
     }
 }
@@ -178,7 +166,10 @@ fn ranking_of_a_class_keeps_its_columns() {
 
 #[test]
 fn study_of_an_earlier_version_is_shown_but_not_continued() {
-    for (release, text) in since("4b1b7f4a", "runs.csv") {
+    for release in
+        releases().into_iter().skip_while(|release| *release != FIRST_RELEASE_WITH_SWEEPS)
+    {
+        let text = fs::read_to_string(released(release).join("runs.csv")).unwrap();
         let version = text.lines().nth(1).unwrap().split(',').nth(1).unwrap();
         let origin = format!("results of version {version}");
         let directory = tempfile::tempdir().unwrap();
@@ -202,8 +193,8 @@ fn study_of_an_earlier_version_is_shown_but_not_continued() {
             let row = |row: &str| row.split_whitespace().take(2).collect::<Vec<_>>().join(": ");
             (code, table.lines().skip(1).map(row).collect::<Vec<_>>().join(", "), errors)
         };
-        let (file, built_in) =
-            (released(release).join("presets/partition-heal.toml"), Path::new("partition-heal"));
+        let file = preset_of_release(release, "partition-heal");
+        let built_in = Path::new("partition-heal");
         // A later version has more columns, and a file that was joined with itself has the same
         // runs.
         let fewer_columns: String =

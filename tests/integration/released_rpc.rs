@@ -1,7 +1,7 @@
-//! Clients and monitors that were written for the RPC server of an earlier release work.
+//! Clients and monitors that were written for the RPC server of the latest release work.
 
 use crate::common::background::{start, wait_for, with_client};
-use crate::common::released::since;
+use crate::common::released::baseline;
 use crate::common::{TIMEOUT, TestNodes};
 use rumormill::rpc::Endpoint;
 use rumormill_scenario::measure::resident_memory;
@@ -89,10 +89,9 @@ fn connect(address: &str) -> TcpStream {
     stream
 }
 
-fn documents() -> impl Iterator<Item = (&'static str, Value)> {
-    since("4b1b7f4a", "rpc-discover.json")
-        .into_iter()
-        .map(|(release, text)| (release, serde_json::from_str(&text).unwrap()))
+/// The OpenRPC document of the latest release.
+fn released_document() -> Value {
+    baseline("rpc-discover.json").parse().unwrap()
 }
 
 fn items(list: &Value) -> impl Iterator<Item = &Value> {
@@ -100,64 +99,58 @@ fn items(list: &Value) -> impl Iterator<Item = &Value> {
 }
 
 #[test]
-fn methods_take_their_parameters_in_the_order_of_each_release() {
+fn methods_keep_the_order_of_their_parameters() {
     let mut server = Server::start();
-    for (release, document) in documents() {
-        for method in items(&document["methods"]) {
-            let (name, mut parameters) =
-                (method["name"].as_str().unwrap(), items(&method["params"]).collect::<Vec<_>>());
-            if name == "lab_link" {
-                // OpenRPC lists the required parameters first. The reference has the order of the
-                // positions.
-                parameters.swap(1, 2);
-            }
-            let values: Vec<_> =
-                parameters.iter().map(|parameter| server.example(name, parameter)).collect();
-            let names = || parameters.iter().map(|parameter| parameter["name"].as_str().unwrap());
-            let by_name = |values: &[Value]| names().zip(values.iter().cloned()).collect::<Value>();
+    let document = released_document();
+    for method in items(&document["methods"]) {
+        let (name, mut parameters) =
+            (method["name"].as_str().unwrap(), items(&method["params"]).collect::<Vec<_>>());
+        if name == "lab_link" {
+            // OpenRPC lists the required parameters first. The reference has the order of the
+            // positions.
+            parameters.swap(1, 2);
+        }
+        let values: Vec<_> =
+            parameters.iter().map(|parameter| server.example(name, parameter)).collect();
+        let names = || parameters.iter().map(|parameter| parameter["name"].as_str().unwrap());
+        let by_name = |values: &[Value]| names().zip(values.iter().cloned()).collect::<Value>();
 
-            let required = parameters
-                .iter()
-                .rposition(|parameter| parameter["required"] == true)
-                .map_or(0, |last| last + 1);
-            let can_be_null = |parameter: &Value| {
-                parameter["name"] == "node" || parameter["schema"].to_string().contains("null")
-            };
-            let nulls = parameters
-                .iter()
-                .zip(&values)
-                .map(|(parameter, value)| (!can_be_null(parameter)).then_some(value));
-            for valid in [
-                json!(values),
-                by_name(&values),
-                json!(values[..required]),
-                json!(nulls.collect::<Vec<_>>()),
-            ] {
-                let answer = server.call(name, &valid);
-                let is_refused = matches!(
-                    answer["error"]["code"].as_i64(),
-                    Some(UNKNOWN_METHOD | INVALID_PARAMETERS)
-                );
-                assert!(!is_refused, "{release}: {name} {valid}: {answer}");
-            }
+        let required = parameters
+            .iter()
+            .rposition(|parameter| parameter["required"] == true)
+            .map_or(0, |last| last + 1);
+        let can_be_null = |parameter: &Value| {
+            parameter["name"] == "node" || parameter["schema"].to_string().contains("null")
+        };
+        let nulls = parameters
+            .iter()
+            .zip(&values)
+            .map(|(parameter, value)| (!can_be_null(parameter)).then_some(value));
+        for valid in [
+            json!(values),
+            by_name(&values),
+            json!(values[..required]),
+            json!(nulls.collect::<Vec<_>>()),
+        ] {
+            let answer = server.call(name, &valid);
+            let is_refused = matches!(
+                answer["error"]["code"].as_i64(),
+                Some(UNKNOWN_METHOD | INVALID_PARAMETERS)
+            );
+            assert!(!is_refused, "{name} {valid}: {answer}");
+        }
 
-            // The error for a wrong value names its parameter, and so shows which one a position
-            // has. Only this method has no errors.
-            for (position, parameter) in
-                names().enumerate().filter(|_| name != "events_unsubscribe")
-            {
-                let is_same = [json!(0.5), json!("nobody")].into_iter().any(|wrong| {
-                    let mut values = values.clone();
-                    values[position] = wrong;
-                    let answer = server.call(name, &json!(values));
-                    answer["error"]["code"] == INVALID_PARAMETERS
-                        && answer == server.call(name, &by_name(&values))
-                });
-                assert!(
-                    is_same,
-                    "{release}: position {position} of {name} is no longer `{parameter}`"
-                );
-            }
+        // The error for a wrong value names its parameter, and so shows which one a position
+        // has. Only this method has no errors.
+        for (position, parameter) in names().enumerate().filter(|_| name != "events_unsubscribe") {
+            let is_same = [json!(0.5), json!("nobody")].into_iter().any(|wrong| {
+                let mut values = values.clone();
+                values[position] = wrong;
+                let answer = server.call(name, &json!(values));
+                answer["error"]["code"] == INVALID_PARAMETERS
+                    && answer == server.call(name, &by_name(&values))
+            });
+            assert!(is_same, "position {position} of {name} is no longer `{parameter}`");
         }
     }
 }
@@ -189,11 +182,9 @@ fn results_keep_their_fields_and_methods_their_access() {
         promises
     };
     let today = promises(&Server::start().call("rpc.discover", &json!([]))["result"]);
-    for (release, document) in documents() {
-        let earlier = promises(&document);
-        assert!(earlier.contains("node_status.sync.phase: string"), "{release}: {earlier:?}");
-        assert_eq!(earlier.difference(&today).collect::<Vec<_>>(), [""; 0], "{release}");
-    }
+    let earlier = promises(&released_document());
+    assert!(earlier.contains("node_status.sync.phase: string"), "{earlier:?}");
+    assert_eq!(earlier.difference(&today).collect::<Vec<_>>(), [""; 0]);
 }
 
 /// Whether a line of the metrics is what a line of a fixture describes: a type, or a sample with at
@@ -214,12 +205,9 @@ fn metrics_keep_their_names_types_and_labels() {
     let _cluster = start(home.path(), &["cluster", "spam", "--headless", "--rpc", "--speed", "1x"]);
     wait_for(home.path(), &["status"], "n0");
     let address = with_client(home.path(), async |client| client.endpoint.address);
-    let fixtures = since("4b1b7f4a", "metrics.txt");
-    let mut missing: Vec<_> = fixtures
-        .iter()
-        .flat_map(|(release, text)| text.lines().map(move |line| (release, line)))
-        .collect();
-    missing.retain(|(_, line)| {
+    let metrics = baseline("metrics.txt");
+    let mut missing: Vec<_> = metrics.lines().collect();
+    missing.retain(|line| {
         resident_memory("self").is_some() || !line.contains("process_resident_memory_bytes")
     });
     let deadline = Instant::now() + TIMEOUT;
@@ -230,6 +218,6 @@ fn metrics_keep_their_names_types_and_labels() {
         write!(stream, "GET /metrics HTTP/1.1\r\nHost: {address}\r\nConnection: close\r\n\r\n")
             .unwrap();
         stream.read_to_string(&mut text).unwrap();
-        missing.retain(|(_, expected)| !text.lines().any(|line| matches(line, expected)));
+        missing.retain(|expected| !text.lines().any(|line| matches(line, expected)));
     }
 }

@@ -1,5 +1,9 @@
-//! The fixtures of releases. `tests/fixtures/released` has a folder for each, whose files were
-//! written by the program of that commit. They never change; only files are added.
+//! The fixtures in `tests/fixtures/released`.
+//!
+//! Each release has a folder, named after its commit, with files that its program stored. These
+//! never change. A preset or settings file is there only if it differs from that of the release
+//! before. The folder `baseline` describes the interfaces of the latest release, and
+//! `scripts/record-release` replaces it.
 
 use std::path::{Path, PathBuf};
 
@@ -24,13 +28,20 @@ pub(crate) fn released(path: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures/released").join(path)
 }
 
-/// The commit of the release `first` and of each later one, with the text of one of its files.
-pub(crate) fn since(first: &str, file: &str) -> Vec<(&'static str, String)> {
-    let start = releases().iter().position(|release| *release == first).unwrap();
-    let read = |release: &&'static str| match std::fs::read_to_string(released(release).join(file))
-    {
-        Ok(text) if !text.is_empty() => (*release, text),
-        _ => panic!("{release}/{file} is missing: scripts/record-release writes it"),
-    };
-    releases()[start..].iter().map(read).collect()
+/// The text of a file that describes an interface of the latest release.
+pub(crate) fn baseline(file: &str) -> String {
+    let text = std::fs::read_to_string(released("baseline").join(file)).unwrap();
+    assert!(!text.trim().is_empty(), "{file} is empty: scripts/record-release writes it");
+    text
+}
+
+/// The file of a built-in preset as a release had it, which may be in an earlier release's folder.
+pub(crate) fn preset_of_release(release: &str, name: &str) -> PathBuf {
+    releases()
+        .into_iter()
+        .rev()
+        .skip_while(|later| *later != release)
+        .map(|earlier| released(earlier).join("presets").join(format!("{name}.toml")))
+        .find(|file| file.exists())
+        .unwrap_or_else(|| panic!("{release} has no preset {name}"))
 }

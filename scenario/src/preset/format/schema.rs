@@ -422,17 +422,9 @@ pub(crate) mod tests {
     fn names_of_earlier_releases_are_known() {
         let mut known = BTreeSet::new();
         list_names(schema(), "", &mut known);
-        let read = |path: &str| {
-            std::fs::read_to_string(format!(
-                "{}/../tests/fixtures/released/{path}",
-                env!("CARGO_MANIFEST_DIR")
-            ))
-            .unwrap()
-        };
-        let released: String = read("releases.txt")
-            .lines()
-            .map(|release| read(&format!("{release}/preset-names.txt")))
-            .collect();
+        let path =
+            concat!(env!("CARGO_MANIFEST_DIR"), "/../tests/fixtures/released/preset-names.txt");
+        let released = std::fs::read_to_string(path).unwrap();
         for line in released.lines() {
             let (path, value) =
                 line.split_once(" = ").map_or((line, None), |(path, value)| (path, Some(value)));
