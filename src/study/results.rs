@@ -6,7 +6,7 @@ use crate::error::CliError;
 use crate::output::file::unless_closed;
 use crate::output::report::write_error;
 use crate::output::{self, write_stderr};
-use rumormill_node::store::text_file::TextReader;
+use rumormill_node::store::text_file::{TextReader, text_of};
 use rumormill_scenario::recording::destination::is_stream;
 use rumormill_scenario::report::{csv_line, text_cell};
 use std::fs::{File, TryLockError};
@@ -85,7 +85,8 @@ impl ResultsFile {
         let mut reader = BufReader::new(file);
         let mut found = Vec::new();
         reader.by_ref().take(MAX_HEADER_BYTES).read_until(b'\n', &mut found).map_err(failed)?;
-        if infer_number_format(reader, b',', columns).is_foreign {
+        let rows = reader.split(b'\n').map_while(Result::ok).map(String::from_utf8_lossy_owned);
+        if number_format(rows, b',', columns).is_foreign {
             return self.convert_from_spreadsheet(columns, compare);
         }
 
@@ -116,7 +117,13 @@ impl ResultsFile {
         let path = self.path.as_path();
         let failed = |error: io::Error| write_error("--out", path, &error);
 
-        let header = saved_header(&self.file).map_err(failed)?;
+        let header =
+            first_lines(&self.file).map_err(failed)?.into_iter().next().unwrap_or_default();
+        // If the header isn't text, that is a better explanation than its columns.
+        text_of(header.as_bytes(), u64::MAX).map_err(|error| {
+            CliError::Usage(format!("--out {}: {error}, or choose another file", path.display()))
+        })?;
+
         let fits = |separator: &u8| {
             LineSplitter::new(*separator).split_saved(&header, columns.len()) == columns
         };
@@ -280,7 +287,7 @@ pub(crate) fn peek(path: &Path) -> Option<(Vec<String>, Vec<String>)> {
         return None;
     }
     let file = File::open(path).ok()?;
-    let mut lines = first_lines(&file).ok()?.map_while(Result::ok);
+    let mut lines = first_lines(&file).ok()?.into_iter();
     let header = lines.next()?;
 
     // The file's delimiter is the one that splits the header into the most columns.
@@ -298,21 +305,21 @@ pub(crate) fn peek(path: &Path) -> Option<(Vec<String>, Vec<String>)> {
     Some((columns, row))
 }
 
-/// Reads the header line of a file that any program has saved. It is empty if the file is empty, or
-/// isn't text.
-fn saved_header(mut file: &File) -> io::Result<String> {
+/// Returns the first lines of a file that any program has saved, beginning with the names of the
+/// columns. They only identify the file, so invalid text is no error yet.
+fn first_lines(mut file: &File) -> io::Result<Vec<String>> {
     file.rewind()?;
-    match first_lines(file).and_then(|mut lines| lines.next().transpose()) {
-        Ok(line) => Ok(line.unwrap_or_default()),
-        Err(error) if error.kind() == ErrorKind::InvalidData => Ok(String::new()),
-        Err(error) => Err(error),
-    }
+    let mut start = Vec::new();
+    TextReader::new(file)?.take(MAX_HEADER_BYTES).read_to_end(&mut start)?;
+
+    let start = String::from_utf8_lossy_owned(start);
+    Ok(saved_lines(&start).filter(|line| !names_separator(line)).map(str::to_owned).collect())
 }
 
-/// Returns the first lines of a file, beginning with the names of the columns.
-fn first_lines(file: &File) -> io::Result<impl Iterator<Item = io::Result<String>>> {
-    let lines = BufReader::new(TextReader::new(file)?.take(MAX_HEADER_BYTES)).lines();
-    Ok(lines.filter(|line| !matches!(line, Ok(line) if names_separator(line))))
+/// Splits what a spreadsheet has saved into lines, which on a Mac can end with CR alone. No cell
+/// that this program writes contains a CR.
+fn saved_lines(text: &str) -> impl Iterator<Item = &str> {
+    text.lines().flat_map(|line| line.split('\r'))
 }
 
 /// Returns whether a line is a spreadsheet's delimiter hint, such as `sep=;`.
@@ -326,15 +333,15 @@ fn names_separator(line: &str) -> bool {
 /// format that this program writes.
 fn convert(mut old: &File, separator: u8, columns: &[String], new: &mut File) -> io::Result<()> {
     old.rewind()?;
-    let numbers = infer_number_format(BufReader::new(TextReader::new(old)?), separator, columns);
-    old.rewind()?;
+    // The file has been in another program's memory, so its size needs no limit.
+    let text = text_of(old, u64::MAX)?;
+    let numbers = number_format(saved_lines(&text), separator, columns);
 
     let mut new = BufWriter::new(new);
     let mut splitter = LineSplitter::new(separator);
-    for (number, line) in (1..).zip(BufReader::new(TextReader::new(old)?).lines()) {
-        let line = line?;
-        let mut cells = splitter.split_saved(&line, columns.len());
-        if cells.iter().all(|cell| cell.trim().is_empty()) || names_separator(&line) {
+    for (number, line) in (1..).zip(saved_lines(&text)) {
+        let mut cells = splitter.split_saved(line, columns.len());
+        if cells.iter().all(|cell| cell.trim().is_empty()) || names_separator(line) {
             continue;
         }
         check_length(number, cells.len(), columns.len())
@@ -390,13 +397,17 @@ impl LineSplitter {
 }
 
 /// Finds out how the numbers in these rows are written.
-fn infer_number_format(rows: impl BufRead, separator: u8, columns: &[String]) -> NumberFormat<'_> {
+fn number_format(
+    rows: impl Iterator<Item: AsRef<str>>,
+    separator: u8,
+    columns: &[String],
+) -> NumberFormat<'_> {
     let mut numbers = NumberFormat::new(columns);
     let mut splitter = LineSplitter::new(separator);
-    for row in rows.lines().map_while(Result::ok) {
+    for row in rows {
         // Skip rows of the wrong length. In concatenated files, half a row can precede a header,
         // whose cells are then in the wrong columns.
-        let cells = splitter.split_saved(&row, columns.len());
+        let cells = splitter.split_saved(row.as_ref(), columns.len());
         if cells.len() == columns.len() {
             numbers.learn(&cells);
         }
@@ -523,6 +534,22 @@ mod tests {
             std::fs::write(&path, &bytes).unwrap();
             assert_eq!(rows(&mut open(&path).unwrap()), ["1", "3"], "{}", bytes.escape_ascii());
             assert_eq!(std::fs::read_to_string(&path).unwrap(), "a,b\n1,2\n3,4\n");
+        }
+    }
+
+    #[test]
+    fn file_in_another_encoding_is_refused_with_the_cause() {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        for (bytes, cause) in [
+            (&b"a;b\n1;Z\xfcrich\n"[..], "line 2 is not valid UTF-8"),
+            (b"a,b\n1,Z\xfcrich\n\"0,5\",2\n", "line 2 is not valid UTF-8"),
+            (b"a\0,\0b\0\n\0", "UTF-16 without a byte-order mark"),
+            (b"\xff\xfea\0,\0b\0\n\x001\0,\x002", "line 2 has a damaged character"),
+        ] {
+            std::fs::write(file.path(), bytes).unwrap();
+            let error = open(file.path()).map(|_| ()).unwrap_err().to_string();
+            assert!(error.contains(cause), "{error}");
+            assert_eq!(std::fs::read(file.path()).unwrap(), bytes);
         }
     }
 

@@ -82,7 +82,7 @@ impl WalletFile {
                 file.display()
             )));
         }
-        let text = read_text(path, KEY_FILE_BYTES)
+        let text = read_secret(path)
             .map_err(|error| CliError::Runtime(format!("{}: {error}", path.display())))?;
         Ok(text.lines().map(str::trim).find(|line| line.starts_with(ENCRYPTED)).map(str::to_owned))
     }
@@ -138,9 +138,14 @@ fn load_plain(path: &Path) -> Result<KeyPair, CliError> {
 }
 
 fn has_key(path: &Path) -> bool {
-    // A key is recognized by parsing it as an account, which has the same number of digits.
-    read_text(path, KEY_FILE_BYTES)
-        .is_ok_and(|text| text.lines().any(|line| line.trim().parse::<AccountId>().is_ok()))
+    let is_key =
+        |line: &str| line.len() == 64 && line.bytes().all(|digit| digit.is_ascii_hexdigit());
+    read_secret(path).is_ok_and(|text| text.lines().map(str::trim).any(is_key))
+}
+
+/// Reads a wallet file into a text that is wiped after use, since its key may be unencrypted.
+fn read_secret(path: &Path) -> std::io::Result<Zeroizing<String>> {
+    read_text(path, KEY_FILE_BYTES).map(Zeroizing::new)
 }
 
 fn damaged(path: &Path) -> CliError {

@@ -57,7 +57,7 @@ fn results_that_a_spreadsheet_has_changed_are_not_misread() {
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().join("runs.csv");
     let sweep = format!("sweep {SHORT} --vary links.latency=50ms");
-    let (_, table, _) = run_in(directory.path(), &sweep);
+    run_in(directory.path(), &sweep);
     let written = std::fs::read_to_string(&path).unwrap();
 
     for thousands in [",\"50,0", ",50.0"] {
@@ -69,8 +69,12 @@ fn results_that_a_spreadsheet_has_changed_are_not_misread() {
         }
         let saved = format!("{keys},simulation{}", cells.concat());
         assert_ne!(saved, written);
-        std::fs::write(&path, saved).unwrap();
-        assert_eq!(run_in(directory.path(), &sweep).1, table, "{thousands}");
+        std::fs::write(&path, &saved).unwrap();
+
+        let (code, _, errors) = run_in(directory.path(), &sweep);
+        assert_eq!(code, Some(2), "{errors}");
+        assert!(errors.contains("_us may have a thousands separator. Save the file"), "{errors}");
+        assert_eq!(std::fs::read_to_string(&path).unwrap(), saved);
     }
 
     let commas = written.lines().next().unwrap().matches(',').count();

@@ -66,7 +66,7 @@ pub fn load(path: &Path) -> Result<Option<KeyPair>, StoreError> {
     }
     let text =
         text_of(file, KEY_FILE_BYTES).map(Zeroizing::new).map_err(|error| match error.kind() {
-            ErrorKind::InvalidData => damaged("it is not a text file"),
+            ErrorKind::InvalidData => damaged(&error.to_string()),
             _ => io_error(error),
         })?;
 

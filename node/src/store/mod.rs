@@ -11,7 +11,7 @@
 //! | `identity` | the key file |
 //! | `addresses`, `address_file` | the saved address book |
 //! | `plot_file` | plots for proofs of space |
-//! | [`text_file`] | text files in the encodings of common editors |
+//! | [`text_file`] | text files in UTF-8 or UTF-16 |
 //! | [`limits`] | every limit with its reason |
 
 use crate::chain::{Block, BlockId, Header, PaymentChanges, Snapshot, State, Stored};

@@ -1,21 +1,35 @@
-//! Text files as people save them. Editors and shells on Windows also write UTF-16, and begin a
-//! file with a byte-order mark. Some programs for the Mac end lines with CR.
+//! Text files as people save them: in UTF-8, or in the UTF-16 of editors and shells on Windows.
+//!
+//! `encoding_rs_io` does the decoding. It follows a byte-order mark, and a file without one is
+//! UTF-8. Nothing is guessed, because a wrong guess would garble names without an error.
 
+use encoding_rs::{Encoding, UTF_8};
+use encoding_rs_io::{DecodeReaderBytes, DecodeReaderBytesBuilder};
 use std::fs::File;
-use std::io::{self, BufReader, Chain, Cursor, ErrorKind, Read};
+use std::io::{self, Chain, Cursor, ErrorKind, Read};
+use std::mem;
 use std::path::Path;
-
-/// How many bytes are searched for the first line ending, to detect files that use CR alone.
-const FIRST_LINE: usize = 1 << 16;
+use zeroize::Zeroizing;
 
 /// The initial capacity of the buffer for a text file, in bytes. A key file is not longer, so no
 /// reallocation leaves copies of it in memory.
 const CAPACITY: u64 = super::limits::KEY_FILE_BYTES;
 
-/// Reads a text file of at most `limit` bytes.
+/// The length of the longest byte-order mark, in bytes.
+const MARK_BYTES: u64 = 3;
+
+/// How many bytes of UTF-16 are decoded at a time.
+const CHUNK_BYTES: usize = 8 << 10;
+
+/// Bytes that are wiped when they're dropped, because a text file may hold a secret key.
+type Buffer = Zeroizing<Vec<u8>>;
+
+/// Reads a text file of at most `limit` bytes. A key file leaves no copy in memory, except for the
+/// three bytes that could be a byte-order mark, so the caller has to wipe only the result.
 ///
 /// # Errors
-/// If it cannot be read, is longer, or is not text.
+/// If it cannot be read, or is longer. If it is not valid text, the error has the kind
+/// [`ErrorKind::InvalidData`], and names the line and the remedy.
 pub fn read_text(path: &Path, limit: u64) -> io::Result<String> {
     text_of(File::open(path)?, limit)
 }
@@ -25,115 +39,82 @@ pub fn read_text(path: &Path, limit: u64) -> io::Result<String> {
 /// # Errors
 /// See [`read_text`].
 pub fn text_of(input: impl Read, limit: u64) -> io::Result<String> {
-    let mut bytes = Vec::with_capacity(limit.min(CAPACITY) as usize + 1);
-    TextReader::new(input)?.take(limit.saturating_add(1)).read_to_end(&mut bytes)?;
+    let mut reader = TextReader::new(input)?;
+    let mut bytes = Buffer::new(Vec::with_capacity(limit.min(CAPACITY) as usize + 1));
+    reader.by_ref().take(limit.saturating_add(1)).read_to_end(&mut bytes)?;
     if bytes.len() as u64 > limit {
         return Err(io::Error::other(format!("it is longer than {limit} bytes")));
     }
-    String::from_utf8(bytes).map_err(|error| {
-        let valid = &error.as_bytes()[..error.utf8_error().valid_up_to()];
-        let line = valid.iter().filter(|byte| **byte == b'\n').count() + 1;
-        io::Error::new(
-            ErrorKind::InvalidData,
-            format!("line {line} is not valid UTF-8: save the file with the encoding UTF-8"),
-        )
-    })
+
+    check_text(&bytes, reader.is_utf16)?;
+    String::from_utf8(mem::take(&mut *bytes)).map_err(io::Error::other)
 }
 
-/// A function that reads a UTF-16 code unit from its two bytes, in one byte order.
-type Unit = fn([u8; 2]) -> u16;
+/// Checks that the bytes from a [`TextReader`] are the text that someone has saved.
+fn check_text(bytes: &[u8], is_utf16: bool) -> io::Result<()> {
+    let error_at = |offset: usize, problem: &str| {
+        let line = bytes[..offset].iter().filter(|byte| **byte == b'\n').count() + 1;
+        let message = format!("line {line} {problem} with the encoding UTF-8");
+        io::Error::new(ErrorKind::InvalidData, message)
+    };
 
-/// A reader that converts text to UTF-8, however it was saved. It drops a byte-order mark and
-/// converts line endings that are a lone CR, but leaves CRLF as it is.
+    // NUL bytes come first, because they explain why the rest may not be UTF-8.
+    if let Some(offset) = bytes.iter().position(|byte| *byte == 0) {
+        let problem = "has a NUL byte, so the file is not text, or is UTF-16 without a byte-order \
+                       mark: save it";
+        return Err(error_at(offset, problem));
+    }
+
+    let text = str::from_utf8(bytes)
+        .map_err(|error| error_at(error.valid_up_to(), "is not valid UTF-8: save the file"))?;
+
+    // The decoder's only sign of damage is the replacement character. UTF-8 may contain it, since
+    // this program writes it in place of unprintable characters.
+    if is_utf16 && let Some(offset) = text.find(char::REPLACEMENT_CHARACTER) {
+        let problem = "has a damaged character of UTF-16: correct it, and save the file";
+        return Err(error_at(offset, problem));
+    }
+    Ok(())
+}
+
+/// A reader that drops a byte-order mark, and converts UTF-16 with such a mark to UTF-8.
+///
+/// It is for files of which a damaged part mustn't cost the rest, so it refuses nothing: other
+/// bytes pass unchanged, and damaged UTF-16 shows as U+FFFD. [`text_of`] refuses both.
 pub struct TextReader<R> {
-    input: BufReader<Chain<Cursor<Vec<u8>>, R>>,
-    /// The function that decodes a UTF-16 code unit, or `None` if the input is UTF-8.
-    utf16: Option<Unit>,
-    /// Whether the input's lines end with CR alone.
-    ends_with_cr: bool,
-    /// Converted bytes that did not fit into the last buffer.
-    rest: Vec<u8>,
-    /// Whether the reader converts its input, which it does if the input is UTF-16, has a
-    /// byte-order mark, or ends its lines with CR.
+    decoder: DecodeReaderBytes<Chain<Cursor<Vec<u8>>, R>, Buffer>,
+    is_utf16: bool,
+    /// Whether the reader changes its input, which it does if that has a byte-order mark.
     pub is_converted: bool,
 }
 
 impl<R: Read> TextReader<R> {
-    /// Creates a reader, and detects the input's encoding and line endings from its first bytes.
+    /// Creates a reader, which reads the input's first bytes at once.
     ///
     /// # Errors
     /// If the input cannot be read.
     pub fn new(mut input: R) -> io::Result<Self> {
+        // The decoder doesn't tell which mark it has found.
         let mut start = Vec::new();
-        input.by_ref().take(3).read_to_end(&mut start)?;
-        let (utf16, mark): (Option<Unit>, _) = match start[..] {
-            [0xef, 0xbb, 0xbf] => (None, 3),
-            [0xff, 0xfe, ..] => (Some(u16::from_le_bytes), 2),
-            [0xfe, 0xff, ..] => (Some(u16::from_be_bytes), 2),
-            // UTF-16 without a mark shows by a zero byte: text contains no zeros, and the files of
-            // this program begin with ASCII characters.
-            [1..=255, 0, ..] => (Some(u16::from_le_bytes), 0),
-            [0, 1..=255, ..] => (Some(u16::from_be_bytes), 0),
-            _ => (None, 0),
-        };
-        start.drain(..mark);
+        input.by_ref().take(MARK_BYTES).read_to_end(&mut start)?;
+        let marked = Encoding::for_bom(&start).map(|(encoding, _)| encoding);
 
-        // Look for a line ending with a single read, because waiting for more of a stream could
-        // block.
-        let mut next = vec![0; FIRST_LINE];
-        let length = input.read(&mut next)?;
-        start.extend_from_slice(&next[..length]);
-        let ends_with_cr = start.contains(&b'\r') && !start.contains(&b'\n');
-        let input = BufReader::new(Cursor::new(start).chain(input));
+        let decoder =
+            DecodeReaderBytesBuilder::new().utf8_passthru(true).strip_bom(true).build_with_buffer(
+                Cursor::new(start).chain(input),
+                Buffer::new(vec![0; CHUNK_BYTES]),
+            )?;
         Ok(Self {
-            input,
-            utf16,
-            ends_with_cr,
-            rest: Vec::new(),
-            is_converted: utf16.is_some() || mark > 0 || ends_with_cr,
+            decoder,
+            is_utf16: marked.is_some_and(|encoding| encoding != UTF_8),
+            is_converted: marked.is_some(),
         })
-    }
-
-    /// The next code unit of UTF-16; `None` at the end.
-    fn unit(&mut self, convert: fn([u8; 2]) -> u16) -> io::Result<Option<u16>> {
-        let mut bytes = [0; 2];
-        match self.input.read_exact(&mut bytes) {
-            Err(error) if error.kind() == ErrorKind::UnexpectedEof => Ok(None),
-            result => result.map(|()| Some(convert(bytes))),
-        }
-    }
-
-    fn read_utf8(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
-        let Some(convert) = self.utf16 else { return self.input.read(buffer) };
-        let mut written = 0;
-        while written < buffer.len() {
-            if self.rest.is_empty() {
-                let Some(unit) = self.unit(convert)? else { break };
-                let is_first_half = (0xd800..0xdc00).contains(&unit);
-                let second = if is_first_half { self.unit(convert)? } else { None };
-                for character in char::decode_utf16([unit].into_iter().chain(second)) {
-                    let character = character.unwrap_or(char::REPLACEMENT_CHARACTER);
-                    self.rest.extend_from_slice(character.encode_utf8(&mut [0; 4]).as_bytes());
-                }
-            }
-            let count = self.rest.len().min(buffer.len() - written);
-            buffer[written..written + count].copy_from_slice(&self.rest[..count]);
-            self.rest.drain(..count);
-            written += count;
-        }
-        Ok(written)
     }
 }
 
 impl<R: Read> Read for TextReader<R> {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
-        let length = self.read_utf8(buffer)?;
-        if self.ends_with_cr {
-            for byte in buffer[..length].iter_mut().filter(|byte| **byte == b'\r') {
-                *byte = b'\n';
-            }
-        }
-        Ok(length)
+        self.decoder.read(buffer)
     }
 }
 
@@ -151,6 +132,13 @@ mod tests {
         text_of(bytes, 100)
     }
 
+    /// Returns the message with which bytes are refused as invalid text.
+    fn refusal(bytes: &[u8]) -> String {
+        let error = read(bytes).unwrap_err();
+        assert_eq!(error.kind(), ErrorKind::InvalidData, "{error}");
+        error.to_string()
+    }
+
     #[test]
     fn text_is_the_same_in_every_encoding() {
         let marked = format!("\u{feff}{TEXT}");
@@ -159,40 +147,20 @@ mod tests {
             (marked.as_bytes().to_vec(), true),
             (utf16(&marked, u16::to_le_bytes), true),
             (utf16(&marked, u16::to_be_bytes), true),
-            (utf16(TEXT, u16::to_le_bytes), true),
-            (utf16(TEXT, u16::to_be_bytes), true),
         ] {
             assert_eq!(read(&bytes).unwrap(), TEXT, "{bytes:?}");
             assert_eq!(TextReader::new(&bytes[..]).unwrap().is_converted, is_converted);
-            // A buffer that is shorter than a character.
-            let single: Result<Vec<u8>, _> =
-                BufReader::with_capacity(1, TextReader::new(&bytes[..]).unwrap()).bytes().collect();
-            assert_eq!(single.unwrap(), TEXT.as_bytes());
         }
     }
 
     #[test]
-    fn lines_can_end_with_cr() {
-        let text = TEXT.replace("\r\n", "\n");
-        let old = text.replace('\n', "\r");
-        for bytes in [old.clone().into_bytes(), utf16(&format!("\u{feff}{old}"), u16::to_le_bytes)]
-        {
-            assert_eq!(read(&bytes).unwrap(), text);
-            assert!(TextReader::new(&bytes[..]).unwrap().is_converted);
-        }
-    }
-
-    #[test]
-    fn short_and_broken_texts_do_not_panic() {
-        let cases: [(&[u8], &str); 7] = [
+    fn short_texts_are_whole() {
+        let cases: [(&[u8], &str); 5] = [
             (b"", ""),
             (b"\xef\xbb\xbf", ""),
             (b"\xff\xfe", ""),
-            (b"\xff\xfea", ""),
             (b"a", "a"),
-            // A first half of a surrogate pair at the end, and before another character.
-            (b"\xff\xfe\x00\xd8", "\u{fffd}"),
-            (b"\xff\xfe\x00\xd8a\0", "\u{fffd}a"),
+            (b"\xff\xfea\0", "a"),
         ];
         for (bytes, text) in cases {
             assert_eq!(read(bytes).unwrap(), text, "{bytes:?}");
@@ -200,10 +168,56 @@ mod tests {
     }
 
     #[test]
+    fn utf16_without_a_mark_is_refused_for_its_nul_bytes() {
+        for bytes in [utf16(TEXT, u16::to_le_bytes), utf16(TEXT, u16::to_be_bytes)] {
+            assert_eq!(
+                refusal(&bytes),
+                "line 1 has a NUL byte, so the file is not text, or is UTF-16 without a byte-order \
+                 mark: save it with the encoding UTF-8"
+            );
+        }
+        assert!(refusal(b"a\nb\n\0\0").starts_with("line 3 has a NUL byte"));
+    }
+
+    #[test]
+    fn damaged_utf16_is_refused() {
+        let half_a_unit = &b"b"[..];
+        let half_a_pair = &b"\x00\xd8"[..];
+        let half_a_pair_before_a_letter = &b"\x00\xd8b\0"[..];
+        for damage in [half_a_unit, half_a_pair, half_a_pair_before_a_letter] {
+            let error = refusal(&[b"\xff\xfea\0\n\0", damage].concat());
+            assert!(error.starts_with("line 2 has a damaged character"), "{error}");
+        }
+    }
+
+    #[test]
+    fn utf8_may_contain_the_replacement_character() {
+        for text in ["a\u{fffd}", "\u{feff}a\u{fffd}"] {
+            assert_eq!(read(text.as_bytes()).unwrap(), "a\u{fffd}");
+        }
+    }
+
+    #[test]
     fn other_encodings_and_long_files_are_rejected_with_a_reason() {
-        let error = read(b"a = 1\nname = \"Z\xfcrich\"\n").unwrap_err().to_string();
-        assert!(error.contains("line 2") && error.contains("UTF-8"), "{error}");
+        for mark in [&b""[..], b"\xef\xbb\xbf"] {
+            assert_eq!(
+                refusal(&[mark, b"a = 1\nname = \"Z\xfcrich\"\n"].concat()),
+                "line 2 is not valid UTF-8: save the file with the encoding UTF-8"
+            );
+        }
         assert_eq!(read(&[b'a'; 100]).unwrap().len(), 100);
         assert!(read(&[b'a'; 101]).unwrap_err().to_string().contains("longer than 100 bytes"));
+    }
+
+    /// A buffer that grew would leave its earlier content behind.
+    #[test]
+    fn longest_key_file_stays_in_its_first_buffer() {
+        let text = "7".repeat(CAPACITY as usize);
+        let marked = utf16(&format!("\u{feff}{text}"), u16::to_le_bytes);
+        for bytes in [text.as_bytes(), &marked] {
+            let read = text_of(bytes, CAPACITY).unwrap();
+            assert_eq!(read, text);
+            assert_eq!(read.capacity(), text.len() + 1);
+        }
     }
 }

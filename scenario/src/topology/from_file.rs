@@ -98,8 +98,8 @@ impl Content {
 
 impl NetworkFile {
     /// Reads the network file that a preset names. `path` is relative to the directory of the
-    /// `preset` file.
-    pub fn read(preset: &str, path: &str) -> Result<Self, String> {
+    /// `preset` file, and `pin` is the `sha256` that it gives.
+    pub fn read(preset: &str, path: &str, pin: Option<&str>) -> Result<Self, String> {
         // The warning about a directory named `~` is ignored. This file is only ever read, so no
         // release has put it into such a directory by mistake.
         let (path, _) = crate::values::resolve_path(
@@ -107,7 +107,7 @@ impl NetworkFile {
             Path::new(path),
         );
         let (network, remarks, hash) =
-            Network::read_with_remarks(&path).map_err(|error| error.to_string())?;
+            Network::read_with_remarks(&path, pin).map_err(|error| error.to_string())?;
         let absolute = std::path::absolute(&path).unwrap_or(path);
         Ok(Self {
             path: absolute.to_string_lossy().into_owned(),

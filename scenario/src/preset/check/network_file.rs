@@ -386,6 +386,40 @@ mod tests {
         assert!(warnings("source,target\na,b\n", &hash).0.contains("has changed since"));
     }
 
+    /// The hashes are those that 0.1.7 stores for these files.
+    #[test]
+    fn pinned_file_keeps_the_encoding_with_which_it_was_stored() {
+        let directory = tempfile::tempdir().unwrap();
+        let path = directory.path().join("network.csv");
+        let parse = |pin: &str| {
+            let text = format!(
+                "seed = 1\nengine = \"simulation\"\n[nodes]\n[links]\nprofile = \"lab\"\n\
+                 [topology]\nfile = {:?}\nsha256 = {pin:?}",
+                path.to_string_lossy()
+            );
+            Preset::parse("mine", &text)
+        };
+
+        let text = "source,target\nZürich–1,Bern\n";
+        let utf16 = |unit: fn(u16) -> [u8; 2]| text.encode_utf16().flat_map(unit).collect();
+        let of_windows_1252 = "4340717f687e8344053670cbdee85ac648f42498ec1f5c0484d305072cbfd362";
+        let of_utf16 = "9387d5d6f566ec872789a8f6c8078fd21c4551c38b5498c74358199081802c56";
+        for (bytes, pin) in [
+            (b"source,target\nZ\xfcrich\x961,Bern\n".to_vec(), of_windows_1252),
+            (b"source,target\rZ\xfcrich\x961,Bern\r".to_vec(), of_windows_1252),
+            (utf16(u16::to_le_bytes), of_utf16),
+            (utf16(u16::to_be_bytes), of_utf16),
+        ] {
+            std::fs::write(&path, bytes).unwrap();
+            let preset = parse(pin).unwrap();
+            assert_eq!(preset.topology.file().unwrap().find("Zürich–1"), Some(0));
+            assert!(preset.to_toml().contains(pin), "{}", preset.to_toml());
+
+            let error = parse(&"0".repeat(64)).unwrap_err().to_string();
+            assert!(error.contains("save it as CSV UTF-8"), "{error}");
+        }
+    }
+
     #[test]
     fn rounded_hash_power_is_a_warning() {
         let warnings = |tries: u32| {

@@ -17,12 +17,12 @@ use rumormill_node::small_set::SmallSet;
 impl Reader<'_, '_> {
     /// Reads the network file that `[topology]` names, if any. The number of nodes follows from it.
     pub(super) fn read_network_file(&mut self, file_name: &str) {
-        let Some(file) = self.top_level("topology").and_then(|table| table.get_ref().get("file"))
-        else {
-            return;
-        };
+        let Some(table) = self.top_level("topology") else { return };
+        let Some(file) = table.get_ref().get("file") else { return };
         let Some(path) = file.get_ref().as_str() else { return };
-        match NetworkFile::read(file_name, path) {
+        let pin = table.get_ref().get("sha256").and_then(|hash| hash.get_ref().as_str());
+
+        match NetworkFile::read(file_name, path, pin) {
             Ok(network) => self.network = Some(network),
             Err(error) => self.report.add(Diagnostic::new(file.span(), error)),
         }

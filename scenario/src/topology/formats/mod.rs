@@ -1,6 +1,7 @@
 //! Files that describe a network, as other programs and people write them: CSV, GraphML and GML.
 //! All of them are read into one [`Network`], which can be written as GraphML and CSV.
 //!
+//! - `decode`: turns the bytes of a file into text
 //! - `csv`, `edge_list`, `matrix`, `graphml`, `gml`: the formats, each read as nodes and links with
 //!   named values
 //! - `near_matrix`: says what keeps a table from being a matrix
@@ -12,6 +13,7 @@
 mod builder;
 mod columns;
 mod csv;
+mod decode;
 mod edge_list;
 mod gml;
 mod graphml;
@@ -24,9 +26,8 @@ mod write;
 pub(crate) use remarks::Remarks;
 
 use builder::Builder;
+use decode::{Decoded, decode};
 use rumormill_node::chain::Hash256;
-use rumormill_node::store::text_file::TextReader;
-use sha2::{Digest, Sha256};
 use std::fs::File;
 use std::io::Read;
 use std::path::Path;
@@ -130,16 +131,18 @@ impl ParseError {
 
 impl Network {
     /// Reads a network from a file, whose content determines the format. Also returns the SHA-256
-    /// of the file, or of its content if it is compressed.
+    /// of its text.
     ///
     /// # Errors
     /// If the file cannot be read, or is not a valid network.
     pub fn read(path: &Path) -> Result<(Self, Hash256), NetworkFileError> {
-        Self::read_with_remarks(path).map(|(network, _, hash)| (network, hash))
+        Self::read_with_remarks(path, None).map(|(network, _, hash)| (network, hash))
     }
 
+    /// Like [`Network::read`], for a preset that may give the file's `sha256` as `pin`.
     pub(crate) fn read_with_remarks(
         path: &Path,
+        pin: Option<&str>,
     ) -> Result<(Self, Remarks, Hash256), NetworkFileError> {
         let name = path.to_string_lossy();
         let whole = |cause: String| NetworkFileError {
@@ -147,17 +150,12 @@ impl Network {
             place: String::new(),
             cause,
         };
-        let input = File::open(path).and_then(TextReader::new);
-        let mut input =
-            input.map_err(|error| whole(format!("cannot read the network: {error}")))?;
-        let mut bytes = Vec::new();
-        let result = input.by_ref().take(limits::FILE + 1).read_to_end(&mut bytes);
-        result.map_err(|error| whole(format!("cannot read the network: {error}")))?;
-        if bytes.len() as u64 > limits::FILE {
-            return Err(whole(format!("the file is larger than {} MiB", limits::FILE >> 20)));
-        }
-        let hash = Hash256(Sha256::digest(&bytes).into());
-        let (network, remarks) = Self::parse_with_remarks(&name, &decode(bytes).map_err(whole)?)?;
+        let bytes = read_bytes(path).map_err(whole)?;
+        let Decoded { text, hash } = decode(&bytes, pin).map_err(whole)?;
+        // A file can be large, and parsing takes as much memory again.
+        drop(bytes);
+
+        let (network, remarks) = Self::parse_with_remarks(&name, &text)?;
         Ok((network, remarks, hash))
     }
 
@@ -199,41 +197,16 @@ impl Network {
     }
 }
 
-/// The characters of Windows-1252 from 0x80 to 0x9f. The others are those of Unicode.
-const WINDOWS_1252: &str = "€\u{81}‚ƒ„…†‡ˆ‰Š‹Œ\u{8d}Ž\u{8f}\u{90}‘’“”•–—˜™š›œ\u{9d}žŸ";
-
-/// Decodes a network file's bytes as UTF-8, or else as Windows-1252, which is how spreadsheets save
-/// CSV. Fails with advice if the file is binary.
-fn decode(bytes: Vec<u8>) -> Result<String, String> {
-    let advice = match &bytes[..] {
-        [0x1f, 0x8b, ..]
-        | [0xfd, b'7', b'z', ..]
-        | [b'B', b'Z', b'h', ..]
-        | [0x28, 0xb5, 0x2f, 0xfd, ..] => "the file is compressed: unpack it first",
-        [b'P', b'K', 3, 4, ..] | [0xd0, 0xcf, 0x11, 0xe0, ..] => {
-            "the file is a workbook or an archive: save its table as CSV"
-        }
-        bytes if bytes.contains(&0) => {
-            "the file is not text: save the network as CSV, GraphML or GML"
-        }
-        _ => {
-            return Ok(String::from_utf8(bytes).unwrap_or_else(|error| {
-                error.as_bytes().iter().map(|byte| western(*byte)).collect()
-            }));
-        }
-    };
-    Err(advice.to_owned())
-}
-
-/// Decodes one byte of Windows-1252.
-fn western(byte: u8) -> char {
-    match byte {
-        0x80..=0x9f => WINDOWS_1252
-            .chars()
-            .nth(usize::from(byte - 0x80))
-            .unwrap_or(char::REPLACEMENT_CHARACTER),
-        _ => char::from(byte),
+/// Reads the bytes of a network file, unless it exceeds [`limits::FILE`].
+fn read_bytes(path: &Path) -> Result<Vec<u8>, String> {
+    let mut bytes = Vec::new();
+    File::open(path)
+        .and_then(|file| file.take(limits::FILE + 1).read_to_end(&mut bytes))
+        .map_err(|error| format!("cannot read the network: {error}"))?;
+    if bytes.len() as u64 > limits::FILE {
+        return Err(format!("the file is larger than {} MiB", limits::FILE >> 20));
     }
+    Ok(bytes)
 }
 
 /// Recognizes the format of a text by its content, and reads its nodes and links into `builder`.

@@ -491,36 +491,45 @@ fn files_are_read_in_the_encodings_of_spreadsheets() {
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().join("network.csv");
     let text = "source;target;latency_ms\r\nZürich;Kraków–1;12,5\r\n";
-    let western = |text: &str| {
-        text.replace('ó', "o")
-            .chars()
-            .map(|c| if c == '–' { 0x96 } else { c as u8 })
-            .collect::<Vec<_>>()
-    };
     let utf16 = |mark: &[u8], unit: fn(u16) -> [u8; 2]| {
         [mark, &text.encode_utf16().flat_map(unit).collect::<Vec<_>>()].concat()
     };
-    for (bytes, city) in [
-        (text.as_bytes().to_vec(), "Kraków–1"),
-        ([b"\xef\xbb\xbf", text.as_bytes()].concat(), "Kraków–1"),
-        (utf16(b"\xff\xfe", u16::to_le_bytes), "Kraków–1"),
-        (utf16(b"\xfe\xff", u16::to_be_bytes), "Kraków–1"),
-        (western(text), "Krakow–1"),
+    for bytes in [
+        text.as_bytes().to_vec(),
+        [b"\xef\xbb\xbf", text.as_bytes()].concat(),
+        utf16(b"\xff\xfe", u16::to_le_bytes),
+        utf16(b"\xfe\xff", u16::to_be_bytes),
+        text.replace('\n', "").into_bytes(),
     ] {
         std::fs::write(&path, bytes).unwrap();
         let (network, _) = Network::read(&path).unwrap();
         assert_eq!(
             (&*network.nodes[0].name, &*network.nodes[1].name, latencies(&network)),
-            ("Zürich", city, [12.5; 2])
+            ("Zürich", "Kraków–1", [12.5; 2])
         );
     }
-    for (bytes, cause) in [
-        (&b"\x1f\x8b\x08\0"[..], "compressed"),
-        (b"PK\x03\x04", "save its table as CSV"),
-        (b"a,b\0\0", "not text"),
+}
+
+#[test]
+fn file_that_is_not_unicode_text_gets_the_remedy_for_its_format() {
+    let directory = tempfile::tempdir().unwrap();
+    let path = directory.path().join("network");
+    let for_editors = "line 2 is not valid UTF-8: save the file with the encoding UTF-8";
+    let for_spreadsheets = format!("{for_editors}. In a spreadsheet, save it as CSV UTF-8");
+    for (bytes, advice) in [
+        (&b"\x1f\x8b\x08\0"[..], "the file is compressed: unpack it first"),
+        (b"PK\x03\x04\x14\0", "save its table as CSV UTF-8"),
+        (
+            b"a\0,\0b\0",
+            "mark: save it with the encoding UTF-8. In a spreadsheet, save it as CSV UTF-8",
+        ),
+        (b"source,target\nZ\xfcrich,Bern\n", &for_spreadsheets),
+        (b"<graphml>\n<node id='Z\xfcrich'/>", for_editors),
+        (b"graph [\nnode [ label \"Z\xfcrich\" ]", for_editors),
     ] {
         std::fs::write(&path, bytes).unwrap();
-        assert!(Network::read(&path).unwrap_err().to_string().contains(cause));
+        let error = Network::read(&path).unwrap_err().to_string();
+        assert!(error.ends_with(advice), "{error}");
     }
     assert!(
         Network::read(directory.path())
