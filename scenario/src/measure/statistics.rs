@@ -1,22 +1,22 @@
 //! Statistics over several runs: the mean, its confidence interval, and t-tests for whether two
 //! means differ significantly.
 
-/// The critical values of Student's t for 95% confidence, for 1 to 30 degrees of freedom.
-const STUDENT_T: [f64; 30] = [
-    12.706, 4.303, 3.182, 2.776, 2.571, 2.447, 2.365, 2.306, 2.262, 2.228, 2.201, 2.179, 2.160,
-    2.145, 2.131, 2.120, 2.110, 2.101, 2.093, 2.086, 2.080, 2.074, 2.069, 2.064, 2.060, 2.056,
-    2.052, 2.048, 2.045, 2.042,
-];
+use statrs::distribution::{ContinuousCDF, StudentsT};
+
+/// The most degrees of freedom for which a critical value is computed. More would lower it by about
+/// 0.001%, and with millions, statrs gives wrong quantiles or never returns.
+const MAX_FREEDOM: u32 = 100_000;
 
 /// Returns the critical value of Student's t for 95% confidence. Fractional degrees of freedom are
 /// rounded down, which gives the stricter value.
 pub(crate) fn student_t(freedom: f64) -> f64 {
-    let whole = (freedom as usize).max(1);
-    STUDENT_T.get(whole - 1).copied().unwrap_or_else(|| {
-        // Expansion around the normal distribution (Abramowitz and Stegun, 26.7.5).
-        let freedom = whole as f64;
-        1.959_964 + 2.372_3 / freedom + 2.822_5 / freedom.powi(2)
-    })
+    let whole = (freedom as u32).clamp(1, MAX_FREEDOM);
+    distribution(whole).inverse_cdf(0.975)
+}
+
+/// Returns Student's distribution with at least one degree of freedom.
+fn distribution(freedom: u32) -> StudentsT {
+    StudentsT::new(0.0, 1.0, freedom.into()).expect("the degrees of freedom are positive")
 }
 
 /// The running count, mean and variance of a series of values, which doesn't store the values
@@ -90,23 +90,9 @@ pub fn chance_in_pairs(pairs: &[(f64, f64)]) -> Option<f64> {
     Some(if t.is_nan() { 1.0 } else { two_tailed_p_value(t, differences.count - 1) })
 }
 
-/// Returns the two-tailed probability that Student's distribution is further from zero than `t`
-/// (Abramowitz and Stegun, 26.7.3 and 26.7.4).
+/// Returns the probability that Student's distribution is further from zero than `t`.
 fn two_tailed_p_value(t: f64, freedom: u32) -> f64 {
-    let angle = (t / f64::from(freedom).sqrt()).atan();
-    let (sine, cosine) = angle.sin_cos();
-    let is_odd = freedom % 2 == 1;
-
-    let mut sum = 0.0;
-    let mut term = if is_odd { cosine } else { 1.0 };
-    for power in (freedom % 2..freedom - 1).step_by(2) {
-        sum += term;
-        term *= cosine * cosine * f64::from(power + 1) / f64::from(power + 2);
-    }
-
-    let within =
-        if is_odd { (angle + sine * sum) * std::f64::consts::FRAC_2_PI } else { sine * sum };
-    (1.0 - within).max(0.0)
+    2.0 * distribution(freedom).sf(t)
 }
 
 /// Returns the divisor that keeps the squares of the values finite, and the rounding variance of a
