@@ -28,6 +28,7 @@ use std::fmt;
 use std::io::{self, ErrorKind, IsTerminal};
 use std::sync::{LazyLock, Mutex};
 use stdio::{Backpressure, to_stderr, to_stdout};
+use unicode_width::UnicodeWidthStr;
 
 /// Like `eprintln!`, but does not panic if the terminal was closed. The commands in its advice are
 /// made [runnable](shell::runnable).
@@ -101,12 +102,11 @@ pub(crate) fn check_stdout(result: io::Result<()>) {
 
 /// Aligns the cells of a table: to the right in the columns for which `is_right` returns true.
 pub(crate) fn align(rows: &[Vec<String>], is_right: impl Fn(usize) -> bool) -> String {
-    let width = |column: usize| {
-        rows.iter().map(|row| row[column].chars().count()).max().unwrap_or_default()
-    };
+    let width =
+        |column: usize| rows.iter().map(|row| row[column].width()).max().unwrap_or_default();
     let line = |row: &Vec<String>| {
         let cells = row.iter().enumerate().map(|(column, cell)| {
-            let padding = " ".repeat(width(column) - cell.chars().count());
+            let padding = " ".repeat(width(column) - cell.width());
             if is_right(column) { padding + cell } else { format!("{cell}{padding}") }
         });
         format!("{}\n", cells.collect::<Vec<_>>().join("  ").trim_end())
@@ -119,11 +119,37 @@ pub(crate) fn wrap(paragraph: &str, columns: usize) -> Vec<String> {
     let mut lines: Vec<String> = Vec::new();
     for word in paragraph.split_whitespace() {
         match lines.last_mut() {
-            Some(line) if line.chars().count() + 1 + word.chars().count() <= columns => {
-                line.extend([" ", word])
-            }
+            Some(line) if line.width() + 1 + word.width() <= columns => line.extend([" ", word]),
             _ => lines.push(word.to_owned()),
         }
     }
     lines
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Two characters that take four columns.
+    const WIDE: &str = "東京";
+    /// Five characters that take four columns, since the accent is one of its own.
+    const COMBINED: &str = "cafe\u{301}";
+
+    #[test]
+    fn cells_are_aligned_by_their_width_on_a_terminal() {
+        let rows = [WIDE, COMBINED, "ab"].map(|name| vec![name.to_owned(), name.to_owned()]);
+        assert_eq!(
+            align(&rows, |column| column == 1),
+            format!("{WIDE}  {WIDE}\n{COMBINED}  {COMBINED}\nab      ab\n")
+        );
+    }
+
+    #[test]
+    fn lines_are_wrapped_by_their_width_on_a_terminal() {
+        for word in [WIDE, COMBINED] {
+            let paragraph = format!("{word} {word}");
+            assert_eq!(wrap(&paragraph, 9), [paragraph.as_str()]);
+            assert_eq!(wrap(&paragraph, 8), [word, word]);
+        }
+    }
 }

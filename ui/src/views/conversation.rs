@@ -111,7 +111,7 @@ impl View for ConversationPage {
     fn selection_text(&self, _ui: &UiState) -> Option<String> {
         let entry = &self.rows.selected()?.entry;
         Some(match entry.message().and_then(|message| message.frames.first()?.frame()) {
-            Some(frame) => frame.start.iter().map(|byte| format!("{byte:02x}")).collect(),
+            Some(frame) => hex::encode(&frame.start),
             None => entry.label().0,
         })
     }
