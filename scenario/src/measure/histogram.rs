@@ -2,6 +2,10 @@
 //!
 //! Values below two milliseconds are exact to the microsecond. Above, a bucket is a thousandth of
 //! its values wide.
+//!
+//! The `hdrhistogram` crate would give other figures: it reports the edge of a bucket, whereas this
+//! one reports the mean of the bucket's values, so a value that is alone in its bucket stays exact.
+//! It also allocates every bucket up to the largest value, and this one only those that are in use.
 
 use rumormill_node::shared_sort::SharedSort;
 use rumormill_node::small_map::SmallMap;

@@ -3,6 +3,9 @@
 //!
 //! Its messages have no meaning. The handshake, the encryption and the limits are those of other
 //! connections. This file has the framing, and `upgrade` the HTTP request before it.
+//!
+//! The framing is our own, because tungstenite collects a whole message before it hands over any of
+//! it. Here the bytes pass as they arrive, so the node's limits and timeouts apply to them.
 
 mod upgrade;
 

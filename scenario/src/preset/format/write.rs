@@ -1,4 +1,8 @@
 //! Writes a preset as a TOML file.
+//!
+//! The `toml` crate's serializer can't do this, because the model holds plain numbers, and only the
+//! schema says in which unit a preset spells each one. The text is also a stored format: sweeps
+//! hash it, and a cluster derives its genesis block from it, so no library's update may change it.
 
 use super::schema::{Variant, is_free_table, schema};
 use crate::preset::model::tuning::Tuning;
