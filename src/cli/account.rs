@@ -233,7 +233,7 @@ fn print_notes(mut payments: Vec<PaymentInfo>) {
 fn confirmed_line(entry: &HistoryEntry, own: &AccountId, shows_id: bool) -> String {
     let account =
         if entry.other_account.is_empty() { "reward of a block" } else { &entry.other_account };
-    let id = if shows_id && entry.kind != "mined" && !entry.id.is_empty() {
+    let id = if shows_id && entry.kind != "mined" {
         let is_cancellation = entry.amount == 0 && entry.other_account == own.to_string();
         format!(
             ", payment {}{}",

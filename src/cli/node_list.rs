@@ -48,7 +48,7 @@ async fn status_of(node: &str) -> Option<NodeStatus> {
 fn row(node: &str, status: Option<&NodeStatus>) -> Vec<String> {
     let [name, height, peers, health] = match status {
         Some(status) => [
-            status.label.as_ref().unwrap_or(&status.name).clone(),
+            status.label.clone(),
             format::exact(status.height),
             status.peers.to_string(),
             health_phrase(&status.health, &status.state),

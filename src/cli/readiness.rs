@@ -8,7 +8,7 @@
 use crate::error::CliError;
 use crate::lookup::unreachable;
 use crate::rpc::Readiness;
-use crate::rpc::client::{Client, ClientError};
+use crate::rpc::client::{CallError, Client, ClientError};
 use rumormill_node::small_map::SmallMap;
 use rumormill_node::util::sanitize;
 use rumormill_scenario::state::diagnosis::CatchUp;
@@ -37,8 +37,11 @@ pub(super) async fn wait(
                 Err(error) => Err(error),
             };
             match result {
-                // An ambiguous name is final too, because waiting won't resolve it.
-                Ok(_) | Err(ClientError::SeveralNodes(_)) => return result,
+                Ok(client) => return Ok(client),
+                // Waiting resolves neither an ambiguous name nor an old version.
+                Err(ClientError::SeveralNodes(_) | ClientError::Failed(CallError::TooOld(_))) => {
+                    return result;
+                }
                 Err(error) => reason = unreachable::explain(&error).replace('\n', "; "),
             }
             sleep(POLL).await;

@@ -5,8 +5,8 @@ use super::remote::{RemoteArguments, with_client};
 use crate::config::values::coins;
 use crate::error::CliError;
 use crate::output::{write_stderr, write_stdout};
-use crate::rpc::client::{CallError, Client};
-use crate::rpc::{AccountInfo, PaymentInfo, RpcError};
+use crate::rpc::client::Client;
+use crate::rpc::{AccountInfo, PaymentInfo};
 use crate::wallet::{
     self, MAX_CONFIRMATIONS, Receiver, SMALLEST, TypedId, WalletFile, are_separate_payments,
     confirm, is_interactive, parse_id, parse_transfer, wait_for_block, warn_of_duplicate,
@@ -404,20 +404,12 @@ async fn is_nonce_used(client: &Client, id: &TxId) -> bool {
 /// Looks up the payment with this id. Returns it, along with the version that currently holds its
 /// nonce, which may be the same.
 async fn versions(client: &Client, id: &TxId) -> Result<(PaymentInfo, PaymentInfo), CliError> {
-    let named = match client.tracked_payment(id).await {
-        Ok(Some(named)) => named,
-        Ok(None) => {
-            return Err(CliError::Runtime(format!(
-                "the payment {} isn't pending on this node, or in any block that the node has. \
-                 Check the id, or use --node with the node that it was sent through",
-                id.short()
-            )));
-        }
-        Err(CallError::Rejected { code: Some(RpcError::UNKNOWN_METHOD), .. }) => {
-            let error = "the node is too old to replace payments: upgrade it";
-            return Err(CliError::Runtime(error.to_owned()));
-        }
-        Err(error) => return Err(error.into()),
+    let Some(named) = client.chain_payment(&id.to_string()).await? else {
+        return Err(CliError::Runtime(format!(
+            "the payment {} isn't pending on this node, or in any block that the node has. Check \
+             the id, or use --node with the node that it was sent through",
+            id.short()
+        )));
     };
     let holder = wallet::nonce_holder(client, &named).await?.unwrap_or_else(|| named.clone());
     Ok((named, holder))

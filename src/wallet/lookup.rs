@@ -64,7 +64,7 @@ impl TypedId {
     ) -> Result<T, CliError> {
         let Self(typed) = self;
         let ids = match self.is_short() {
-            true => client.chain_find(typed).await?.map(select).unwrap_or_default(),
+            true => select(client.chain_find(typed).await?),
             false => vec![typed.clone()],
         };
         match &ids[..] {

@@ -180,8 +180,7 @@ pub(crate) async fn wait_for_block(
     }
     Err(CliError::Runtime(format!(
         "the node no longer knows what became of the payment {}: it has restarted without its \
-         data, or is of version 0.1.0 and has dropped it. Look for it with `rumormill history` \
-         before you pay again",
+         data. Look for it with `rumormill history` before you pay again",
         id.short()
     )))
 }
@@ -189,7 +188,7 @@ pub(crate) async fn wait_for_block(
 /// Asks the node how far a payment has got. Also returns a description of its state if a rival has
 /// replaced it, or if its fate is unknown.
 async fn poll(client: &Client, id: &TxId) -> Result<(Progress, Option<String>), CallError> {
-    let Some(payment) = client.locate_payment(id).await? else {
+    let Some(payment) = client.chain_payment(&id.to_string()).await? else {
         return Ok((Progress::Missing, None));
     };
     let progress = match lookup::nonce_holder(client, &payment).await? {

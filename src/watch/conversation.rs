@@ -54,9 +54,8 @@ async fn ask(
         client = Arc::new(client.for_member(&node.id));
     }
 
-    let answer =
+    let mut entries =
         client.net_messages(reader.peer(), query.after).await.map_err(|error| error.to_string())?;
-    let mut entries = answer.ok_or("this node is too old to keep its messages")?;
     for entry in &mut entries {
         entry.at = aggregator.past_time(&source, entry.at);
     }

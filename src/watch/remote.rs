@@ -274,7 +274,7 @@ async fn subscribe(client: &Client) -> Result<(Vec<Box<RawValue>>, Subscription)
         }
     }
 
-    // Clusters and earlier releases don't mark that end, so take the first pause for it.
+    // A cluster doesn't mark that end, so take the first pause for it.
     let mut events = client.events().await?;
     let mut lines = vec![events.next().await?];
     let deadline = Instant::now() + END_OF_STATE_TIMEOUT;

@@ -16,9 +16,6 @@ use tokio::sync::Mutex;
 pub struct NodeCommands {
     /// The RPC client of each watched node by name, or `None` while it isn't connected.
     clients: Arc<Mutex<SmallMap<String, Option<Arc<Client>>>>>,
-    /// The hashes per second of the nodes whose mining the user has stopped, by index. Before
-    /// 0.1.7, a node forgets them.
-    rates_before_stop: Arc<Mutex<SmallMap<u32, u64>>>,
 }
 
 impl NodeCommands {
@@ -42,7 +39,7 @@ impl NodeCommands {
         let client = self.client_of(index, shown, aggregator).await?;
 
         let name = shown.map_or_else(|| format!("n{index}"), |node| node.name.clone());
-        let access = RpcNode { client: &client, index, commands: self };
+        let access = RpcNode { client: &client };
         NodeExecutor { access, index, name: &name }.execute(request).await
     }
 
@@ -74,9 +71,6 @@ impl NodeCommands {
 
 struct RpcNode<'a> {
     client: &'a Client,
-    /// The node's index on the dashboard.
-    index: u32,
-    commands: &'a NodeCommands,
 }
 
 impl RpcNode<'_> {
@@ -84,7 +78,7 @@ impl RpcNode<'_> {
         let client = self.client;
         match command {
             Command::Publish { topic, kind, data } => {
-                return client.net_broadcast(&topic, &kind, &data).await;
+                return client.net_broadcast(&topic, &kind, &data).await.map(Some);
             }
             Command::Transfer { to, amount, fee } => {
                 return client.node_pay(&to, amount, fee, None).await.map(Some);
@@ -113,16 +107,13 @@ impl RpcNode<'_> {
     }
 
     async fn set_mining(&self, is_on: bool) -> Result<Option<u64>, CallError> {
-        let rates_before_stop = &self.commands.rates_before_stop;
         match (self.client.hash_rate().await?, is_on) {
-            (Some(rate), false) => {
-                rates_before_stop.lock().await.insert(self.index, rate);
+            (Some(_), false) => {
                 self.client.mining_stop().await?;
                 Ok(Some(0))
             }
             (None, true) => {
-                let remembered = rates_before_stop.lock().await.get(&self.index).copied();
-                self.client.resume_mining(remembered).await?;
+                self.client.resume_mining().await?;
                 Ok(Some(self.client.hash_rate().await?.unwrap_or(0)))
             }
             (Some(_), true) | (None, false) => Ok(None),

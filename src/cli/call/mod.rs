@@ -77,7 +77,7 @@ pub(super) fn run(arguments: &CallArguments) -> Result<ExitCode, CliError> {
     with_client(arguments.remote.node.as_deref(), &arguments.remote.token, async |client| {
         // A newer node may know methods and parameters that this version doesn't, so let the node
         // validate the call.
-        let error = match client.try_call::<Value>(name, parameters.into()).await {
+        let error = match client.call::<Value>(name, parameters.into()).await {
             Ok(result) => {
                 write_stdout(&format!("{result:#}\n"));
                 return Ok(ExitCode::SUCCESS);
@@ -86,6 +86,7 @@ pub(super) fn run(arguments: &CallArguments) -> Result<ExitCode, CliError> {
         };
         Err(CliError::Runtime(match error {
             CallError::Rejected { code: Some(RpcError::UNKNOWN_METHOD), .. }
+            | CallError::TooOld(_)
                 if method.is_null() =>
             {
                 help::unknown_method(methods, name)

@@ -11,8 +11,8 @@ use crate::config::values;
 use crate::error::CliError;
 use crate::lookup;
 use crate::output::{write_stderr, write_stdout};
-use crate::rpc::NodeStatus;
 use crate::rpc::client::{Client, ClientError};
+use crate::rpc::{NodeStatus, Overview};
 use crate::session::start_runtime;
 use report::verdict;
 use rumormill_scenario::values::shell;
@@ -122,6 +122,7 @@ pub(super) fn run(arguments: &StatusArguments) -> Result<ExitCode, CliError> {
             },
         };
         let (status, json) = client.node_status_with_json().await?;
+        let overview = client.node_overview().await?;
         let others = match node {
             None => OtherNodes::beside_all(&[client.endpoint.name()]),
             Some(_) if lookup::is_own(&client.endpoint) => OtherNodes::beside_named(),
@@ -130,9 +131,9 @@ pub(super) fn run(arguments: &StatusArguments) -> Result<ExitCode, CliError> {
         };
 
         if arguments.json {
-            write_stdout(&json_report(json, &client, &others).await);
+            write_stdout(&json_report(json, &overview, &client, &others).await);
         } else {
-            print_report(&report::text(&status, &client, &others).await, &status, node);
+            print_report(&report::text(&status, &overview, &client, &others).await, &status, node);
         }
         Ok(if status.healthy || wait.is_some() { ExitCode::SUCCESS } else { ExitCode::FAILURE })
     })
@@ -172,21 +173,19 @@ fn print_report(report: &str, status: &NodeStatus, node: Option<&str>) {
 
 /// Builds the JSON status report: the result of `node_status`, followed by that of `net_peers`, the
 /// user's other nodes, and the node's resource usage.
-async fn json_report(mut status: Value, client: &Client, others: &OtherNodes) -> String {
+async fn json_report(
+    mut status: Value,
+    overview: &Overview,
+    client: &Client,
+    others: &OtherNodes,
+) -> String {
     if let Some(fields) = status.as_object_mut() {
         fields.insert("connections".to_owned(), client.net_peers_json().await.unwrap_or_default());
         fields
             .insert("down_nodes".to_owned(), others.crashed.iter().map(stopped::to_json).collect());
 
-        let overview = client.node_overview().await.ok();
-        fields.insert(
-            "bytes_sent".to_owned(),
-            overview.as_ref().and_then(|overview| overview.bytes_sent).into(),
-        );
-        fields.insert(
-            "disk_bytes".to_owned(),
-            overview.and_then(|overview| overview.disk_bytes).into(),
-        );
+        fields.insert("bytes_sent".to_owned(), overview.bytes_sent.into());
+        fields.insert("disk_bytes".to_owned(), overview.disk_bytes.into());
 
         let running = others
             .running

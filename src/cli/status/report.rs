@@ -21,18 +21,19 @@ const EVENTS: usize = 10;
 const PEER_TITLES: [&str; 9] =
     ["name", "address", "connected", "height", "ping", "reputation", "in/s", "out/s", ""];
 
-/// Builds the text of the status report. The sections that need `node_overview` are omitted for
-/// nodes of earlier versions, which lack it.
-pub(super) async fn text(status: &NodeStatus, client: &Client, others: &OtherNodes) -> String {
-    let overview = client.node_overview().await.ok();
+/// Builds the text of the status report.
+pub(super) async fn text(
+    status: &NodeStatus,
+    overview: &Overview,
+    client: &Client,
+    others: &OtherNodes,
+) -> String {
     let peers = client.net_peers().await.unwrap_or_default();
 
-    let mut text = describe(status, overview.as_ref(), &client.endpoint.address);
+    let mut text = describe(status, overview, &client.endpoint.address);
     add_section(&mut text, "peers", &peer_table(&peers));
-    if let Some(overview) = &overview {
-        add_section(&mut text, "missing peers", &missing_peer_table(overview, client).await);
-        add_section(&mut text, "last events", &event_table(overview));
-    }
+    add_section(&mut text, "missing peers", &missing_peer_table(overview, client).await);
+    add_section(&mut text, "last events", &event_table(overview));
 
     let problems: String = status.problems.iter().map(|problem| sanitize(problem) + "\n").collect();
     add_section(&mut text, "problems", &problems);
@@ -63,12 +64,11 @@ fn peer_table(peers: &[PeerInfo]) -> String {
 }
 
 fn peer_row(peer: &PeerInfo) -> Vec<String> {
-    let unknown = || "?".to_owned();
     let at_least = if peer.height_is_lower_bound { ">=" } else { "" };
     let rtt = peer.rtt_ms.and_then(|millis| Duration::try_from_secs_f64(millis / 1_000.0).ok());
     let ping = match peer.silent {
         Some(time) => format!("silent {}", seconds(time)),
-        None => rtt.map_or_else(unknown, format::millis),
+        None => rtt.map_or_else(|| "?".to_owned(), format::millis),
     };
 
     vec![
@@ -78,8 +78,8 @@ fn peer_row(peer: &PeerInfo) -> Vec<String> {
         format!("{at_least}{}", format::exact(peer.height)),
         ping,
         format!("{:+}", peer.reputation.round() as i32),
-        peer.rate_in.map_or_else(unknown, format::bytes),
-        peer.rate_out.map_or_else(unknown, format::bytes),
+        format::bytes(peer.rate_in),
+        format::bytes(peer.rate_out),
         sanitize(peer.trouble.as_deref().unwrap_or_default()),
     ]
 }
@@ -153,13 +153,12 @@ fn seconds(count: u64) -> String {
 fn sync_line(sync: &SyncStatus) -> String {
     let left =
         sync.seconds_left.map(|left| format!(", {} left", seconds(left))).unwrap_or_default();
-    format!("{}{left}", sync.summary.as_deref().unwrap_or_default())
+    format!("{}{left}", sync.summary)
 }
 
 /// Formats the first line of a status report, with the node's name and health: `alice · healthy`.
 pub(super) fn verdict(status: &NodeStatus) -> String {
-    let name = status.label.as_ref().unwrap_or(&status.name);
-    sanitize(&format!("{name} · {}", health_phrase(&status.health, &status.state)))
+    sanitize(&format!("{} · {}", status.label, health_phrase(&status.health, &status.state)))
 }
 
 /// Turns the machine-readable health string into a phrase: `healthy, syncing` in place of
@@ -174,20 +173,19 @@ pub(in crate::cli) fn health_phrase(health: &str, node_state: &str) -> String {
 
 /// Formats the top of a status report: the verdict, and a labeled line for each fact about the
 /// node. `rpc` is the address of the server that answered.
-fn describe(status: &NodeStatus, overview: Option<&Overview>, rpc: &str) -> String {
+fn describe(status: &NodeStatus, overview: &Overview, rpc: &str) -> String {
     let mut text = verdict(status) + "\n\n";
     let mut line = |label: &str, value: String| {
         // Writing to a string cannot fail.
         let _ = writeln!(text, "{label:<10} {}", sanitize(&value));
     };
 
-    let uptime = overview.and_then(|overview| overview.uptime);
-    line("up", uptime.map_or_else(|| "unknown".to_owned(), seconds));
+    line("up", overview.uptime.map_or_else(|| "unknown".to_owned(), seconds));
     line("address", status.address.clone());
-    if let Some(transport) = overview.and_then(|overview| overview.transport.clone()) {
+    if let Some(transport) = overview.transport.clone() {
         line("transport", transport);
     }
-    if let Some(network) = overview.and_then(|overview| overview.network.clone()) {
+    if let Some(network) = overview.network.clone() {
         line("network", network);
     }
     line("inbound", reachability_line(status));
@@ -209,10 +207,10 @@ fn describe(status: &NodeStatus, overview: Option<&Overview>, rpc: &str) -> Stri
     }
     line("balance", format!("{} coins", format::coins(status.balance)));
 
-    if let Some(bytes) = overview.and_then(|overview| overview.bytes_sent) {
+    if let Some(bytes) = overview.bytes_sent {
         line("sent", format!("{} since the start", format::bytes(bytes)));
     }
-    if let Some(bytes) = overview.and_then(|overview| overview.disk_bytes) {
+    if let Some(bytes) = overview.disk_bytes {
         line("disk", format::bytes(bytes));
     }
     text
@@ -220,11 +218,11 @@ fn describe(status: &NodeStatus, overview: Option<&Overview>, rpc: &str) -> Stri
 
 fn reachability_line(status: &NodeStatus) -> String {
     let external = status.external_address.as_deref().unwrap_or_default();
-    match status.reachability.as_deref() {
-        Some("reachable") => format!("reachable at {external}"),
-        Some("behind-router") => format!("behind a router or firewall, seen as {external}"),
-        Some("blocked") => format!("blocked, seen as {external}: check the firewall and --listen"),
-        Some("wrong-family") => {
+    match status.reachability.as_str() {
+        "reachable" => format!("reachable at {external}"),
+        "behind-router" => format!("behind a router or firewall, seen as {external}"),
+        "blocked" => format!("blocked, seen as {external}: check the firewall and --listen"),
+        "wrong-family" => {
             "its peers use the IP version on which it does not listen: use --listen :: for both"
                 .to_owned()
         }

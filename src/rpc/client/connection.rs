@@ -35,6 +35,9 @@ pub enum CallError {
     /// code.
     #[error("{message}")]
     Rejected { code: Option<i32>, message: String },
+    /// The node lacks the method, or a field of its result. Holds the node's version.
+    #[error("the node runs version {0}, which is too old for this command: upgrade it")]
+    TooOld(String),
     #[error("no answer within {} s", REQUEST_TIMEOUT.as_secs())]
     Timeout,
     #[error("the node has stopped, or the connection was lost")]

@@ -1,6 +1,5 @@
 //! The server's methods that commands use, with typed parameters and results.
 
-use super::older_nodes::{self, if_known};
 use super::{CallError, Client, ClientError, Subscription};
 use crate::rpc::{NodeStatus, NodeSummary, Overview, PeerInfo, Readiness, SyncStatus};
 use rumormill_node::capture::Entry;
@@ -9,83 +8,68 @@ use serde_json::{Value, json};
 use std::time::Duration;
 #[cfg(feature = "wallet")]
 use {
-    crate::rpc::{AccountInfo, History, Matches, PaymentInfo, TransactionInfo, TransferInfo},
-    rumormill_node::chain::{Transaction, Transfer, TxId},
+    crate::rpc::{AccountInfo, History, Matches, PaymentInfo, TransferInfo},
+    rumormill_node::chain::{Transaction, Transfer},
 };
 
 /// RPC methods that query a node's state.
 impl Client {
     pub(crate) async fn node_list(&self) -> Result<Vec<NodeSummary>, CallError> {
-        self.try_call("node_list", json!({})).await
+        self.call("node_list", json!({})).await
     }
 
     /// Returns whether each of the server's nodes has caught up, or only the client's own node if
     /// it is for one member of a cluster.
     pub(crate) async fn node_readiness(&self) -> Result<Vec<Readiness>, CallError> {
-        let answer = self.try_call::<Vec<Readiness>>("node_readiness", json!({})).await;
-        let Some(mut nodes) = if_known(answer)? else { return older_nodes::readiness(self).await };
-        nodes.retain(|node| self.covers(&node.name));
+        let mut nodes: Vec<Readiness> = self.call("node_readiness", json!({})).await?;
+        if let Some(member) = &self.member {
+            nodes.retain(|node| node.name == *member);
+        }
         Ok(nodes)
     }
 
-    pub(super) fn covers(&self, name: &str) -> bool {
-        self.member.as_ref().is_none_or(|member| member == name)
-    }
-
     pub(crate) async fn node_status(&self) -> Result<NodeStatus, CallError> {
-        let (status, _) = self.node_status_with_json().await?;
-        Ok(status)
+        self.call("node_status", json!({})).await
     }
 
     /// Calls `node_status`. Returns the parsed status, and the JSON as it was sent, with exactly
     /// the fields of the node's version.
     pub(crate) async fn node_status_with_json(&self) -> Result<(NodeStatus, Value), CallError> {
-        let json: Value = self.try_call("node_status", json!({})).await?;
-        let mut status: NodeStatus =
-            serde_json::from_slice(json.to_string().as_bytes()).map_err(|error| {
-                CallError::Rejected {
-                    code: None,
-                    message: format!("the node has another version: {error}"),
-                }
-            })?;
-        older_nodes::complete_status(&mut status);
+        let json: Value = self.call("node_status", json!({})).await?;
+        let status = self.parse(&json.to_string()).await?;
         Ok((status, json))
     }
 
     pub(crate) async fn node_overview(&self) -> Result<Overview, CallError> {
-        self.try_call("node_overview", json!({})).await
+        self.call("node_overview", json!({})).await
     }
 
     pub(crate) async fn sync_status(&self) -> Result<SyncStatus, CallError> {
-        self.try_call("sync_status", json!({})).await
+        self.call("sync_status", json!({})).await
     }
 
     pub(crate) async fn net_peers(&self) -> Result<Vec<PeerInfo>, CallError> {
-        let mut peers: Vec<PeerInfo> = self.try_call("net_peers", json!({})).await?;
-        for peer in &mut peers {
-            older_nodes::complete_peer(peer);
-        }
-        Ok(peers)
+        self.call("net_peers", json!({})).await
     }
 
     /// Calls `net_peers`, and returns the JSON as it was sent, with exactly the fields of the
     /// node's version.
     pub(crate) async fn net_peers_json(&self) -> Result<Value, CallError> {
-        self.try_call("net_peers", json!({})).await
+        self.call("net_peers", json!({})).await
     }
 
     /// Returns the messages that the node has captured for a peer, without the server's
-    /// explanations, or `None` if the node is too old to capture any.
+    /// explanations.
     pub(crate) async fn net_messages(
         &self,
         peer: &str,
         after: u64,
-    ) -> Result<Option<Vec<Entry>>, CallError> {
-        if_known(self.try_call("net_messages", json!({ "peer": peer, "after": after })).await)
+    ) -> Result<Vec<Entry>, CallError> {
+        self.call("net_messages", json!({ "peer": peer, "after": after })).await
     }
 
     /// Subscribes to all events, with a `history` line at the end of the current state. Clusters
-    /// and earlier releases refuse this.
+    /// refuse this.
     pub(crate) async fn events_with_history(&self) -> Result<Subscription, ClientError> {
         self.subscribe(json!({ "history": true })).await
     }
@@ -95,7 +79,7 @@ impl Client {
 impl Client {
     /// Calls a method for its effect alone.
     async fn execute(&self, method: &str, parameters: Value) -> Result<(), CallError> {
-        self.try_call::<Value>(method, parameters).await.map(drop)
+        self.call::<Value>(method, parameters).await.map(drop)
     }
 
     /// Makes a payment from the node's own account, and returns its id. With a nonce in `replaces`,
@@ -107,29 +91,19 @@ impl Client {
         fee: u64,
         replaces: Option<u64>,
     ) -> Result<Hash256, CallError> {
-        let mut parameters = json!({ "to": to, "amount": amount, "fee": fee });
-        // Send `replaces` only when it is needed, because version 0.1.0 rejects the parameter.
-        if let Some(nonce) = replaces {
-            parameters["replaces"] = nonce.into();
-        }
-        self.try_call("node_pay", parameters).await
+        let parameters = json!({ "to": to, "amount": amount, "fee": fee, "replaces": replaces });
+        self.call("node_pay", parameters).await
     }
 
     /// Returns the node's hashes per second, or `None` if it isn't mining.
     pub(crate) async fn hash_rate(&self) -> Result<Option<u64>, CallError> {
-        let status: Value = self.try_call("mining_status", json!({})).await?;
+        let status: Value = self.call("mining_status", json!({})).await?;
         Ok(status["hashes_per_second"].as_u64())
     }
 
-    /// Resumes mining at the node's last hash rate. A node that is too old to remember it gets the
-    /// `remembered` one, or else the default.
-    pub(crate) async fn resume_mining(&self, remembered: Option<u64>) -> Result<(), CallError> {
-        match self.execute("mining_start", json!({ "resume": true })).await {
-            Err(error) if older_nodes::lacks_parameter(&error) => {
-                self.execute("mining_start", json!({ "hashes_per_second": remembered })).await
-            }
-            result => result,
-        }
+    /// Resumes mining at the node's last hash rate.
+    pub(crate) async fn resume_mining(&self) -> Result<(), CallError> {
+        self.execute("mining_start", json!({ "resume": true })).await
     }
 
     pub(crate) async fn mining_stop(&self) -> Result<(), CallError> {
@@ -138,33 +112,19 @@ impl Client {
 
     /// Mines this many blocks, even if that raises the difficulty, and returns their ids.
     pub(crate) async fn mining_mine(&self, blocks: u32) -> Result<Vec<Hash256>, CallError> {
-        match self
-            .try_call("mining_mine", json!({ "blocks": blocks, "raise_difficulty": true }))
-            .await
-        {
-            Err(error) if older_nodes::lacks_parameter(&error) => {
-                self.try_call("mining_mine", json!({ "blocks": blocks })).await
-            }
-            result => result,
-        }
+        self.call("mining_mine", json!({ "blocks": blocks, "raise_difficulty": true })).await
     }
 
-    /// Publishes a custom protocol's message to the network. Returns its id, unless the node is too
-    /// old to report it.
+    /// Publishes a custom protocol's message to the network, and returns its id.
     pub(crate) async fn net_broadcast(
         &self,
         protocol: &str,
         kind: &str,
         data: &[u8],
-    ) -> Result<Option<Hash256>, CallError> {
-        let digits: Vec<String> = data.iter().map(|byte| format!("{byte:02x}")).collect();
-        let message =
-            json!({ "protocol": protocol, "kind": kind, "data": format!("0x{}", digits.concat()) });
-        let id = if_known(self.try_call("net_broadcast", message.clone()).await)?;
-        if id.is_none() {
-            self.execute("net_publish", message).await?;
-        }
-        Ok(id)
+    ) -> Result<Hash256, CallError> {
+        let data = format!("0x{}", hex::encode(data));
+        let message = json!({ "protocol": protocol, "kind": kind, "data": data });
+        self.call("net_broadcast", message).await
     }
 
     pub(crate) async fn net_connect(&self, address: &str) -> Result<(), CallError> {
@@ -200,7 +160,7 @@ impl Client {
         &self,
         account: &AccountId,
     ) -> Result<AccountInfo, CallError> {
-        self.try_call("chain_account", json!({ "account": account })).await
+        self.call("chain_account", json!({ "account": account })).await
     }
 
     pub(crate) async fn chain_history(
@@ -208,13 +168,12 @@ impl Client {
         account: &AccountId,
         before: Option<u64>,
     ) -> Result<History, CallError> {
-        self.try_call("chain_history", json!({ "account": account, "before": before })).await
+        self.call("chain_history", json!({ "account": account, "before": before })).await
     }
 
-    /// Returns the accounts and payments whose ids begin with `digits`, or `None` if the node is
-    /// too old to complete short ids.
-    pub(crate) async fn chain_find(&self, digits: &str) -> Result<Option<Matches>, CallError> {
-        if_known(self.try_call("chain_find", json!({ "id": digits })).await)
+    /// Returns the accounts and payments whose ids begin with `digits`.
+    pub(crate) async fn chain_find(&self, digits: &str) -> Result<Matches, CallError> {
+        self.call("chain_find", json!({ "id": digits })).await
     }
 
     /// Returns the payments from and to an account that are in no block.
@@ -222,39 +181,16 @@ impl Client {
         &self,
         account: &AccountId,
     ) -> Result<Vec<PaymentInfo>, CallError> {
-        let answer = self.try_call("chain_payments", json!({ "account": account })).await;
-        Ok(if_known(answer)?.unwrap_or_default())
+        self.call("chain_payments", json!({ "account": account })).await
     }
 
-    /// Looks up what became of a payment. Returns `None` if the node doesn't know it, or is too old
-    /// to track payments.
+    /// Looks up what became of a payment. Returns `None` if the node doesn't know it.
     pub(crate) async fn chain_payment(&self, id: &str) -> Result<Option<PaymentInfo>, CallError> {
-        let answer = self.try_call("chain_payment", json!({ "id": id })).await;
-        Ok(if_known(answer)?.flatten())
-    }
-
-    /// Looks up a payment like [`Self::chain_payment`], but fails if the node is too old to track
-    /// payments.
-    pub(crate) async fn tracked_payment(
-        &self,
-        id: &TxId,
-    ) -> Result<Option<PaymentInfo>, CallError> {
-        self.try_call("chain_payment", json!({ "id": id })).await
-    }
-
-    /// Looks up a payment like [`Self::chain_payment`], but a node that is too old to track
-    /// payments still reports whether it is pending or in a block.
-    pub(crate) async fn locate_payment(&self, id: &TxId) -> Result<Option<PaymentInfo>, CallError> {
-        if let Some(payment) = if_known(self.tracked_payment(id).await)? {
-            return Ok(payment);
-        }
-        let found: Option<TransactionInfo> =
-            self.try_call("chain_transaction", json!({ "id": id })).await?;
-        Ok(found.map(|transaction| older_nodes::payment(id, transaction)))
+        self.call("chain_payment", json!({ "id": id })).await
     }
 
     pub(crate) async fn mempool_transactions(&self) -> Result<Vec<TransferInfo>, CallError> {
-        self.try_call("mempool_transactions", json!({})).await
+        self.call("mempool_transactions", json!({})).await
     }
 
     /// Submits a transaction, which may replace a pending one.
@@ -262,20 +198,14 @@ impl Client {
         self.execute("mempool_submit", submission(transaction)).await
     }
 
-    /// Submits a transaction only if it has its sender's next nonce, provided that the node can
-    /// check that.
+    /// Submits a transaction only if it has its sender's next nonce.
     pub(crate) async fn mempool_submit_next(
         &self,
         transaction: &Transaction,
     ) -> Result<(), CallError> {
         let mut parameters = submission(transaction);
         parameters["only_next_nonce"] = true.into();
-        match self.execute("mempool_submit", parameters).await {
-            Err(error) if older_nodes::lacks_parameter(&error) => {
-                self.mempool_submit(transaction).await
-            }
-            result => result,
-        }
+        self.execute("mempool_submit", parameters).await
     }
 }
 

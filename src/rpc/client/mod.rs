@@ -1,17 +1,16 @@
 //! Calls the server of a running node, in JSON-RPC over a WebSocket. [`Client::connect`] is a part
 //! of `lookup`, which finds that server.
 //!
-//! Commands use the typed `methods`, which return the server's own result types. `older_nodes`
-//! converts the answers of earlier releases.
+//! Commands use the typed `methods`, which return the server's own result types.
 
 mod connection;
 mod dial;
 mod methods;
-mod older_nodes;
+mod version;
 
 use super::fingerprint::DIRECTORIES_HEADER;
 use super::{Endpoint, Fingerprint};
-pub(crate) use connection::CallError;
+pub use connection::CallError;
 use connection::Connection;
 pub(crate) use connection::Subscription;
 use http::StatusCode;
@@ -69,8 +68,8 @@ pub enum ClientError {
         if *.given { "another token" } else { "a token" }
     )]
     Token { node: String, given: bool },
-    #[error("{0}")]
-    Failed(String),
+    #[error(transparent)]
+    Failed(#[from] CallError),
     #[error("{node:?} is not a node of that cluster, which has {}", list_names(.names))]
     NotAMember { node: String, names: Vec<String> },
 }
@@ -82,12 +81,6 @@ fn list_names(names: &[String]) -> String {
         0 => "no nodes".to_owned(),
         1..=SHOWN => names.join(", "),
         count => format!("{} and {} more", names[..SHOWN].join(", "), count - SHOWN),
-    }
-}
-
-impl From<CallError> for ClientError {
-    fn from(error: CallError) -> Self {
-        Self::Failed(error.to_string())
     }
 }
 
@@ -163,23 +156,19 @@ impl Client {
         &self,
         method: &str,
         parameters: Value,
-    ) -> Result<R, ClientError> {
-        Ok(self.try_call(method, parameters).await?)
+    ) -> Result<R, CallError> {
+        match self.connection.call(method, self.about_member(parameters)).await {
+            Ok(result) => self.parse(result.get()).await,
+            Err(error) => Err(self.with_version(error).await),
+        }
     }
 
-    /// Calls a method with parameters by name, like [`Self::call`], but returns a [`CallError`] for
-    /// callers that need the kind of failure.
-    pub(crate) async fn try_call<R: DeserializeOwned>(
-        &self,
-        method: &str,
-        parameters: Value,
-    ) -> Result<R, CallError> {
-        let result = self.connection.call(method, self.about_member(parameters)).await?;
-        let invalid = |error| CallError::Rejected {
-            code: None,
-            message: format!("the node gave an invalid answer: {error}"),
-        };
-        serde_json::from_slice(result.get().as_bytes()).map_err(invalid)
+    /// Parses the JSON that a method has returned.
+    async fn parse<R: DeserializeOwned>(&self, result: &str) -> Result<R, CallError> {
+        match serde_json::from_slice(result.as_bytes()) {
+            Ok(result) => Ok(result),
+            Err(error) => Err(self.invalid_answer(error.to_string()).await),
+        }
     }
 
     /// Subscribes to all events: the lines of a recording.
@@ -195,8 +184,8 @@ impl Client {
 
 /// An RPC server's answer to the WebSocket handshake.
 pub(crate) struct Greeting {
-    /// The fingerprints of the directories in which the server has written its address. Earlier
-    /// releases don't send them.
+    /// The fingerprints of the directories in which the server has written its address, if it
+    /// has sent any.
     pub directories: Option<Vec<Fingerprint>>,
     /// The connected client, or an error if the server has refused the token.
     pub client: Result<Client, ConnectError>,

@@ -62,7 +62,6 @@ pub(crate) struct HeaderInfo {
     /// Expected number of hashes to mine the block.
     pub difficulty: u64,
     /// The block's stream, counted from 0. Most chains have only one.
-    #[serde(default)]
     pub stream: u8,
 }
 
@@ -235,10 +234,8 @@ pub struct AccountInfo {
     /// The number of the chain, which transactions contain.
     pub chain: u32,
     /// What pending payments will add to the balance.
-    #[serde(default)]
     pub pending_in: u64,
     /// What pending payments will take from the balance, with their fees.
-    #[serde(default)]
     pub pending_out: u64,
 }
 
@@ -329,7 +326,6 @@ pub struct History {
     pub next: Option<u64>,
     /// The node has all blocks from this height on. Above 1, entries of older blocks may be
     /// missing.
-    #[serde(default)]
     pub first_block: u64,
 }
 
@@ -348,7 +344,6 @@ pub struct HistoryEntry {
     /// The sender or the recipient; empty for a mined block.
     pub other_account: String,
     /// The id of the transaction, or of the mined block.
-    #[serde(default)]
     pub id: String,
 }
 

@@ -166,7 +166,7 @@ fn explain_frame(
         size: frame.size,
         compressed: frame.compressed,
         is_chunked: frame.is_chunked,
-        start: frame.start.iter().map(|byte| format!("{byte:02x}")).collect(),
+        start: hex::encode(&frame.start),
         fields: fields.collect(),
     }
 }

@@ -54,11 +54,8 @@ pub(super) fn add(methods: &mut Registry) {
 }
 
 /// A connection with a peer.
-#[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
-// Earlier releases omit some fields. The schema describes this one, which sends them all.
+#[derive(Clone, Serialize, Deserialize, JsonSchema)]
 // No command reads the lists, so the client saves the code to parse them.
-#[serde(default)]
-#[schemars(!default)]
 pub(crate) struct PeerInfo {
     /// The peer's id, as 64 hexadecimal digits.
     pub id: String,
@@ -93,11 +90,9 @@ pub(crate) struct PeerInfo {
     /// Seconds since the connection was made.
     pub connected: u64,
     /// Bytes per second from the peer, in the last 5 seconds.
-    #[schemars(with = "u64")]
-    pub rate_in: Option<u64>,
+    pub rate_in: u64,
     /// Bytes per second to the peer, in the last 5 seconds.
-    #[schemars(with = "u64")]
-    pub rate_out: Option<u64>,
+    pub rate_out: u64,
     /// Whether the peer's version is too old to report its tip, which may therefore be above
     /// `height`.
     pub height_is_lower_bound: bool,
@@ -247,8 +242,8 @@ async fn peers(call: Call<NoParameters>) -> Result<Vec<PeerInfo>, RpcError> {
         outbox: peer.outbox.messages,
         rate_used: peer.rate_used,
         connected: snapshot.clock.elapsed.saturating_sub(peer.connected_at).as_secs(),
-        rate_in: Some(peer.rate.0),
-        rate_out: Some(peer.rate.1),
+        rate_in: peer.rate.0,
+        rate_out: peer.rate.1,
         height_is_lower_bound: peer.is_height_lower_bound,
         silent: peer
             .silent_since
@@ -335,7 +330,7 @@ struct WhichAddresses {
 
 async fn addresses(call: Call<WhichAddresses>) -> Result<Vec<AddressInfo>, RpcError> {
     let mut entries = call.client()?.query(|state| state.address_book(system_time())).await?;
-    // Addresses that were never seen lack the id and the age that older clients expect.
+    // Without `all`, a caller can rely on each address having an id and an age.
     if call.parameters.all != Some(true) {
         entries.retain(|entry| entry.node.is_some() && entry.last_seen.is_some());
     }

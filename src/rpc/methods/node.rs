@@ -57,10 +57,7 @@ pub(super) fn add(methods: &mut Registry) {
 }
 
 /// One of this server's nodes.
-#[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
-// Earlier releases omit some fields. The schema describes this one, which sends them all.
-#[serde(default)]
-#[schemars(!default)]
+#[derive(Clone, Serialize, Deserialize, JsonSchema)]
 pub(crate) struct NodeSummary {
     /// The node's name, which you can pass as `node`.
     pub name: String,
@@ -75,8 +72,7 @@ pub(crate) struct NodeSummary {
     /// The node's condition as the dashboard words it, such as "in sync", "alone" or "bad links".
     pub condition: String,
     /// Whether the cluster has started without this node, which has yet to join.
-    #[schemars(with = "bool")]
-    pub joins_later: Option<bool>,
+    pub joins_later: bool,
     /// Why the node is unusable: it couldn't start, its store is failing, or its clock is behind
     /// the chain.
     pub failure: Option<String>,
@@ -92,7 +88,7 @@ async fn list(call: Call<NoParameters>) -> Result<Vec<NodeSummary>, RpcError> {
         peers: ready_peers(node),
         address: node.address.clone(),
         condition: assessment.condition(node).word().to_owned(),
-        joins_later: Some(node.state == NodeState::Starting && call.server.run.is_late(node.index)),
+        joins_later: node.state == NodeState::Starting && call.server.run.is_late(node.index),
         failure: diagnosis::disabling_failure(node).map(str::to_owned),
     };
     Ok(snapshot.nodes.iter().map(line).collect())
@@ -115,14 +111,11 @@ pub struct NodeStatus {
     /// Whether others can dial the node: `reachable`, `behind-router`, `unknown`, `blocked` or
     /// `wrong-family`. A blocked node has no router to blame, and one in the wrong family listens
     /// on IPv4 while its peers use IPv6, or the reverse.
-    #[serde(default)]
-    pub reachability: Option<String>,
+    pub reachability: String,
     /// The address at which a peer reached the node, or else the one that a peer sees it connect
     /// from.
-    #[serde(default)]
     pub external_address: Option<String>,
     /// Connected peers that the node has reached by hole punching.
-    #[serde(default)]
     pub punched_peers: usize,
     /// `starting`, `ok`, `syncing`, `lagging` or `down`.
     pub state: String,
@@ -142,16 +135,13 @@ pub struct NodeStatus {
     pub tip_age: u64,
     /// Age of the tip's block in seconds. It differs from `tip_age` after a start or a
     /// synchronization.
-    #[serde(default)]
     pub block_age: Option<u64>,
     /// What the dashboard calls the node: its name, or else its port.
-    #[serde(default)]
-    pub label: Option<String>,
+    pub label: String,
     pub sync: SyncStatus,
     /// Connected peers.
     pub peers: usize,
     /// The names that the connected peers claim, or else their addresses.
-    #[serde(default)]
     pub peer_labels: Vec<String>,
     /// The maximum number of peers.
     pub max_peers: u32,
@@ -168,11 +158,9 @@ pub struct NodeStatus {
     /// only now and then.
     pub problems: Vec<String>,
     /// Height of the last block that a custom protocol has made final, if there is one.
-    #[serde(default)]
     pub final_height: Option<u64>,
     /// The node's condition as the dashboard words it, such as "in sync", "alone" or "bad links".
-    #[serde(default)]
-    pub condition: Option<String>,
+    pub condition: String,
 }
 
 /// The progress of a sync.
@@ -196,7 +184,6 @@ pub struct SyncStatus {
     pub seconds_left: Option<u64>,
     /// Whether the peers have dropped the blocks that the node needs next. `problems` says what
     /// helps.
-    #[serde(default)]
     pub stalled: bool,
     /// `in-sync`, `downloading`, `stalled`, `behind`, `alone`, `cannot-follow`, `paused` or
     /// `not-running`.
@@ -206,19 +193,15 @@ pub struct SyncStatus {
     /// download is `stalled` after 10 s without progress. If peers send headers but withhold the
     /// blocks for 4 s, the node stops waiting, provided that at least as many other peers aren't
     /// ahead of it.
-    #[serde(default)]
-    pub status: Option<String>,
+    pub status: String,
     /// The status in words, as in the dashboard's header.
-    #[serde(default)]
-    pub summary: Option<String>,
+    pub summary: String,
     /// Blocks that the node is known to lack.
-    #[serde(default)]
-    pub missing: Option<u64>,
+    pub missing: u64,
     /// Why the node can't follow its peers: `clock` or `final-block`. With `clock`, their blocks
     /// are over two minutes ahead of the node's clock, so correct whichever clock is wrong. With
     /// `final-block`, their chain lacks a block that the node has made final. If the peers are
     /// right, stop the node and run `rumormill store clear-finality`.
-    #[serde(default)]
     pub cause: Option<String>,
 }
 
@@ -245,9 +228,9 @@ impl SyncStatus {
             blocks_per_second: sync.blocks_per_second,
             seconds_left: sync.eta.map(|eta| eta.as_secs()),
             stalled: node.sync_failure().is_some(),
-            status: Some(node.sync_status().into_str().to_owned()),
-            summary: Some(diagnosis::describe_sync(snapshot, node)),
-            missing: Some(node.missing_blocks()),
+            status: node.sync_status().into_str().to_owned(),
+            summary: diagnosis::describe_sync(snapshot, node),
+            missing: node.missing_blocks(),
             cause: sync.obstacle.map(|obstacle| <&str>::from(obstacle).to_owned()),
         }
     }
@@ -267,8 +250,8 @@ fn node_status(snapshot: &Snapshot, assessment: &Assessment, node: &Node) -> Nod
         agent: concat!("rumormill/", env!("CARGO_PKG_VERSION")).to_owned(),
         address: node.address.clone(),
         final_height: node.final_height,
-        condition: Some(assessment.condition(node).word().to_owned()),
-        reachability: Some(node.reachability.name().to_owned()),
+        condition: assessment.condition(node).word().to_owned(),
+        reachability: node.reachability.name().to_owned(),
         external_address: node.reachability.address().map(|address| address.to_string()),
         punched_peers: node.peers.iter().filter(|peer| peer.is_ready && peer.is_punched).count(),
         state: state.to_owned(),
@@ -277,7 +260,7 @@ fn node_status(snapshot: &Snapshot, assessment: &Assessment, node: &Node) -> Nod
         height: node.height,
         tip: node.tip.clone(),
         block_age: node.blocks.first().map(|block| block.age_at(snapshot.clock.elapsed).as_secs()),
-        label: Some(node.name.clone()),
+        label: node.name.clone(),
         tip_age: snapshot.clock.elapsed.saturating_sub(node.tip_since).as_secs(),
         sync: SyncStatus::of(snapshot, node),
         peers: ready_peers(node),

@@ -48,8 +48,6 @@ pub(crate) struct Readiness {
     pub adversary: bool,
     /// Whether the node was given peers or DNS seeds, and has had no peer since it started, so that
     /// it can't know what it lacks. It's false in a cluster, where `missing` compares the nodes.
-    // Earlier releases omit this field.
-    #[serde(default)]
     pub stranded: bool,
 }
 

@@ -1,4 +1,4 @@
-use super::client::{Client, ClientError};
+use super::client::Client;
 use super::*;
 use crate::session::{LiveRun, RunClock};
 use rumormill_node::Node;
@@ -17,7 +17,7 @@ use tokio::net::TcpStream;
 
 mod mining;
 mod mistakes;
-mod older_nodes;
+mod other_versions;
 mod protocol;
 mod searches;
 mod sending;
@@ -236,7 +236,8 @@ async fn node_is_controlled_at_run_time() {
         ("127.0.0.1:0", "out of range"),
     ] {
         let rejected = client.call::<bool>("net_connect", json!({ "address": address })).await;
-        assert_matches!(&rejected, Err(ClientError::Failed(text)) if text.contains(error));
+        let message = rejected.unwrap_err().to_string();
+        assert!(message.contains(error), "{message}");
     }
     let address = format!("{}@localhost:{}", "ab".repeat(32), server.rpc.address().port());
     assert!(client.call::<bool>("net_connect", json!({ "address": address })).await.unwrap());
@@ -245,7 +246,7 @@ async fn node_is_controlled_at_run_time() {
     for address in [address, other] {
         assert!(client.call::<bool>("net_forget", json!({ "address": address })).await.unwrap());
         let again = client.call::<bool>("net_forget", json!({ "address": address })).await;
-        let Err(ClientError::Failed(text)) = &again else { panic!("{again:?}") };
+        let text = again.unwrap_err().to_string();
         assert!(text.contains("not in the address book"), "{text}");
     }
     for (method, parameters) in [
@@ -256,7 +257,8 @@ async fn node_is_controlled_at_run_time() {
         assert!(client.call::<Value>(method, parameters).await.is_err(), "{method}");
     }
     let unsupported = client.call::<Value>("lab_kill", json!({})).await;
-    assert_matches!(&unsupported, Err(ClientError::Failed(error)) if error.contains("single node"));
+    let message = unsupported.unwrap_err().to_string();
+    assert!(message.contains("single node"), "{message}");
     server.stop().await;
 }
 
@@ -272,7 +274,8 @@ async fn blocks_on_request_raise_the_difficulty_only_if_wanted() {
     assert_eq!(mine(json!({ "blocks": 2 })).await.unwrap().len(), 2);
     let refused = mine(json!({ "blocks": 50 })).await;
     let reason = "50 blocks at once would raise the difficulty";
-    assert_matches!(&refused, Err(ClientError::Failed(error)) if error.contains(reason));
+    let message = refused.unwrap_err().to_string();
+    assert!(message.contains(reason), "{message}");
     let tip: Value = client.call("chain_tip", json!({})).await.unwrap();
     assert_eq!(tip["height"], 2, "none of them is mined");
     assert_eq!(mine(json!({ "blocks": 50, "raise_difficulty": true })).await.unwrap().len(), 50);
@@ -532,13 +535,13 @@ async fn subscriptions_are_filtered_and_limited() {
     assert!(line.get().contains(&mined[0]), "{line}");
     let unknown = client.subscribe(json!({ "nodes": ["bob"] })).await;
     assert!(
-        matches!(&unknown, Err(ClientError::Failed(error)) if error.contains("bob")),
+        matches!(&unknown, Err(error) if error.to_string().contains("bob")),
         "{:?}",
         unknown.err()
     );
     let unknown = client.subscribe(json!({ "events": ["block-mind"] })).await;
     assert!(
-        matches!(&unknown, Err(ClientError::Failed(error)) if error.contains("`block-mined`")),
+        matches!(&unknown, Err(error) if error.to_string().contains("`block-mined`")),
         "{:?}",
         unknown.err()
     );
@@ -626,7 +629,7 @@ async fn first_node_is_ready_until_it_loses_its_peers() {
     let client = server.client().await;
     let status: NodeStatus = client.call("node_status", json!({})).await.unwrap();
     assert!(status.healthy && status.peers == 0, "{status:?}");
-    assert_eq!(status.sync.status.as_deref(), Some("alone"));
+    assert_eq!(status.sync.status, "alone");
     assert_eq!(client.node_readiness().await.unwrap()[0].catch_up, CatchUp::First);
     let second = Server::start_with(Config {
         bootstrap: vec![server.node.address().unwrap()],

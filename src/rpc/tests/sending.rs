@@ -104,7 +104,7 @@ async fn broadcast_returns_the_id_under_which_the_message_spreads() {
         if let Event::Published { id, .. } =
             tokio::time::timeout(TIMEOUT, events.next()).await.unwrap().unwrap()
         {
-            return assert_eq!(sent, Some(id));
+            return assert_eq!(sent, id);
         }
     }
 }
