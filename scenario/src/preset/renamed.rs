@@ -1,5 +1,5 @@
-//! The keys, values and modules that had another name in an earlier release. The old names are
-//! accepted for good, but are neither in the schema nor in the documentation.
+//! The keys and values that had another name in an earlier release. Stored files have the old
+//! names, so they are accepted for good, but are neither in the schema nor in the documentation.
 
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
@@ -19,19 +19,6 @@ const VALUES: &[(&str, &str)] = &[
     ("asked", "request-sent"),
     ("pulse", "traffic-stats"),
     ("transaction-refused", "transaction-rejected"),
-];
-
-/// The renamed modules in log filters, as pairs of the old and the new path. They are replaced in
-/// this order, so a name can go through several releases.
-const MODULES: &[(&str, &str)] = &[
-    ("rumormill::net", "rumormill_node::net"),
-    ("rumormill::node", "rumormill_node::proto"),
-    ("rumormill::scenario", "rumormill_scenario"),
-    ("rumormill::telemetry", "rumormill_scenario::telemetry"),
-    ("rumormill_scenario::telemetry::recording", "rumormill_scenario::recording"),
-    ("rumormill_scenario::telemetry", "rumormill_scenario::recording"),
-    ("rumormill::cli", "rumormill::session"),
-    ("rumormill::session::shutdown", "rumormill::shutdown"),
 ];
 
 /// Returns the current name of a key in a table, which may have been renamed.
@@ -81,11 +68,4 @@ fn rename_in(name: &str, value: &mut DeValue<'_>) {
 /// Returns the current name of a value in a preset, which may have been renamed.
 pub fn current_value(name: &str) -> &str {
     VALUES.iter().find(|(earlier, _)| *earlier == name).map_or(name, |(_, current)| current)
-}
-
-/// Replaces the module paths of earlier releases in a log filter with the current ones.
-pub fn rename_modules(filter: &str) -> String {
-    MODULES
-        .iter()
-        .fold(filter.to_owned(), |filter, (earlier, current)| filter.replace(earlier, current))
 }

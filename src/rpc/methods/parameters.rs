@@ -2,7 +2,7 @@
 //! description.
 
 use super::RpcError;
-use super::positions::{NODE, name_values};
+use super::positions::NODE;
 use rumormill_scenario::values::format::coins;
 use rumormill_scenario::values::parse_coins;
 use rumormill_scenario::values::toml_errors::nearest;
@@ -30,7 +30,7 @@ pub(super) fn parse(
         None | Some(Value::Null) => Map::new(),
         Some(Value::Object(object)) => object,
         Some(Value::Array(values)) if values.len() <= names.len() => {
-            name_values(method, names, values)
+            names.iter().cloned().zip(values).collect()
         }
         Some(Value::Array(_)) => {
             let names: Vec<&str> = names.iter().map(String::as_str).collect();

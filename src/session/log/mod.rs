@@ -20,7 +20,6 @@ pub use crate::live_run::SetLevel;
 use crate::output::is_disk_full;
 use files::DailyFiles;
 use limit::DailyLimit;
-use rumormill_scenario::preset::renamed::rename_modules;
 use rumormill_scenario::state::model::LogLevel;
 use std::path::{Path, PathBuf};
 use std::time::{SystemTime, UNIX_EPOCH};
@@ -122,7 +121,7 @@ pub fn parse_filter(text: &str) -> Result<Targets, LogError> {
     if let Some(unknown) = directives.split(',').find(|directive| !is_known(directive)) {
         return Err(invalid(format!("{unknown} is not known")));
     }
-    rename_modules(directives).parse().map_err(|error: ParseError| invalid(error.to_string()))
+    directives.parse().map_err(|error: ParseError| invalid(error.to_string()))
 }
 
 /// Returns the filter in `RUST_LOG`. The variable may be meant for other programs: what is not a

@@ -35,18 +35,11 @@ fn filters_are_levels_or_lists() {
     for valid in ["", "debug", "info,rumormill_node=debug"] {
         assert!(parse_filter(valid).is_ok(), "{valid}");
     }
-    for (earlier, current) in [
-        ("rumormill::net", "rumormill_node::net::driver"),
-        ("rumormill::scenario", "rumormill_scenario::run::runner"),
-        ("rumormill_scenario::telemetry", "rumormill_scenario::recording::recorder"),
-        ("rumormill_scenario::telemetry::recording", "rumormill_scenario::recording::recorder"),
-        ("rumormill::cli::shutdown", "rumormill::shutdown"),
-        ("rumormill::session::shutdown", "rumormill::shutdown"),
-        ("rumormill::telemetry", "rumormill_scenario::recording::recorder"),
-    ] {
-        let filter = parse_filter(&format!("info,{earlier}=debug")).unwrap();
-        assert!(filter.would_enable(current, &tracing::Level::DEBUG), "{earlier}");
-    }
+
+    let filter = parse_filter("info,rumormill_node::net=debug").unwrap();
+    assert!(filter.would_enable("rumormill_node::net::driver", &tracing::Level::DEBUG));
+    assert!(!filter.would_enable("rumormill_node::proto", &tracing::Level::DEBUG));
+
     let parsed = parse_filter("rumormill=loud");
     assert_matches!(parsed, Err(LogError::Filter { filter, .. }) if filter == "rumormill=loud");
 }
