@@ -214,7 +214,7 @@ impl Target {
         // first counts as having stopped.
         let _ = fs::remove_file(&path);
         if !is_answered {
-            return Err(self.failure("it doesn't respond, so it's frozen or of an earlier release"));
+            return Err(self.failure("it doesn't respond, so it may be frozen"));
         }
 
         // The process keeps the request locked until it has ended.

@@ -47,10 +47,6 @@ pub(crate) struct Description {
     /// write them.
     #[serde(default)]
     pub command: Option<PresetArguments>,
-    /// Whether the file was last written by version 0.1.3. That version runs every cluster without
-    /// a realm, the tag that keeps it apart from copies of its directory.
-    #[serde(skip)]
-    pub(super) predates_realms: bool,
 }
 
 /// The command-line arguments that select and modify a cluster's preset. Unlike the resulting
@@ -84,7 +80,6 @@ impl Description {
             origin,
             protocols: Vec::new(),
             command: Some(command),
-            predates_realms: false,
         }
     }
 
@@ -92,17 +87,14 @@ impl Description {
     /// connecting to those of its copies, which have the same chain, keys and address books.
     ///
     /// No two directories have the same fingerprint, so that serves as the realm. Only the original
-    /// directory needs none, so it stays open to nodes that don't support realms. A directory from
-    /// an earlier release can't prove that it is the original.
+    /// directory has none. One without an origin can't prove that it is the original.
     pub(crate) fn realm(&self, directory: &Path) -> Option<String> {
         let own = Fingerprint::of(directory)?;
         (self.origin.as_ref() != Some(&own)).then(|| own.as_str().to_owned())
     }
 
-    /// Returns whether outside nodes may join the cluster without presenting its realm, the tag
-    /// that keeps it apart from copies of its directory. A directory from version 0.1.3 may well be
-    /// the original, and the nodes that join it don't support realms.
-    pub(crate) fn is_realm_open(&self) -> bool {
+    /// Returns whether the directory doesn't say where the cluster was created, as in 0.1.3.
+    pub(crate) fn lacks_origin(&self) -> bool {
         self.origin.is_none()
     }
 
@@ -127,10 +119,7 @@ impl Description {
             ));
         }
 
-        // Only 0.1.3 omits the key. Later releases write `null` if they don't know the origin.
-        let predates_realms = value.get("origin").is_none();
-        let description = Self::deserialize(value).map_err(|error| unusable(directory, error))?;
-        Ok(Some(Self { predates_realms, ..description }))
+        Self::deserialize(value).map(Some).map_err(|error| unusable(directory, error))
     }
 
     /// Parses the stored preset, and applies the overrides of `--set`.

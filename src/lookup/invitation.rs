@@ -14,9 +14,8 @@ use std::collections::BTreeSet;
 use std::io;
 use std::path::{Path, PathBuf};
 
-/// The name of the file that tells other nodes how to join a running cluster. Earlier releases look
-/// for this name. The file of a [`Description`](super::Description) has the same name, but
-/// different content.
+/// The name of the file that tells other nodes how to join a running cluster. The file of a
+/// [`Description`](super::Description) has the same name, but different content.
 const INVITATION_FILE: &str = "cluster.json";
 
 #[derive(Clone, Serialize, Deserialize)]
@@ -27,18 +26,14 @@ pub(crate) struct InvitationFile {
     /// The loopback port of the cluster's first node.
     pub(super) port: u16,
     /// The ports of all of the cluster's nodes.
-    #[serde(default)]
     pub(super) ports: BTreeSet<u16>,
     /// The value of `--cluster` that joins this cluster, quoted for a shell: its data directory, or
     /// else its process id.
-    #[serde(default)]
     argument: String,
-    /// The fingerprint of the cluster's data directory. Earlier releases don't write it.
-    #[serde(default)]
+    /// The fingerprint of the cluster's data directory, if it has one.
     fingerprint: Option<Fingerprint>,
     /// The cluster's realm: the tag that keeps it apart from copies of its directory. See
     /// [`Description::realm`](super::Description::realm).
-    #[serde(default)]
     pub(super) realm: Option<String>,
 }
 
@@ -93,13 +88,9 @@ impl InvitationFile {
         path.is_absolute().then_some(path)
     }
 
-    /// Returns whether this invitation may belong to the cluster in the given data directory.
-    pub(super) fn may_be_in(&self, directory: &Path) -> bool {
-        let Some(own) = self.directory() else { return false };
-        // Earlier releases write no fingerprint. If their directory is gone too, it may have been
-        // renamed to this one.
-        let fingerprint = self.fingerprint.clone().or_else(|| Fingerprint::of(&own));
-        fingerprint.is_none() || fingerprint == Fingerprint::of(directory)
+    /// Returns whether this invitation belongs to the cluster in the given data directory.
+    pub(super) fn is_in(&self, directory: &Path) -> bool {
+        self.fingerprint.is_some() && self.fingerprint == Fingerprint::of(directory)
     }
 
     pub(super) fn of_process(process: u32) -> Vec<Self> {
@@ -115,11 +106,8 @@ impl InvitationFile {
     }
 
     pub(super) fn in_directory(directory: &Path) -> Vec<Self> {
-        let fingerprint = Fingerprint::of(directory);
         let mut invitations = Self::running(&|_| true);
-        invitations.retain(|invitation| {
-            invitation.fingerprint.is_some() && invitation.fingerprint == fingerprint
-        });
+        invitations.retain(|invitation| invitation.is_in(directory));
         invitations
     }
 
@@ -136,33 +124,5 @@ impl InvitationFile {
             read_text(&run_directory.join(INVITATION_FILE), MAX_FILE).ok()?.as_bytes(),
         )
         .ok()
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use serde_json::json;
-
-    fn of_earlier_release(argument: &str) -> InvitationFile {
-        let file = json!({
-            "preset": "",
-            "start_ms": 1,
-            "port": 8080,
-            "ports": [8080],
-            "argument": shell::quote(argument),
-        });
-        serde_json::from_slice(file.to_string().as_bytes()).unwrap()
-    }
-
-    #[test]
-    fn invitation_of_an_earlier_release_tells_its_directory_from_a_copy() {
-        let original = tempfile::Builder::new().prefix("ann's lab").tempdir().unwrap();
-        let copy = tempfile::tempdir().unwrap();
-        let invitation = of_earlier_release(original.path().to_str().unwrap());
-
-        assert!(invitation.may_be_in(original.path()));
-        assert!(!invitation.may_be_in(copy.path()));
-        assert!(!of_earlier_release("41873").may_be_in(original.path()));
     }
 }

@@ -1,7 +1,4 @@
 //! Finds the cluster that `rumormill node --cluster` names.
-//!
-//! A *realm* is the tag that keeps a cluster apart from the copies of its directory. Release 0.1.3
-//! has no realms, and may still run or resume the cluster.
 
 use super::{Description, InvitationFile, Query, find, resume_command};
 use crate::error::CliError;
@@ -15,11 +12,8 @@ pub(crate) struct JoinPoint {
     /// The realm in which the cluster runs: the tag that keeps it apart from copies of its
     /// directory.
     pub realm: Option<String>,
-    /// The realm of the cluster's directory: the tag that keeps it apart from its copies. It
-    /// differs from `realm` only while version 0.1.3 runs the cluster, so it still identifies this
-    /// copy after an upgrade.
-    pub directory_realm: Option<String>,
-    pub is_realm_open: bool,
+    /// Whether the cluster's directory has no origin; see [`Description::lacks_origin`].
+    pub lacks_origin: bool,
     /// The loopback port of one of the cluster's nodes.
     pub port: u16,
 }
@@ -42,23 +36,15 @@ fn of_process(process: u32) -> Result<JoinPoint, CliError> {
     let preset = Preset::parse_stored("cluster", &invitation.preset, &[])
         .map_err(|error| CliError::Runtime(format!("--cluster {process}: {error}")))?;
 
-    let mut point = JoinPoint {
+    let directory = invitation.directory().filter(|path| invitation.is_in(path));
+    let description = directory.and_then(|path| Description::read(&path).ok()?);
+    Ok(JoinPoint {
         preset,
         start_ms: invitation.start_ms,
-        realm: invitation.realm.clone(),
-        directory_realm: invitation.realm.clone(),
-        is_realm_open: false,
+        realm: invitation.realm,
+        lacks_origin: description.is_some_and(|description| description.lacks_origin()),
         port: invitation.port,
-    };
-
-    if let Some(path) = invitation.directory()
-        && invitation.may_be_in(&path)
-        && let Ok(Some(description)) = Description::read(&path)
-    {
-        point.directory_realm = description.realm(&path);
-        point.is_realm_open = description.is_realm_open();
-    }
-    Ok(point)
+    })
 }
 
 /// Returns how to join the cluster in a data directory. The cluster needn't be running, because it
@@ -80,20 +66,16 @@ fn in_directory(path: &Path) -> Result<JoinPoint, CliError> {
         None => stored.next().ok_or_else(never_ran)?,
     };
 
-    let directory_realm = description.realm(path);
     let realm = match running_at(path, port)? {
         Some(running) => running.realm,
-        // Joining without a realm works whether 0.1.3 or this version resumes the cluster.
-        None if description.predates_realms => None,
-        None => directory_realm.clone(),
+        None => description.realm(path),
     };
 
     Ok(JoinPoint {
         preset: description.preset(path, &[])?,
         start_ms: description.start_ms,
         realm,
-        directory_realm,
-        is_realm_open: description.is_realm_open(),
+        lacks_origin: description.lacks_origin(),
         port,
     })
 }
@@ -102,7 +84,7 @@ fn in_directory(path: &Path) -> Result<JoinPoint, CliError> {
 /// belongs to another cluster, whose nodes would reject this node.
 fn running_at(directory: &Path, port: u16) -> Result<Option<InvitationFile>, CliError> {
     let clusters = find(&Query::ClusterPort(port)).invitations();
-    if let Some(own) = clusters.iter().find(|cluster| cluster.may_be_in(directory)) {
+    if let Some(own) = clusters.iter().find(|cluster| cluster.is_in(directory)) {
         return Ok(Some(own.clone()));
     }
 

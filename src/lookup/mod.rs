@@ -253,8 +253,8 @@ impl Local {
     /// Returns how a single node has ended, or `None` while its process exists or if its journal is
     /// gone.
     pub(crate) fn stopped(&self) -> Option<Stopped> {
-        // A listed server counts as running whatever its journal says, because earlier releases
-        // don't lock the journal's marker.
+        // A listed server counts as running whatever its journal says, because some file systems
+        // can't lock the journal's marker.
         if self.is_listed {
             return None;
         }

@@ -4,8 +4,8 @@
 //! the directory can prove that: a copy has the same keys and the same token, and different nodes
 //! can share a token. The first of these that knows decides:
 //!
-//! 1. The server, which greets each client with the [`Fingerprint`]s of its directories. Earlier
-//!    releases don't, and fingerprints from another machine can't be compared.
+//! 1. The server, which greets each client with the [`Fingerprint`]s of its directories. Those from
+//!    another machine can't be compared.
 //! 2. The user's list of running servers, which has the address and the directory of each.
 //! 3. The lock of the directory, which nobody holds after a kill or in a copy.
 //!
@@ -133,7 +133,7 @@ mod tests {
     /// No server listens there, so no list has it.
     const ADDRESS: &str = "127.0.0.1:0";
 
-    /// The files in a data directory, as all releases write them.
+    /// The files in a data directory.
     fn data_directory(path: &Path) -> AddressFile {
         fs::create_dir(path).unwrap();
         fs::write(path.join("rpc-address"), format!("{ADDRESS}\n")).unwrap();
@@ -148,7 +148,7 @@ mod tests {
     }
 
     #[test]
-    fn list_tells_whose_server_of_an_earlier_release_it_is() {
+    fn list_tells_whose_server_it_is() {
         let home = tempfile::tempdir().unwrap();
         let original = data_directory(&home.path().join("original"));
         let copy = data_directory(&home.path().join("copy"));
@@ -165,7 +165,7 @@ mod tests {
     }
 
     #[test]
-    fn unlisted_server_of_an_earlier_release_counts_only_for_a_directory_in_use() {
+    fn unlisted_server_without_fingerprints_counts_only_for_a_directory_in_use() {
         let home = tempfile::tempdir().unwrap();
         let running = data_directory(&home.path().join("running"));
         let _lock = DataDirectory::open(&running.folder).unwrap();

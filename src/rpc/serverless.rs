@@ -1,7 +1,7 @@
 //! Puts a cluster without a server on the list of those that run, so that commands can say why they
 //! can't reach it.
 //!
-//! Its directory there has no address file, so earlier releases ignore it.
+//! Its directory there has no address file, so it isn't taken for a server.
 
 use super::files::create_listed;
 use rumormill_node::store::directory::replace_file;

@@ -57,10 +57,8 @@ impl Invitation {
 pub(super) struct Cluster {
     pub spec: Arc<ChainSpec>,
     pub realm: Option<String>,
-    pub realm_required_of: Option<Arc<[NodeId]>>,
-    /// The realm (network name) that is derived from the cluster's data directory. It tells copies
-    /// of the cluster apart, whichever version of the program runs them.
-    pub directory_realm: Option<String>,
+    /// Whether the cluster's directory has no origin; see `Description::lacks_origin`.
+    pub lacks_origin: bool,
     /// The address of one of the cluster's nodes.
     pub address: SocketAddr,
     pub transport: Transport,
@@ -70,16 +68,14 @@ pub(super) struct Cluster {
 
 /// Prepares to join the cluster with this process id or data directory.
 pub(super) fn accept(cluster: &Path) -> Result<Cluster, CliError> {
-    let JoinPoint { preset, start_ms, realm, directory_realm, is_realm_open, port } =
-        lookup::join_point(cluster)?;
+    let JoinPoint { preset, start_ms, realm, lacks_origin, port } = lookup::join_point(cluster)?;
     let factory = NodeFactory::new(&preset, Some(start_ms));
     let names =
         (0..).zip(factory.ids.iter()).map(|(index, id)| (*id, preset.node_name(index))).collect();
     Ok(Cluster {
         spec: Arc::clone(&factory.spec),
         realm,
-        realm_required_of: is_realm_open.then(|| factory.possible_ids()),
-        directory_realm,
+        lacks_origin,
         address: SocketAddr::from((Ipv4Addr::LOCALHOST, port)),
         transport: preset.transport.into(),
         names,

@@ -10,9 +10,6 @@
 //! 4. The system releases the lock when the process ends, along with its ports. The command waits
 //!    for that.
 //!
-//! Only an empty file means success, because the `stop` of 0.1.6 treats any text as a failure.
-//! Release 0.1.4 ignores the text.
-//!
 //! A process also takes requests in its directory on the list of running servers, because it may
 //! have no data directory, or lose it.
 
@@ -119,7 +116,7 @@ fn poll(
 }
 
 /// Accepts the stop request in a directory, or fails if there is none. A request counts even if it
-/// can't be read or locked; the command then waits for the lock of the directory instead.
+/// can't be opened or locked; the command then waits for the lock of the directory instead.
 fn accept(inbox: &Inbox) -> io::Result<()> {
     let request = match inbox.open_request() {
         Err(error) if error.kind() == io::ErrorKind::PermissionDenied => {
@@ -151,12 +148,8 @@ impl Inbox {
 
     fn open_request(&self) -> io::Result<File> {
         use rustix::fs::{Mode, OFlags, openat};
-        let open = |access| {
-            openat(&self.0, STOP_FILE, access | OFlags::NOFOLLOW | OFlags::CLOEXEC, Mode::empty())
-        };
-        // NFS needs write access for an exclusive lock. Release 0.1.4 doesn't grant that when
-        // another user runs it.
-        Ok(open(OFlags::RDWR).or_else(|_| open(OFlags::RDONLY))?.into())
+        let flags = OFlags::RDWR | OFlags::NOFOLLOW | OFlags::CLOEXEC;
+        Ok(openat(&self.0, STOP_FILE, flags, Mode::empty())?.into())
     }
 
     fn remove_request(&self) -> io::Result<()> {

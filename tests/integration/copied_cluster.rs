@@ -2,7 +2,7 @@
 //! apart from it.
 
 use crate::common::background::{output_of, result_when, run_in, start_in};
-use crate::common::lab::{self, copy, json_of, up};
+use crate::common::lab::{self, copy, edit_description, json_of, up};
 use serde_json::Value;
 use std::path::Path;
 
@@ -53,6 +53,54 @@ fn copies_of_a_directory_of_an_earlier_release_stay_apart() {
 
     let _clusters = [up(home, "lab", ""), up(home, "copy", "")];
     assert_apart(home, "copy/n0", "lab/n2");
+}
+
+#[test]
+fn directory_without_an_origin_turns_away_a_guest_without_its_realm() {
+    let home = lab::home();
+    let home = home.path();
+    drop(up(home, "lab", "lab.toml"));
+    copy(&home.join("lab"), &home.join("old"));
+    lab::forget_origin(&home.join("old"));
+
+    let _clusters = [up(home, "lab", ""), up(home, "old", "")];
+    let _guest = start_in(home, "node 0 --cluster lab --name guest --no-mine");
+    output_of(home, "status guest --wait");
+    assert_apart(home, "guest", "old/n2");
+}
+
+/// Runs a guest of `lab` in the directory `own` until it has a peer, and returns its id.
+fn join(home: &Path) -> Value {
+    let _guest = start_in(home, "node 0 --cluster lab --data-dir own --name guest --no-mine");
+    let status =
+        result_when(home, "node_status --node guest", |status| status["peers"].as_u64() > Some(0));
+    output_of(home, "stop guest");
+    status["id"].clone()
+}
+
+#[test]
+fn guest_directory_of_0_1_4_keeps_its_key_in_a_cluster_without_an_origin() {
+    let home = lab::home();
+    let home = home.path();
+
+    // The original has no realm, so the guest records none, as 0.1.4 did in a cluster of 0.1.3.
+    let original = up(home, "lab", "lab.toml");
+    let id = join(home);
+    output_of(home, "stop lab");
+    drop(original);
+
+    lab::forget_origin(&home.join("lab"));
+    let _lab = up(home, "lab", "");
+    assert_eq!(join(home), id);
+}
+
+#[test]
+fn guest_believes_a_running_cluster_rather_than_its_directory() {
+    let home = lab::home();
+    let home = home.path();
+    let _lab = up(home, "lab", "lab.toml");
+    edit_description(&home.join("lab"), |file| file["origin"] = Value::Null);
+    join(home);
 }
 
 #[test]

@@ -24,7 +24,6 @@ mod lessons;
 mod lookup;
 mod mixups;
 mod no_false_bans;
-mod older_guests;
 mod operators;
 mod other_systems;
 mod outputs;

@@ -6,7 +6,7 @@ use super::adversary::switch;
 use super::adversary::{self, ColluderIds};
 use super::genesis::{genesis_spec, plot_divisor};
 use super::offline_mining::mine_chain;
-use crate::limits::{DETAILED_NODES, MAX_NODES};
+use crate::limits::DETAILED_NODES;
 use crate::preset::link_rules::LinkRules;
 use crate::preset::{AttackKind, NetworkProfile, Preset};
 use crate::topology::components;
@@ -71,7 +71,6 @@ pub struct NodeFactory {
     keys: Vec<KeyPair>,
     /// The ids of all nodes, by index.
     pub ids: Arc<[NodeId]>,
-    possible_ids: OnceLock<Arc<[NodeId]>>,
     /// The sorted accounts of the selfish miners that each honest miner sides with in a tie.
     preferred_miners: SmallMap<u32, Arc<[AccountId]>>,
     /// The parameters of custom protocols, which can be large, so the nodes share them.
@@ -137,7 +136,6 @@ impl NodeFactory {
             preferred_miners: preferred_miners(preset, &ids),
             keys,
             ids,
-            possible_ids: OnceLock::new(),
             params: Arc::new(preset.params.clone()),
             group_params: group_params(preset),
             preset: preset.clone(),
@@ -153,14 +151,6 @@ impl NodeFactory {
     #[doc(hidden)]
     pub fn adjust(&mut self, adjustment: impl Fn(u32, &mut NodePlan) + Send + Sync + 'static) {
         self.adjustment = Some(Arc::new(adjustment));
-    }
-
-    /// Returns the ids that the cluster's own nodes can have on sockets, including any that are
-    /// added later.
-    pub fn possible_ids(&self) -> Arc<[NodeId]> {
-        let derive =
-            || (0..MAX_NODES).map(|node| node_keys(self.preset.seed, node).node_id()).collect();
-        Arc::clone(self.possible_ids.get_or_init(derive))
     }
 
     /// Writes the preloaded chain to a node's new store, if the node starts with it.

@@ -95,28 +95,13 @@ pub(super) fn create_listed(port: u16) -> io::Result<(PathBuf, File)> {
     Ok((path, lock))
 }
 
-/// Returns whether the process of a listed server was killed, in which case the system has released
-/// its lock.
+/// Returns whether no process holds the lock of a listed server, as after a kill. A server whose
+/// lock file is deleted lists itself again in a new directory.
 fn is_dead(listed: &Path) -> bool {
     match File::open(listed.join(LOCK_FILE)) {
         Ok(lock) => lock.try_lock_shared().is_ok(),
-        // Earlier versions have no lock file, so check their process id instead.
-        Err(_) => process_of(listed).is_some_and(has_ended),
+        Err(error) => error.kind() == io::ErrorKind::NotFound,
     }
-}
-
-fn process_of(listed: &Path) -> Option<i32> {
-    listed.file_name()?.to_str()?.split('-').next()?.parse().ok()
-}
-
-/// Returns whether it is certain that no process has this id.
-#[cfg_attr(not(unix), expect(unused_variables, reason = "it is not known there"))]
-fn has_ended(process: i32) -> bool {
-    #[cfg(unix)]
-    return rustix::process::Pid::from_raw(process)
-        .is_some_and(|id| rustix::process::test_kill_process(id) == Err(rustix::io::Errno::SRCH));
-    #[cfg(not(unix))]
-    false
 }
 
 /// Returns the RPC token in the environment variable [`TOKEN_VARIABLE`], if it is set and not
@@ -181,11 +166,6 @@ impl Endpoint {
             (None, None) => self.address.clone(),
         }
     }
-
-    /// Returns all running servers of this user.
-    pub fn all() -> Vec<Self> {
-        running().iter().filter_map(|path| Self::in_directory(path)).collect()
-    }
 }
 
 /// The contents of the files in which an RPC server has published its address. They may be stale or
@@ -198,7 +178,7 @@ pub(crate) struct AddressFile {
     pub fingerprint: Option<Fingerprint>,
     pub endpoint: Endpoint,
     /// The name and the id of the server's node. Only the list of running servers has them, and not
-    /// for clusters or the earliest releases.
+    /// for clusters.
     pub identity: Option<NodeIdentity>,
 }
 
@@ -223,7 +203,7 @@ impl AddressFile {
 
     /// Returns the id of the server's process, if these files are in the list of running servers.
     pub(crate) fn process(&self) -> Option<i32> {
-        process_of(&self.folder)
+        self.folder.file_name()?.to_str()?.split('-').next()?.parse().ok()
     }
 
     /// Returns the former path of the server's data directory, if that was deleted while it ran.

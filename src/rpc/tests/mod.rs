@@ -397,7 +397,7 @@ fn servers_that_start_together_are_all_found() {
         let threads: Vec<_> = (1..=64).map(|port| scope.spawn(move || publish(port))).collect();
         let directories: Vec<_> =
             threads.into_iter().map(|thread| thread.join().unwrap().unwrap()).collect();
-        let found = Endpoint::all();
+        let found: Vec<_> = AddressFile::listed().into_iter().map(|file| file.endpoint).collect();
         for port in 1..=directories.len() {
             assert!(
                 found.iter().any(|endpoint| endpoint.address == format!("127.0.0.1:{port}")),

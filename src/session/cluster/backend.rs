@@ -35,9 +35,6 @@ pub(super) fn create(
         in_this_process(settings, preset, site)
     };
     backend.set_realm(site.realm());
-    if site.is_realm_open() {
-        backend.open_realm();
-    }
     match (site.first_port, earlier) {
         (Some(port), _) => backend.set_first_port(port),
         (None, Some(earlier)) => backend.prefer_ports(earlier.ports()),

@@ -75,10 +75,6 @@ impl Site {
         self.directory.as_ref()?.realm()
     }
 
-    pub(super) fn is_realm_open(&self) -> bool {
-        self.directory.as_ref().is_some_and(|directory| directory.description().is_realm_open())
-    }
-
     /// Returns the directory's copy of the preset, which doesn't depend on files elsewhere.
     pub(super) fn stored_preset(&self) -> Option<&Preset> {
         Some(&self.directory.as_ref()?.preset)

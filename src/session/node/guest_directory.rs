@@ -42,15 +42,12 @@ pub(super) fn claim(path: &Path, network: &Network) -> Result<Claim, StoreError>
     };
 
     let fingerprint = Fingerprint::of(path).map(|own| own.as_str().to_owned()).unwrap_or_default();
-    let realm = network.directory_realm.as_deref().unwrap_or_default();
-    // Accept the running realm too, because release 0.1.4 wrote that instead of the directory's.
-    let running_realm = network.realm.as_deref().unwrap_or_default();
+    let realm = network.realm.as_deref().unwrap_or_default();
     if DiskStore::exists(path) {
         if let Err(StoreError::OtherChain { .. }) = DiskStore::open(path, &network.spec) {
             return refused("it holds another chain", CHOOSE_ANOTHER);
         }
-        if last_realm(path, &fingerprint).is_some_and(|last| last != realm && last != running_realm)
-        {
+        if last_realm(path, &fingerprint).is_some_and(|last| !is_same_copy(&last, network)) {
             let reset = format!(
                 "{} store reset {}",
                 shell::program(),
@@ -66,6 +63,13 @@ pub(super) fn claim(path: &Path, network: &Network) -> Result<Claim, StoreError>
     // Ignore errors, so that the node also runs on a full disk, where it stores no blocks either.
     let _ = replace_file(&path.join(REALM_FILE), format!("{fingerprint} {realm}").as_bytes());
     Ok(Claim::Granted(directory))
+}
+
+/// Returns whether the realm that a directory has recorded is that of this copy of the cluster.
+fn is_same_copy(recorded: &str, network: &Network) -> bool {
+    // Release 0.1.4 recorded no realm while 0.1.3, which writes no origin, ran the cluster.
+    let is_from_0_1_4 = recorded.is_empty() && network.lacks_origin;
+    is_from_0_1_4 || recorded == network.realm.as_deref().unwrap_or_default()
 }
 
 /// Returns the realm (network name) in which the directory's node last ran. Returns `None` if the

@@ -62,10 +62,8 @@ pub(super) struct StartPlan<'a> {
 pub(super) struct Network {
     pub spec: Arc<ChainSpec>,
     pub realm: Option<String>,
-    pub realm_required_of: Option<Arc<[NodeId]>>,
-    /// The realm (network name) that is derived from the cluster's data directory. It tells copies
-    /// of the cluster apart, whichever version of the program runs them.
-    pub directory_realm: Option<String>,
+    /// Whether the cluster's directory has no origin; see `Description::lacks_origin`.
+    pub lacks_origin: bool,
     pub transport: Transport,
     /// The value of `--chain`, or `None` for a cluster's chain, which has no name.
     pub chain_name: Option<String>,
@@ -200,8 +198,7 @@ impl Network {
         Self {
             spec: chain_spec(settings.chain, settings.network.as_ref()).into(),
             realm: None,
-            realm_required_of: None,
-            directory_realm: None,
+            lacks_origin: false,
             transport: settings.transport,
             chain_name: settings.chain.to_possible_value().map(|chain| chain.get_name().to_owned()),
             name: settings.network.as_ref().map(ToString::to_string),
@@ -215,8 +212,7 @@ impl Network {
         Self {
             spec: cluster.spec,
             realm: cluster.realm,
-            realm_required_of: cluster.realm_required_of,
-            directory_realm: cluster.directory_realm,
+            lacks_origin: cluster.lacks_origin,
             transport: cluster.transport,
             chain_name: None,
             name: None,
@@ -263,7 +259,6 @@ fn protocol_config(configuration: &Configuration, network: &Network) -> Config {
     let mut config = configuration.protocol();
     config.bootstrap.extend(network.entry);
     config.realm.clone_from(&network.realm);
-    config.realm_required_of.clone_from(&network.realm_required_of);
     if let Some(name) = &configuration.settings.name {
         config.agent = agent_with_name(&config.agent, &name.0);
     }
@@ -349,8 +344,7 @@ mod tests {
         invitation::Cluster {
             spec,
             realm: None,
-            realm_required_of: None,
-            directory_realm: None,
+            lacks_origin: false,
             address: address(9000),
             transport: Transport::Plain,
             names: vec![member],

@@ -223,8 +223,7 @@ fn find_fault(cx: &Context, peer: &Peer, hello: &Hello, chosen: Option<u16>) -> 
         });
     }
 
-    let is_visitor = peer.direction == Direction::Inbound && realm::is_visitor(cx, hello);
-    if hello.chain != cx.chain || (hello.genesis != cx.genesis && !is_visitor) {
+    if hello.chain != cx.chain || hello.genesis != cx.genesis {
         let ours = ChainTag { chain: cx.chain, genesis: cx.genesis };
         let theirs = ChainTag { chain: hello.chain, genesis: hello.genesis };
         return Some(HelloFault {

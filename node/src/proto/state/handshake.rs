@@ -8,9 +8,7 @@ use crate::proto::limits::ANNOUNCE_TO_NEW;
 use crate::proto::peers::{Peers, Purpose};
 use crate::proto::protocols::Reader;
 use crate::proto::report::report_balances;
-use crate::proto::{
-    CloseReason, ConnectionId, Direction, DisconnectReason, Event, Misbehavior, realm,
-};
+use crate::proto::{CloseReason, ConnectionId, Direction, DisconnectReason, Event, Misbehavior};
 use crate::util::sanitize;
 use crate::wire::limits::{VERSION_HIGHEST, VERSION_LOWEST};
 use crate::wire::{Capabilities, Hello, Message, mapped};
@@ -52,16 +50,6 @@ impl State {
             time: cx.clock(),
             nonce: cx.rng.next_u64(),
         }
-    }
-
-    /// Builds the Hello with which this node answers an accepted dialer.
-    fn answer_to(&mut self, connection: ConnectionId, theirs: &Hello) -> Hello {
-        let mut hello = self.hello(connection, Purpose::Peer);
-        if realm::is_visitor(&self.cx, theirs) {
-            hello.genesis = theirs.genesis;
-            hello.capabilities = realm::with_visitor(hello.capabilities);
-        }
-        hello
     }
 
     /// Handles a message that arrives before the handshake has completed. Only the handshake's own
@@ -135,7 +123,7 @@ impl State {
         }
         self.release_closed();
 
-        let hello_back = self.answer_to(connection, hello);
+        let hello_back = self.hello(connection, Purpose::Peer);
         let seen = mapped(address.ip());
         let Self { cx, peers, .. } = self;
         peers.send(cx, connection, Message::HandshakeAck { hello: hello_back, version, seen });
@@ -146,19 +134,14 @@ impl State {
     }
 
     /// Begins the exchange of pings, addresses, transactions and blocks with a new peer.
-    fn send_first_messages(
-        &mut self,
-        connection: ConnectionId,
-        capabilities: Capabilities,
-        hello: &Hello,
-    ) {
+    fn send_first_messages(&mut self, connection: ConnectionId, hello: &Hello) {
         let Self { cx, peers, discovery, .. } = self;
         peers.start_pings(cx, connection);
         discovery.request_addresses(cx, peers, connection);
-        if capabilities.has(Capabilities::DHT) {
+        if hello.capabilities.has(Capabilities::DHT) {
             discovery.join(cx);
         }
-        if capabilities.has(Capabilities::RELAY) {
+        if hello.capabilities.has(Capabilities::RELAY) {
             self.relay.announce_to(cx, peers, connection, &self.mempool.best_ids(ANNOUNCE_TO_NEW));
         }
 
@@ -177,13 +160,10 @@ impl State {
     fn on_ready(&mut self, connection: ConnectionId, hello: &Hello, version: u16) {
         let Self { cx, peers, discovery, .. } = self;
         let Some(peer) = peers.get_mut(&connection) else { return };
-        let is_visitor = realm::is_visitor(cx, hello);
-        let capabilities =
-            if is_visitor { realm::with_visitor(hello.capabilities) } else { hello.capabilities };
 
         // Record what the Hello says about the peer.
         peer.set_ready(cx.now);
-        peer.capabilities = capabilities;
+        peer.capabilities = hello.capabilities;
         peer.ping.note_clock(cx, hello.time);
         if cx.config.ignored.contains(&peer.id) {
             // An ignored peer's claims don't count, but its window opens because the node may
@@ -201,11 +181,8 @@ impl State {
         let direction = peer.direction;
         let address = peer.listens.unwrap_or(peer.address);
 
-        // Tell the other components. A visitor's address isn't kept, because the visitor would
-        // refuse whoever learned it and dialed it.
-        if !is_visitor {
-            discovery.on_new_peer(cx, peers, connection);
-        }
+        // Tell the other components.
+        discovery.on_new_peer(cx, peers, connection);
         self.traversal.on_new_peer(cx, peers, discovery, connection);
         peers.update_admission(cx);
         peers.note_found(cx, id);
@@ -223,10 +200,10 @@ impl State {
         peers.on_reported_tip(cx, connection, Some(hello.height));
         report_balances(cx, &self.sync.ledger, peers);
 
-        self.send_first_messages(connection, capabilities, hello);
+        self.send_first_messages(connection, hello);
 
         let Self { cx, peers, discovery, .. } = self;
-        if capabilities.has(Capabilities::PROTOCOLS) {
+        if hello.capabilities.has(Capabilities::PROTOCOLS) {
             let reader = Reader { id, is_given: discovery.book.is_bootstrap(&address) };
             self.protocols.on_new_peer(cx, peers, &self.sync.ledger, connection, reader);
         }

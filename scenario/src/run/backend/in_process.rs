@@ -105,7 +105,6 @@ impl LocalNode {
             factory.node(start.node, start.bootstrap.clone());
         let Storage { store, addresses, disk, deletion } = storage;
         disk.set_full(start.disk_full);
-        let realm_required_of = start.is_realm_open.then(|| factory.possible_ids());
         let mining = match start.hash_rate {
             None => config.mining,
             Some(0) => None,
@@ -113,7 +112,7 @@ impl LocalNode {
         };
 
         let mut builder = Node::builder(factory.spec.clone())
-            .config(Config { realm: start.realm.clone(), realm_required_of, mining, ..config })
+            .config(Config { realm: start.realm.clone(), mining, ..config })
             .keys(keys)
             .transport(factory.preset.transport.into())
             .listen(start.address.unwrap_or(SocketAddr::from((Ipv4Addr::LOCALHOST, 0))))

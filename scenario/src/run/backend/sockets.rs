@@ -53,10 +53,6 @@ pub struct NodeStart {
     /// See [`SocketBackend::set_realm`].
     #[serde(default)]
     pub realm: Option<String>,
-    /// Whether the node also accepts outside peers that have no realm, the network name that keeps
-    /// runs with the same chain apart. See [`SocketBackend::open_realm`].
-    #[serde(default)]
-    pub is_realm_open: bool,
     /// The node's hashes per second, if they differ from the preset's. With 0, it doesn't mine.
     #[serde(default)]
     pub hash_rate: Option<u64>,
@@ -133,7 +129,6 @@ pub struct SocketBackend {
     launcher: Launcher,
     ports: Ports,
     realm: Option<String>,
-    is_realm_open: bool,
     factory: NodeFactory,
     /// The storage of all nodes, if they keep their data in memory.
     storage: Option<AllStorage>,
@@ -221,12 +216,6 @@ impl SocketBackend {
         self.realm = realm;
     }
 
-    /// Lets the cluster accept peers that have no realm (the network name that keeps runs with the
-    /// same chain apart), unless they have one of the cluster's own keys.
-    pub fn open_realm(&mut self) {
-        self.is_realm_open = true;
-    }
-
     fn new(
         preset: &Preset,
         start_ms: u64,
@@ -238,7 +227,6 @@ impl SocketBackend {
             launcher,
             ports: Ports::Preferred(Vec::new()),
             realm: None,
-            is_realm_open: false,
             factory: NodeFactory::new(preset, Some(start_ms)),
             storage,
             stores: Vec::new(),
@@ -279,7 +267,6 @@ impl SocketBackend {
         }
         slot.start.run += 1;
         slot.start.realm.clone_from(&self.realm);
-        slot.start.is_realm_open = self.is_realm_open;
         slot.shutting_down = false;
 
         let launch = |address| {
