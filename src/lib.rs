@@ -128,8 +128,11 @@ mod error;
 #[cfg(feature = "export")]
 pub mod export;
 mod live_run;
-#[cfg_attr(not(feature = "rpc"), allow(dead_code, reason = "for the commands that call a node"))]
-mod lookup;
+#[cfg_attr(
+    not(feature = "rpc"),
+    allow(dead_code, unused_imports, reason = "for the RPC server and its client")
+)]
+mod local;
 mod output;
 mod own_path;
 #[cfg(feature = "rpc")]

@@ -223,7 +223,7 @@ pub fn main_with(protocols: ProtocolFactories) -> ExitCode {
     // End the protocols' child processes explicitly. A thread may still be waiting on one, so it
     // hasn't been dropped.
     crate::protocol_program::end_all();
-    crate::session::stop_request::finish();
+    crate::local::stop_request::finish();
     warn_of_dropped_lines();
     let exit_code = result.unwrap_or_else(|error| {
         let text = error.to_string();

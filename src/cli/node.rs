@@ -3,7 +3,7 @@
 use super::help;
 use crate::config::{ConfigArguments, Configuration, NetworkName, data_directories};
 use crate::error::CliError;
-use crate::lookup;
+use crate::local;
 use crate::output::{write_stderr, write_stdout};
 use crate::protocol_program::{ProgramArguments, Protocols};
 use crate::session::node::{self, NodeProtocols, RunArguments};
@@ -80,11 +80,7 @@ Configuration:
 /// Lets a PEER on the command line be the name of a running node. Configuration files and
 /// environment variables outlive such nodes, so they accept only addresses.
 fn accept_names(argument: Arg) -> Arg {
-    if argument.get_id() == "peers" {
-        argument.value_parser(lookup::peer_address)
-    } else {
-        argument
-    }
+    if argument.get_id() == "peers" { argument.value_parser(local::peer_address) } else { argument }
 }
 
 pub(super) fn run(

@@ -2,9 +2,9 @@
 //! they aren't overlooked.
 
 use super::stopped;
-use crate::lookup::roster::Stopped;
-use crate::lookup::unreachable::Unreachable;
-use crate::lookup::{self, Query};
+use crate::local::roster::Stopped;
+use crate::local::unreachable::Unreachable;
+use crate::local::{self, Query};
 use rumormill_node::util::sanitize;
 use rumormill_scenario::system_time;
 use rumormill_scenario::values::shell;
@@ -20,7 +20,7 @@ impl OtherNodes {
     /// Finds the crashed and frozen nodes to mention when the user has named one node. No other
     /// server is contacted, because a frozen one would hold up the report for seconds.
     pub(super) fn beside_named() -> Self {
-        let found = lookup::find(&Query::Any);
+        let found = local::find(&Query::Any);
         let frozen = found.all().iter().filter_map(Unreachable::if_frozen);
         Self { crashed: found.crashed(system_time()), running: frozen.collect() }
     }
@@ -29,7 +29,7 @@ impl OtherNodes {
     /// named a node, in which case all RPC servers have been tried. `reported` names those that the
     /// report already covers.
     pub(super) fn beside_all(reported: &[String]) -> Self {
-        let found = lookup::find(&Query::Any);
+        let found = local::find(&Query::Any);
 
         let mut running = Vec::new();
         for local in found.all() {

@@ -6,7 +6,6 @@
 //! node that was given peers must have reached a peer, or it can't know what it lacks.
 
 use crate::error::CliError;
-use crate::lookup::unreachable;
 use crate::rpc::Readiness;
 use crate::rpc::client::{CallError, Client, ClientError};
 use rumormill_node::small_map::SmallMap;
@@ -42,7 +41,7 @@ pub(super) async fn wait(
                 Err(ClientError::SeveralNodes(_) | ClientError::Failed(CallError::TooOld(_))) => {
                     return result;
                 }
-                Err(error) => reason = unreachable::explain(&error).replace('\n', "; "),
+                Err(error) => reason = error.explain().replace('\n', "; "),
             }
             sleep(POLL).await;
         }

@@ -2,9 +2,8 @@
 //! request.
 
 use crate::error::CliError;
-use crate::lookup::unreachable;
+use crate::local::{read_line, token_variable};
 use crate::rpc::client::{CallError, Client, ClientError};
-use crate::rpc::{read_line, token_variable};
 use crate::session::start_runtime;
 use std::path::PathBuf;
 
@@ -38,7 +37,7 @@ impl TokenArguments {
 
 impl From<ClientError> for CliError {
     fn from(error: ClientError) -> Self {
-        let text = unreachable::explain(&error);
+        let text = error.explain();
         match error {
             ClientError::SeveralNodes(_)
             | ClientError::NotANode { .. }

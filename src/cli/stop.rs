@@ -1,13 +1,12 @@
 //! `rumormill stop`: stops a node or a cluster, and waits until it has ended.
 
 use crate::error::CliError;
-use crate::lookup::{self, ClusterPath, Local, Query, is_in_use};
+use crate::local::stop_request::STOP_FILE;
+use crate::local::{self, AddressFile, ClusterPath, Local, Query, is_in_use, read_line};
 use crate::output::{write_stderr, write_stdout};
 use crate::rpc::client::{Client, ClientError};
 use crate::rpc::limits::DELETION_CHECK;
-use crate::rpc::{AddressFile, read_line};
 use crate::session::start_runtime;
-use crate::session::stop_request::STOP_FILE;
 use rumormill_node::store::limits::LOCK_FILE;
 use rumormill_node::util::sanitize;
 use rumormill_scenario::values::{format, shell};
@@ -113,7 +112,7 @@ impl Target {
         match node {
             Some(node) => Self::named(node),
             None => {
-                Ok(Self::only_running(lookup::find(&Query::Any).all())?
+                Ok(Self::only_running(local::find(&Query::Any).all())?
                     .ok_or(ClientError::NoNode)?)
             }
         }
@@ -128,7 +127,7 @@ impl Target {
 
         // Look for a process whose directory was deleted from this path. Whatever is at the path
         // now may be only its remains, or a backup.
-        let found = lookup::find(&Query::DeletedFrom(Path::new(node)));
+        let found = local::find(&Query::DeletedFrom(Path::new(node)));
         match Self::only_running(found.all())? {
             Some(running) => Ok(Self { name: node.to_owned(), ..running }),
             None => target,
@@ -152,7 +151,7 @@ impl Target {
             return Err(part_of_cluster(node, &directory.to_string_lossy()));
         }
 
-        let found = lookup::find(&Query::node(node));
+        let found = local::find(&Query::node(node));
         if let Some(running) = Self::only_running(found.all())? {
             return Ok(Self { name: node.to_owned(), ..running });
         }
@@ -192,7 +191,7 @@ impl Target {
     }
 
     /// Asks the process to stop and waits for its answer, as described in
-    /// [`crate::session::stop_request`]. Returns the reason if it couldn't save everything.
+    /// [`crate::local::stop_request`]. Returns the reason if it couldn't save everything.
     fn request_stop(&self) -> Result<Option<String>, CliError> {
         let path = self.directory.join(STOP_FILE);
         let request = match create_request(&path) {

@@ -2,9 +2,9 @@
 
 use super::other_nodes::OtherNodes;
 use crate::error::CliError;
-use crate::lookup::journal::{self, Ending};
-use crate::lookup::roster::Stopped;
-use crate::lookup::{self, Description, Query, unreachable};
+use crate::local::journal::{self, Ending};
+use crate::local::roster::Stopped;
+use crate::local::{self, Description, Query, unreachable};
 use crate::output::{align, time_zone, write_stdout};
 use crate::rpc::client::ClientError;
 use crate::session::log;
@@ -30,7 +30,7 @@ pub(super) fn explain(
     is_json: bool,
 ) -> Result<ExitCode, CliError> {
     if let Some(cluster) = node.and_then(Query::cluster) {
-        if !lookup::is_in_use(&cluster.directory) {
+        if !local::is_in_use(&cluster.directory) {
             write_stdout(&stopped_cluster(&cluster.directory, is_json)?);
         }
         // The error names the command that resumes the cluster.
@@ -38,7 +38,7 @@ pub(super) fn explain(
     }
 
     if let ClientError::Unreachable { node, is_refused: false, .. } = &error
-        && let Some(local) = lookup::find(&Query::node(node)).on_roster()
+        && let Some(local) = local::find(&Query::node(node)).on_roster()
         && let Some(silence) = unreachable::frozen_since(&local)
     {
         return Err(CliError::Runtime(format!(
@@ -92,7 +92,7 @@ fn explain_unnamed(error: ClientError, is_json: bool) -> Result<ExitCode, CliErr
         return if running.is_empty() { Ok(ExitCode::FAILURE) } else { Err(error.into()) };
     }
 
-    let mut text = unreachable::explain(&error);
+    let mut text = error.explain();
     if !crashed.is_empty() {
         let list: Vec<String> =
             crashed.iter().map(|node| format!("{} {}", node.entry.label(), ending(node))).collect();
@@ -214,7 +214,7 @@ pub(super) fn dismiss(node: &str) -> Result<ExitCode, CliError> {
 }
 
 fn find(node: &str) -> Option<Stopped> {
-    lookup::find(&Query::node(node)).stopped()
+    local::find(&Query::node(node)).stopped()
 }
 
 /// Formats a table of crashed nodes, with a row that says how and when each one ended.

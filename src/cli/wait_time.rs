@@ -6,7 +6,7 @@
 
 use crate::config::values;
 use crate::error::CliError;
-use crate::lookup::{self, Query};
+use crate::local::{self, Query};
 use std::time::{Duration, Instant};
 
 const DEFAULT: Duration = Duration::from_secs(60);
@@ -42,7 +42,7 @@ pub(super) fn take(words: &mut Vec<&str>) -> Result<Duration, CliError> {
 }
 
 fn is_known(node: &str) -> bool {
-    !lookup::find(&Query::node(node)).all().is_empty()
+    !local::find(&Query::node(node)).all().is_empty()
 }
 
 /// Waits briefly for one of the user's nodes to match `node`, and returns whether one does.

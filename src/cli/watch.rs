@@ -4,9 +4,9 @@ use super::help;
 use super::remote::TokenArguments;
 use crate::config::values::{self, NodeName};
 use crate::error::CliError;
-use crate::lookup::{self, Query};
+use crate::local::{self, Query};
 use crate::output::result_file::Force;
-use crate::rpc::client::ClientError;
+use crate::rpc::client::{ClientError, check_name};
 use crate::session::display::DisplayArguments;
 use crate::session::{start_runtime, thread_count};
 use crate::shutdown::Shutdown;
@@ -124,10 +124,10 @@ fn origin(text: &str) -> Result<String, &'static str> {
 /// Validates a node argument of `watch`, and returns the name to connect by. A stopped node has no
 /// server to ask for its name, so it is identified by its port.
 fn source_of(node: &str) -> Result<String, CliError> {
-    match lookup::check_name(node) {
+    match check_name(node) {
         Ok(()) => Ok(node.to_owned()),
         Err(error @ ClientError::NotANode { .. }) => {
-            let entry = lookup::find(&Query::node(node)).on_roster().and_then(|local| local.entry);
+            let entry = local::find(&Query::node(node)).on_roster().and_then(|local| local.entry);
             Ok(entry.ok_or(error)?.source())
         }
         Err(error) => Err(error.into()),

@@ -1,9 +1,9 @@
 //! `rumormill web`: serves the playground for browsers.
 
 use crate::error::CliError;
+use crate::local::reachable;
 use crate::output::write_stdout;
 use crate::page;
-use crate::rpc::reachable;
 use crate::session::{signals, start_runtime, thread_count};
 use crate::shutdown::{Reason, Shutdown};
 use rumormill_node::net::bind_tcp;

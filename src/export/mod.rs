@@ -21,8 +21,9 @@ pub use omitted::omitted;
 pub(crate) use program_files::ProgramFiles;
 
 use crate::config::values::ChainName;
+use crate::local::new_token;
 use crate::output::{file, private_file};
-use crate::rpc::{TOKEN_VARIABLE, new_token};
+use crate::rpc::TOKEN_VARIABLE;
 use capacity::Capacity;
 use clap::ValueEnum;
 use rumormill_node::proto::Mining;

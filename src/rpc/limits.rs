@@ -1,5 +1,7 @@
 //! Limits of the RPC server, each with its reason.
 
+pub use crate::local::MIN_TOKEN;
+
 use std::time::Duration;
 
 /// The offset from a node's peer port to the default port of its RPC server.
@@ -7,8 +9,6 @@ pub const PORT_OFFSET: u16 = 1_000;
 /// The offsets from a node's port that its RPC server tries if the default port is in use. They
 /// avoid the defaults of nodes with similar ports, so that nodes do not displace each other.
 pub const OTHER_PORT_OFFSETS: [u16; 3] = [1_500, 2_500, 3_500];
-/// The minimum length of an RPC token, in characters.
-pub const MIN_TOKEN: usize = 16;
 /// Interval between attempts to write the address and the token of a server, while that fails.
 /// Wallets work soon after space is freed.
 #[cfg(feature = "rpc")]

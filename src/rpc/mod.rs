@@ -1,8 +1,8 @@
 //! JSON-RPC 2.0 over HTTP and WebSocket, and pages for monitoring, for one node or a cluster.
 //!
 //! The `server` passes requests to the `methods`, which read the state of the run or query a node.
-//! It leaves its address and token in files, where the `lookup` of the same user finds them for a
-//! [`client`].
+//! It leaves its address and token in the user's registry of local processes, `src/local`, where
+//! the [`client`] finds them.
 //!
 //! Without the cargo feature `rpc` there is neither a server nor a client.
 
@@ -12,27 +12,17 @@ pub mod client;
 mod disk_use;
 #[cfg(feature = "rpc")]
 mod examples;
-#[cfg_attr(not(feature = "rpc"), allow(dead_code, reason = "for the server"))]
-mod files;
-#[cfg_attr(not(feature = "rpc"), allow(dead_code, reason = "for the server"))]
-mod fingerprint;
 pub mod limits;
 #[cfg(feature = "rpc")]
 mod methods;
-pub(crate) mod node_name;
 #[cfg(feature = "rpc")]
 mod server;
-mod serverless;
 #[cfg(not(feature = "rpc"))]
 mod without_server;
 
+pub use crate::local::{Endpoint, RpcDirectory, TOKEN_VARIABLE};
 #[cfg(feature = "rpc")]
 pub use client::is_server;
-pub(crate) use files::{ADDRESS_FILE, AddressFile, NodeIdentity, TOKEN_FILE, is_private};
-pub use files::{
-    Endpoint, RpcDirectory, TOKEN_VARIABLE, new_token, reachable, read_line, token_variable,
-};
-pub(crate) use fingerprint::Fingerprint;
 pub use limits::PORT_OFFSET;
 #[cfg(feature = "rpc")]
 pub use methods::{
@@ -54,7 +44,6 @@ pub(crate) use methods::{
 };
 #[cfg(feature = "rpc")]
 pub use server::{Access, Caller, RpcServer, answer, request_move};
-pub(crate) use serverless::{Listing, ServerlessCluster};
 #[cfg(not(feature = "rpc"))]
 pub use without_server::{RpcServer, is_server, request_move};
 

@@ -1,8 +1,8 @@
 //! Checks that a node can move into a directory of the user's choice without overwriting a file.
 
 use crate::error::CliError;
-use crate::lookup::journal::{JOURNAL_FILE, RUNNING_FILE};
-use crate::rpc::{ADDRESS_FILE, TOKEN_FILE, is_private};
+use crate::local::journal::{JOURNAL_FILE, RUNNING_FILE};
+use crate::local::{ADDRESS_FILE, TOKEN_FILE, is_private};
 use rumormill_node::store::limits::{ADDRESSES_FILE, CHAIN_FILE, KEY_FILE, LOCK_FILE};
 use rumormill_node::store::text_file::read_text;
 use std::path::Path;

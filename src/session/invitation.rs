@@ -2,7 +2,7 @@
 //! accepts or is advised to.
 
 use crate::error::CliError;
-use crate::lookup::{self, InvitationFile, JoinPoint, Query};
+use crate::local::{self, InvitationFile, JoinPoint, Query};
 use rumormill_node::chain::{ChainSpec, NodeId};
 use rumormill_node::net::Transport;
 use rumormill_node::proto::{DialError, DisconnectReason, Event, EventSink, NodeEvent};
@@ -68,7 +68,7 @@ pub(super) struct Cluster {
 
 /// Prepares to join the cluster with this process id or data directory.
 pub(super) fn accept(cluster: &Path) -> Result<Cluster, CliError> {
-    let JoinPoint { preset, start_ms, realm, lacks_origin, port } = lookup::join_point(cluster)?;
+    let JoinPoint { preset, start_ms, realm, lacks_origin, port } = local::join_point(cluster)?;
     let factory = NodeFactory::new(&preset, Some(start_ms));
     let names =
         (0..).zip(factory.ids.iter()).map(|(index, id)| (*id, preset.node_name(index))).collect();
@@ -97,7 +97,7 @@ pub(super) fn advise(events: EventSink) -> EventSink {
         // thread can't start, there is just no advice.
         let _ = std::thread::Builder::new().name("advice".to_owned()).spawn(move || {
             let Some(invitation) =
-                lookup::find(&Query::ClusterPort(address.port())).invitations().pop()
+                local::find(&Query::ClusterPort(address.port())).invitations().pop()
             else {
                 return;
             };

@@ -1,10 +1,10 @@
 //! Keeps the journal of a single node in its data directory, and notices when the node has not run.
 //!
 //! A thread wakes up every second, saves the journal if that has changed, and leaves a heartbeat.
-//! [`crate::lookup::journal`] describes both.
+//! [`crate::local::journal`] describes both.
 
 use super::LiveRun;
-use crate::lookup::journal::JournalFiles;
+use crate::local::journal::JournalFiles;
 use rumormill_node::proto::Time;
 use rumormill_node::util::sanitize;
 use rumormill_scenario::run::Heartbeat;

@@ -34,7 +34,6 @@ pub(crate) mod rpc;
 mod runtime;
 pub(crate) mod signals;
 pub(crate) mod situation;
-pub(crate) mod stop_request;
 pub(crate) mod summary;
 
 pub use crate::live_run::{EventLine, LiveRun, RunClock, SNAPSHOT_INTERVAL, SnapshotSlot};

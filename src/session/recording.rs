@@ -1,6 +1,6 @@
 //! The recording of a session, in a file or a stream.
 
-use super::stop_request;
+use crate::local::stop_request;
 use crate::output::report_lost_output;
 use crate::output::stream::Stream;
 use flate2::Compression;

@@ -1,9 +1,9 @@
 //! Starts the RPC server of a session, and keeps servers off the ports that nodes need.
 
 use crate::error::CliError;
-use crate::lookup::{self, Query};
+use crate::local::{self, NodeIdentity, Query};
 use crate::output::write_stderr;
-use crate::rpc::{self, ListenAddress, NodeIdentity, PORT_OFFSET, RpcDirectory, RpcServer};
+use crate::rpc::{self, ListenAddress, PORT_OFFSET, RpcDirectory, RpcServer};
 use rumormill_node::Node;
 use rumormill_node::net::bind_tcp;
 use rumormill_node::proto::{Command, Time};
@@ -152,12 +152,12 @@ pub(crate) async fn claim_peer_port(wanted: SocketAddr) -> (SocketAddr, Option<S
         return (wanted, None);
     }
     if let Some(server) =
-        lookup::find(&Query::port(port)).servers().iter().find(|server| server.port() == Some(port))
+        local::find(&Query::port(port)).servers().iter().find(|server| server.port() == Some(port))
         && rpc::request_move(&server.endpoint).await
     {
         return (wanted, None);
     }
-    if !rpc::is_server(rpc::reachable(wanted)).await {
+    if !rpc::is_server(local::reachable(wanted)).await {
         return (wanted, None);
     }
     let error = format!(

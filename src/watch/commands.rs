@@ -1,7 +1,7 @@
 //! Carries out the commands of the dashboard on the watched nodes.
 
 use super::rpc_node::NodeCommands;
-use crate::lookup::{self, Query};
+use crate::local::{self, Query};
 use crate::session::Outputs;
 use rumormill_scenario::class::Aggregator;
 use rumormill_scenario::state::RunEvent;
@@ -108,7 +108,7 @@ impl WatchHost {
             .into());
         }
 
-        let stopped = lookup::find(&Query::node(&source.to_string())).stopped();
+        let stopped = local::find(&Query::node(&source.to_string())).stopped();
         self.outputs.control(RunEvent::Removed { node: index });
         Ok(Receipt::plain(match stopped.map_or(Ok(()), |node| node.entry.remove()) {
             Ok(()) => format!("{} is hidden until it starts again; its data stays", node.name),

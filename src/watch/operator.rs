@@ -4,7 +4,7 @@ use super::remote::{SEARCH_INTERVAL, own_nodes};
 use super::remote_nodes::{RemoteNodes, pass_on};
 use super::settings::WatchSettings;
 use crate::error::CliError;
-use crate::lookup::unreachable::Unreachable;
+use crate::local::unreachable::Unreachable;
 use crate::output::{report, write_stderr};
 use crate::session::{RunClock, Session, SessionPlan, signals, summary};
 use crate::shutdown::Shutdown;

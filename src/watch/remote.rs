@@ -1,8 +1,8 @@
 //! Follows nodes through their RPC servers.
 
 use super::NodeCommands;
-use crate::lookup::journal::Ending;
-use crate::lookup::{self, Query, roster};
+use crate::local::journal::Ending;
+use crate::local::{self, Query, roster};
 use crate::rpc::client::{Client, ClientError, Subscription};
 use crate::session::log;
 use rumormill_node::proto::Time;
@@ -43,13 +43,13 @@ pub(super) const SEARCH_INTERVAL: Duration = Duration::from_secs(1);
 /// Returns the user's nodes on this machine by port: those that run, and those that have crashed
 /// lately. If none runs, the user's clusters too.
 pub(super) fn own_nodes() -> Vec<String> {
-    let found = lookup::find(&Query::Any);
+    let found = local::find(&Query::Any);
     let crashed = found.crashed(system_time());
     let mut servers = found.servers();
     if servers.iter().any(|server| server.endpoint.node.is_some()) {
         servers.retain(|server| server.endpoint.node.is_some());
     }
-    lookup::prefer_requested(&mut servers, |server| &server.endpoint);
+    local::prefer_requested(&mut servers, |server| &server.endpoint);
 
     let mut nodes: Vec<_> = servers.iter().map(|server| server.endpoint.name()).collect();
     nodes.extend(crashed.iter().map(|node| node.entry.source()));
@@ -186,7 +186,7 @@ impl Watched {
     /// Checks the data directory of a watched local node for the cause of an outage. If it shows
     /// that the node has stopped, this updates the dashboard and returns that more precise reason.
     fn explain(&mut self, outage: Outage) -> Outage {
-        let Some(local) = lookup::find(&Query::node(&self.source.to_string())).on_roster() else {
+        let Some(local) = local::find(&Query::node(&self.source.to_string())).on_roster() else {
             return outage;
         };
         let Some(entry) = &local.entry else { return outage };
@@ -226,7 +226,7 @@ impl Watched {
     async fn forward(&mut self, client: &Client) -> Result<(), ClientError> {
         let (state, mut events) = subscribe(client).await?;
         self.was_local =
-            lookup::is_own(&client.endpoint) || Path::new(&self.source.to_string()).is_dir();
+            local::is_own(&client.endpoint) || Path::new(&self.source.to_string()).is_dir();
         self.aggregator.attach(
             &self.source,
             &state.iter().map(|line| line.get()).collect::<Vec<_>>(),

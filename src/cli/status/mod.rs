@@ -9,7 +9,7 @@ use super::remote::TokenArguments;
 use super::{node_list, readiness, stopped, wait_time};
 use crate::config::values;
 use crate::error::CliError;
-use crate::lookup;
+use crate::local;
 use crate::output::{write_stderr, write_stdout};
 use crate::rpc::client::{Client, ClientError};
 use crate::rpc::{NodeStatus, Overview};
@@ -125,7 +125,7 @@ pub(super) fn run(arguments: &StatusArguments) -> Result<ExitCode, CliError> {
         let overview = client.node_overview().await?;
         let others = match node {
             None => OtherNodes::beside_all(&[client.endpoint.name()]),
-            Some(_) if lookup::is_own(&client.endpoint) => OtherNodes::beside_named(),
+            Some(_) if local::is_own(&client.endpoint) => OtherNodes::beside_named(),
             // The nodes on this machine say nothing about one elsewhere.
             Some(_) => OtherNodes::default(),
         };

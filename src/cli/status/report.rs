@@ -1,7 +1,7 @@
 //! The text of a running node's status report: its facts, its peers, and its recent events.
 
 use crate::cli::other_nodes::OtherNodes;
-use crate::lookup::{self, Query};
+use crate::local::{self, Query};
 use crate::output::{align, time_zone};
 use crate::rpc::client::Client;
 use crate::rpc::{MissingPeer, NodeStatus, Overview, PeerInfo, SyncStatus};
@@ -126,9 +126,9 @@ async fn absence(peer: &MissingPeer, own: &Overview, client: &Client) -> String 
 /// Fetches the overview of the user's node at `address`, if the node of `client` is on this machine
 /// too. Peers don't reveal the names of their networks, so this is the only way to learn them.
 async fn overview_at(address: &str, client: &Client) -> Option<Overview> {
-    let servers = lookup::find(&Query::node(address)).servers();
+    let servers = local::find(&Query::node(address)).servers();
     let is_own_node = servers.iter().any(|server| server.endpoint.node.as_deref() == Some(address));
-    if !is_own_node || !lookup::is_own(&client.endpoint) {
+    if !is_own_node || !local::is_own(&client.endpoint) {
         return None;
     }
     Client::connect(Some(address), None).await.ok()?.node_overview().await.ok()

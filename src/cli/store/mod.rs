@@ -7,7 +7,7 @@ mod target;
 use crate::config::values::{self, ChainName};
 use crate::config::{NetworkName, chain_spec};
 use crate::error::CliError;
-use crate::lookup::ClusterPath;
+use crate::local::ClusterPath;
 use crate::output::{write_stderr, write_stdout};
 use crate::session::cluster_directory::lock_directory;
 use rumormill_node::store::limits::CHAIN_FILE;

@@ -4,7 +4,7 @@
 //! loop. So only a child process reads the store, and the reset goes on without its answer.
 
 use super::has_store;
-use crate::lookup::node_directories;
+use crate::local::node_directories;
 use crate::output::write_stdout;
 use crate::own_path::own_path;
 use rumormill_node::chain::Stored;

@@ -6,9 +6,8 @@
 use super::{StoreArguments, explain, has_store};
 use crate::config::data_directories;
 use crate::error::CliError;
-use crate::lookup::{Query, find};
+use crate::local::{Fingerprint, Query, find};
 use crate::output::write_stderr;
-use crate::rpc::Fingerprint;
 use std::num::NonZeroU16;
 use std::path::{Path, PathBuf};
 

@@ -1,15 +1,17 @@
-//! Calls the server of a running node, in JSON-RPC over a WebSocket. [`Client::connect`] is a part
-//! of `lookup`, which finds that server.
+//! Calls the server of a running node, in JSON-RPC over a WebSocket. [`Client::connect`] finds
+//! that server through the files that `src/local` reads.
 //!
 //! Commands use the typed `methods`, which return the server's own result types.
 
+mod connect;
 mod connection;
 mod dial;
 mod methods;
 mod version;
 
-use super::fingerprint::DIRECTORIES_HEADER;
-use super::{Endpoint, Fingerprint};
+use crate::local::unreachable::Unreachable;
+use crate::local::{self, DIRECTORIES_HEADER, Endpoint, Fingerprint, Query};
+pub(crate) use connect::check_name;
 pub use connection::CallError;
 use connection::Connection;
 pub(crate) use connection::Subscription;
@@ -72,6 +74,27 @@ pub enum ClientError {
     Failed(#[from] CallError),
     #[error("{node:?} is not a node of that cluster, which has {}", list_names(.names))]
     NotAMember { node: String, names: Vec<String> },
+}
+
+impl ClientError {
+    /// Formats the error, and mentions any nodes or clusters that are running but unreachable.
+    pub(crate) fn explain(&self) -> String {
+        let mut sentences = Vec::new();
+        match self {
+            Self::NoNode => {
+                let found = local::find(&Query::Any);
+                let listed = found.all().iter().filter(|local| local.is_listed);
+                sentences.extend(listed.map(|local| Unreachable::silent(local).to_string()));
+            }
+            // The name may be that of a node in a cluster without a server, so those clusters are
+            // listed too.
+            Self::NotANode { .. } => sentences.push(self.to_string()),
+            _ => return self.to_string(),
+        }
+
+        sentences.extend(Unreachable::serverless_clusters().iter().map(Unreachable::to_string));
+        if sentences.is_empty() { self.to_string() } else { sentences.join("\n") }
+    }
 }
 
 /// Formats a list of node names: `n0, n1, n2`, or the first few and how many more there are.

@@ -4,7 +4,7 @@
 use super::parameters::abbreviated;
 use super::short_ids::{self, is_short_id, the_only};
 use super::{Call, RpcError};
-use crate::rpc::node_name;
+use crate::local::node_name;
 use rumormill_node::capture::Remote;
 use rumormill_node::chain::{AccountId, NodeId};
 use rumormill_scenario::PeerAddress;

@@ -4,9 +4,9 @@
 use super::COMPONENT;
 use super::access::Response;
 use crate::error::CliError;
-use crate::rpc::fingerprint::DIRECTORIES_HEADER;
+use crate::local::{DIRECTORIES_HEADER, Fingerprint};
 use crate::rpc::limits::{ACCEPT_RETRY, PUBLISH_RETRY};
-use crate::rpc::{Context, Endpoint, Fingerprint, ListenAddress, RpcDirectory};
+use crate::rpc::{Context, Endpoint, ListenAddress, RpcDirectory};
 use http::HeaderValue;
 use rumormill_node::util::lock;
 use rumormill_scenario::state::diagnosis::RPC_PORT;

@@ -19,7 +19,8 @@ pub use json_rpc::{Caller, answer};
 
 use super::limits::{ACCEPT_RETRY, BODY, DELETION_CHECK, HEADERS, REQUEST_BYTES};
 use super::methods::Methods;
-use super::{Context, RpcDirectory, TOKEN_VARIABLE, token_variable};
+use super::{Context, RpcDirectory, TOKEN_VARIABLE};
+use crate::local::token_variable;
 use crate::output::write_stderr;
 use crate::timer;
 use access::{AccessControl, Response, allow_origin, response};

@@ -1,5 +1,6 @@
 use super::client::Client;
 use super::*;
+use crate::local::{AddressFile, read_line};
 use crate::session::{LiveRun, RunClock};
 use rumormill_node::Node;
 use rumormill_node::chain::ChainSpec;

@@ -15,10 +15,11 @@ pub(crate) use child::run_child;
 pub(crate) use plan::ClusterPlan;
 pub(crate) use verdict::{INTERRUPTED, exit_code};
 
+use super::SessionPlan;
 use super::rpc::ClusterServer;
-use super::{SessionPlan, stop_request};
 use crate::error::CliError;
-use crate::lookup::description::PresetArguments;
+use crate::local::description::PresetArguments;
+use crate::local::stop_request;
 use crate::output::report::ReportArguments;
 use crate::protocol_program::Protocols;
 use crate::shutdown::Shutdown;

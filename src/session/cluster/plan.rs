@@ -158,7 +158,7 @@ fn on_dashboard(settings: &ClusterSettings<'_>, preset: &Preset, scenario: &Plan
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::lookup::description::PresetArguments;
+    use crate::local::description::PresetArguments;
     use crate::output::report::ReportArguments;
     use crate::protocol_program::Protocols;
     use crate::session::display::DisplayArguments;

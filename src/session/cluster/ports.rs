@@ -2,7 +2,7 @@
 //! nodes leave them.
 
 use crate::error::CliError;
-use crate::lookup::node_directories;
+use crate::local::node_directories;
 use rumormill_node::net::bind_tcp;
 use rumormill_node::store::AddressFile;
 use rumormill_scenario::preset::TransportKind;

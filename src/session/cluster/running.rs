@@ -7,11 +7,12 @@ use super::plan::ClusterPlan;
 use super::site::Site;
 use super::verdict::EndedRun;
 use crate::error::CliError;
+use crate::local::{Listing, ServerlessCluster, stop_request};
 use crate::output::write_stderr;
-use crate::rpc::{self, Listing, RpcServer, ServerlessCluster};
+use crate::rpc::{self, RpcServer};
+use crate::session::Session;
 use crate::session::invitation::Invitation;
 use crate::session::rpc::start_for_cluster;
-use crate::session::{Session, stop_request};
 use crate::shutdown::{Reason, Shutdown};
 use rumormill_scenario::preset::TimelineEntry;
 use rumormill_scenario::run::{SavePresetAs, save_preset_as};
@@ -47,7 +48,9 @@ impl RunningCluster {
         let (sender, commands) = channel();
         let rpc = start_rpc(settings, plan, site, backend.as_ref(), &session, sender.clone())
             .inspect_err(|_| session.outputs.discard_recording())?;
-        stop_request::listen_beside(rpc.as_ref(), shutdown.clone())?;
+        if let Some(server) = &rpc {
+            stop_request::listen_in_list(server.listing(), shutdown.clone())?;
+        }
 
         let mut listing = None;
         if rpc.is_none() && !plan.is_simulation() {

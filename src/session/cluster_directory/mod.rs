@@ -7,9 +7,8 @@
 mod same_cluster;
 
 use crate::error::CliError;
-use crate::lookup::description::{DESCRIPTION_FILE, Description, PresetArguments};
-use crate::lookup::{ClusterPath, node_directories, resume_command};
-use crate::rpc::TOKEN_FILE;
+use crate::local::description::{DESCRIPTION_FILE, Description, PresetArguments};
+use crate::local::{ClusterPath, TOKEN_FILE, node_directories, resume_command};
 use crate::session::data_directory::has_own_lock;
 use rumormill_node::store::directory::replace_file;
 use rumormill_node::store::limits::{KEY_FILE, LOCK_FILE};

@@ -2,7 +2,7 @@
 //! that of this very cluster.
 
 use super::plan::Network;
-use crate::rpc::Fingerprint;
+use crate::local::Fingerprint;
 use crate::session::cluster_directory::check_room_for_node;
 use rumormill_node::store::directory::replace_file;
 use rumormill_node::store::text_file::read_text;

@@ -5,13 +5,13 @@ use super::commands::tap_changes;
 use super::open::{Home, NodeSession};
 use super::plan::{Plot, StartPlan};
 use crate::error::CliError;
-use crate::lookup::roster;
+use crate::local::{reachable, roster, stop_request};
 use crate::output::write_stderr;
 use crate::rpc::{self, RpcServer};
 use crate::session::log::LogGuard;
 use crate::session::rpc::{claim_peer_port, public_address, start_for_node};
 use crate::session::situation::SituationArguments;
-use crate::session::{stop_request, thread_count};
+use crate::session::thread_count;
 use crate::shutdown::Shutdown;
 use rumormill_node::Node;
 use rumormill_node::capture::Scope;
@@ -79,7 +79,9 @@ pub(super) async fn start(
     {
         add_to_roster(plan, &node, directory);
     }
-    stop_request::listen_beside(rpc.as_ref(), shutdown.clone())?;
+    if let Some(server) = &rpc {
+        stop_request::listen_in_list(server.listing(), shutdown.clone())?;
+    }
     session.failures.report_to(&node, session.log.as_ref());
 
     let (sender, commands) = unbounded_channel();
@@ -240,7 +242,7 @@ fn add_to_roster(plan: &StartPlan<'_>, node: &Node, directory: PathBuf) {
     let entry = roster::Entry {
         name: plan.name.clone(),
         id: node.id(),
-        address: rpc::reachable(address),
+        address: reachable(address),
         directory: std::path::absolute(&directory).unwrap_or(directory),
         chain: plan.network.chain_name.clone(),
         network: plan.network.name.clone(),

@@ -3,9 +3,10 @@
 use super::open::NodeSession;
 use super::plan::StartPlan;
 use super::start::RunningNode;
+use crate::local::stop_request;
 use crate::output::report;
 use crate::rpc;
-use crate::session::{stop_request, summary};
+use crate::session::summary;
 use crate::shutdown::{Reason, Shutdown};
 use rumormill_node::net::StopError;
 use rumormill_scenario::system_time;

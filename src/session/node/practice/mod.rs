@@ -5,7 +5,7 @@
 //! ever learns of them.
 
 use super::sample_payments::{self, RESERVE};
-use crate::rpc::reachable;
+use crate::local::reachable;
 use crate::timer;
 use rumormill_node::Node;
 use rumormill_node::chain::{AccountId, ChainSpec, Transfer};

@@ -1,55 +1,61 @@
-//! Finds this user's nodes and clusters on this machine, running or stopped, for every command.
+//! The registry of this user's nodes and clusters on this machine, running or stopped.
 //!
-//! A [`Query`] is what the user gave, and [`find`] answers it from the files that processes leave.
-//! Other releases read and write the same files, so their names and formats stay:
+//! No service keeps the registry. Each process leaves files, and each command reads them: a
+//! [`Query`] is what the user gave, and [`find`] answers it. Nothing here connects to a process.
 //!
-//! - [`AddressFile`], in the data directory and in `rumormill/runs`, says where an RPC server
-//!   listens. It lasts while the server runs.
-//! - [`ServerlessCluster`](crate::rpc::ServerlessCluster), in `rumormill/runs`, says that a cluster
-//!   on sockets has no server. It lasts while the cluster runs.
+//! - [`rpc_files`], in the data directory and in `rumormill/runs`, say where an RPC server listens,
+//!   and hold its token. They last while the server runs.
+//! - [`ServerlessCluster`], in `rumormill/runs`, says that a cluster on sockets has no server. It
+//!   lasts while the cluster runs.
 //! - The [`roster`], in `rumormill/nodes`, says which node last ran in a directory, whose
 //!   [`journal`] says how it ended. An entry outlasts its node by a day.
 //! - [`InvitationFile`], in the temporary directory, has the chain and the ports of a cluster on
 //!   sockets. It lasts while the cluster runs.
 //! - [`Description`], in a cluster's data directory, has the chain and the ports too, along with
 //!   the nodes and links. It is permanent.
+//! - A [`stop_request`] goes the other way: a command leaves it for a process.
 //!
-//! Files outlive a killed process and can be copied, so an address in them is only a claim.
-//! `connect` reaches a server and has `owner` check that claim, and `join` checks the port of a
-//! cluster.
+//! A process can outlive an upgrade of the program, and `stop` must still find it, so the names and
+//! formats of these files stay.
+//!
+//! Files outlive a killed process and can be copied, so an address in them is only a claim. A lock
+//! shows that the process still runs, and a [`Fingerprint`] tells a directory from its copies. The
+//! RPC client checks both when it connects, and `join` checks the port of a cluster.
 
 mod cluster_path;
-#[cfg(feature = "rpc")]
-mod connect;
 pub(crate) mod description;
+mod fingerprint;
 mod invitation;
 mod join;
 pub(crate) mod journal;
-#[cfg(feature = "rpc")]
-mod members;
-#[cfg(feature = "rpc")]
-mod owner;
+pub(crate) mod node_name;
 mod peer;
 mod query;
 pub(crate) mod roster;
-#[cfg(feature = "rpc")]
+mod rpc_files;
+mod serverless;
+pub(crate) mod stop_request;
 pub(crate) mod unreachable;
 
 pub(crate) use cluster_path::{ClusterPath, node_directories, resume_command};
-#[cfg(feature = "rpc")]
-pub(crate) use connect::check_name;
 pub(crate) use description::Description;
+pub(crate) use fingerprint::{DIRECTORIES_HEADER, Fingerprint};
 pub(crate) use invitation::InvitationFile;
 pub(crate) use join::{JoinPoint, join_point};
-#[cfg(feature = "rpc")]
-pub(crate) use owner::is_in_use;
 pub(crate) use peer::peer_address;
-pub(crate) use query::Query;
+pub(crate) use query::{Address, Query, is_called, local_name};
+pub(crate) use rpc_files::{
+    ADDRESS_FILE, AddressFile, NodeIdentity, TOKEN_FILE, is_private, new_token, reachable,
+    read_line, token_variable,
+};
+pub use rpc_files::{Endpoint, MIN_TOKEN, RpcDirectory, TOKEN_VARIABLE};
+pub(crate) use serverless::{Listing, ServerlessCluster};
 
-use crate::rpc::{AddressFile, Endpoint, Fingerprint, read_line};
 use roster::Stopped;
 use rumormill_node::proto::Time;
 use rumormill_node::store::limits::LOCK_FILE;
+use std::fs::File;
+use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
 /// One of the user's nodes or clusters, as far as files describe it.
@@ -120,7 +126,7 @@ fn known(query: &Query) -> Vec<Local> {
 
 /// Returns the nodes at a URL. Only one address is recorded for each node, so a URL that names this
 /// machine in another way is matched by its port.
-fn at_url(url: query::Address) -> Vec<Local> {
+fn at_url(url: Address) -> Vec<Local> {
     let exact = known(&Query::Address(url));
     if !exact.is_empty() {
         return exact;
@@ -186,10 +192,19 @@ fn invited(invitations: Vec<InvitationFile>) -> Vec<Local> {
 
 /// Returns the address files of the user's running servers at this address. There are several only
 /// if containers or machines share the list.
-fn servers_at(address: &str) -> Vec<AddressFile> {
+pub(crate) fn servers_at(address: &str) -> Vec<AddressFile> {
     let mut servers = find(&Query::Any).servers();
     servers.retain(|server| server.endpoint.address == address);
     servers
+}
+
+/// Returns whether a process may hold the lock of a data directory. Use it sparingly: the check
+/// takes the lock for a moment, during which a single node can't start.
+pub(crate) fn is_in_use(directory: &Path) -> bool {
+    match File::open(directory.join(LOCK_FILE)) {
+        Ok(lock) => lock.try_lock_shared().is_err(),
+        Err(error) => error.kind() != ErrorKind::NotFound,
+    }
 }
 
 /// Returns the id of the process that last locked a data directory, if it could write it to the

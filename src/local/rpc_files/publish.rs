@@ -1,13 +1,12 @@
 //! Writes an RPC server's address and token to its files, and removes them at the end.
 
 use super::{
-    ADDRESS_FILE, DELETED_FILE, IDENTITY_FILE, LOCK_FILE, NODE_FILE, NodeIdentity, TOKEN_FILE,
-    TOKEN_VARIABLE, UNREQUESTED_FILE, create_listed, new_token, reachable, read_line,
+    ADDRESS_FILE, DELETED_FILE, IDENTITY_FILE, LOCK_FILE, MIN_TOKEN, NODE_FILE, NodeIdentity,
+    TOKEN_FILE, TOKEN_VARIABLE, UNREQUESTED_FILE, create_listed, new_token, reachable, read_line,
     token_variable,
 };
+use crate::local::Fingerprint;
 use crate::output::is_disk_full;
-use crate::rpc::Fingerprint;
-use crate::rpc::limits::MIN_TOKEN;
 use rumormill_node::store::directory::replace_file;
 use rumormill_scenario::run::DeletionWatch;
 use std::fs::File;
@@ -76,17 +75,17 @@ impl RpcDirectory {
 
     /// Returns the directory that holds the token file, or `None` if this user has no writable
     /// directory.
-    pub(in crate::rpc) fn path(&self) -> Option<&Path> {
+    pub(crate) fn path(&self) -> Option<&Path> {
         self.data.as_deref().or(self.listed.as_deref())
     }
 
-    pub(in crate::rpc) fn listed(&self) -> Option<&Path> {
+    pub(crate) fn listed(&self) -> Option<&Path> {
         self.listed.as_deref()
     }
 
     /// Gives up the directories that have been deleted. Returns whether there were any, so that the
     /// files have to be published again.
-    pub(in crate::rpc) fn forget_deleted(&mut self) -> bool {
+    pub(crate) fn forget_deleted(&mut self) -> bool {
         let has_lost_data = self.deletion_watch.take_if(|lock| lock.is_deleted()).is_some();
         if has_lost_data {
             self.deleted = self.data.take();
@@ -106,13 +105,13 @@ impl RpcDirectory {
         self.path().map(|path| path.join(TOKEN_FILE))
     }
 
-    pub(in crate::rpc) fn fingerprints(&self) -> &[Fingerprint] {
+    pub(crate) fn fingerprints(&self) -> &[Fingerprint] {
         &self.fingerprints
     }
 
     /// Chooses the token, which stays the same while the server runs or its file exists. Nothing is
     /// written yet.
-    pub(in crate::rpc) fn choose_token(&mut self) -> io::Result<String> {
+    pub(crate) fn choose_token(&mut self) -> io::Result<String> {
         let from_environment = token_variable();
         if let Some(token) = &from_environment
             && token.len() < MIN_TOKEN
@@ -143,7 +142,7 @@ impl RpcDirectory {
     ///
     /// The list and the data directory can be on different disks, so all files are tried before an
     /// error is returned.
-    pub(in crate::rpc) fn publish(
+    pub(crate) fn publish(
         &mut self,
         server: SocketAddr,
         node: Option<SocketAddr>,
@@ -225,7 +224,7 @@ impl RpcDirectory {
     }
 
     /// Removes the server's address file, and its entry in the list of running servers.
-    pub(in crate::rpc) fn remove(&mut self) {
+    pub(crate) fn remove(&mut self) {
         // Remove the address file only if the path still leads to this server's directory. After a
         // rename or a deletion, it may be another node's. A leftover file is harmless: clients
         // recognize it when nobody answers at its address, or another server does.

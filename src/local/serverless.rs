@@ -3,11 +3,11 @@
 //!
 //! Its directory there has no address file, so it isn't taken for a server.
 
-use super::files::create_listed;
+use super::rpc_files::{create_listed, read_line, running};
 use rumormill_node::store::directory::replace_file;
 use serde::{Deserialize, Serialize};
 use std::fs::File;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 const DESCRIPTION_FILE: &str = "serverless-cluster";
 
@@ -39,14 +39,12 @@ impl ServerlessCluster {
     }
 
     /// Returns the user's clusters that are running without a server.
-    #[cfg(feature = "rpc")]
     pub(crate) fn all() -> Vec<Self> {
-        super::files::running().iter().filter_map(|folder| Self::read(folder)).collect()
+        running().iter().filter_map(|folder| Self::read(folder)).collect()
     }
 
-    #[cfg(feature = "rpc")]
-    fn read(folder: &std::path::Path) -> Option<Self> {
-        let json = super::read_line(&folder.join(DESCRIPTION_FILE)).ok()?;
+    fn read(folder: &Path) -> Option<Self> {
+        let json = read_line(&folder.join(DESCRIPTION_FILE)).ok()?;
         serde_json::from_slice(json.as_bytes()).ok()
     }
 }

@@ -14,12 +14,11 @@
 //! have no data directory, or lose it.
 
 use crate::error::CliError;
-use crate::rpc::RpcServer;
 use crate::shutdown::{Reason, Shutdown};
 use rumormill_node::util::lock;
 use std::fs::File;
 use std::io::{self, Seek, Write};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Mutex;
 use std::time::Duration;
 
@@ -65,13 +64,12 @@ pub(crate) fn listen(directory: &Path, shutdown: Shutdown) -> Result<(), CliErro
     poll(Box::new(move || accept(&inbox)), shutdown)
 }
 
-/// Starts polling for stop requests in an RPC server's directory in the list of running servers, if
-/// there is a server.
-pub(crate) fn listen_beside(
-    server: Option<&RpcServer>,
+/// Starts polling for stop requests in this process's directory in the list of running servers.
+/// `listing` returns that directory, which changes if it is deleted.
+pub(crate) fn listen_in_list(
+    listing: Box<dyn Fn() -> Option<PathBuf> + Send>,
     shutdown: Shutdown,
 ) -> Result<(), CliError> {
-    let Some(listing) = server.map(RpcServer::listing) else { return Ok(()) };
     let accept_listed = move || {
         let directory = listing().ok_or(io::ErrorKind::NotFound)?;
         accept(&Inbox::open(&directory)?)
@@ -80,7 +78,7 @@ pub(crate) fn listen_beside(
 }
 
 /// Records that something couldn't be saved, so that `rumormill stop` fails with this reason.
-pub(super) fn note_unsaved(reason: String) {
+pub(crate) fn note_unsaved(reason: String) {
     lock(&ACCEPTED).unsaved.get_or_insert(reason);
 }
 
@@ -160,7 +158,7 @@ impl Inbox {
 /// The path at which a stop request appears. It stays valid, because Windows doesn't rename a
 /// directory in which a process has open files.
 #[cfg(not(unix))]
-struct Inbox(std::path::PathBuf);
+struct Inbox(PathBuf);
 
 #[cfg(not(unix))]
 impl Inbox {

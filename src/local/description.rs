@@ -1,8 +1,8 @@
 //! The file that describes the cluster in a data directory, whether it runs or not. It is always
 //! replaced as a whole.
 
+use super::Fingerprint;
 use crate::error::CliError;
-use crate::rpc::Fingerprint;
 use rumormill_node::store::directory::replace_file;
 use rumormill_node::store::text_file::read_text;
 use rumormill_scenario::limits::MAX_FILE;

@@ -4,7 +4,7 @@
 //! for a command. So the cluster leaves them in a temporary directory, which is named after its
 //! process and locked while it runs.
 
-use crate::rpc::Fingerprint;
+use super::Fingerprint;
 use rumormill_node::store::text_file::read_text;
 use rumormill_scenario::limits::MAX_FILE;
 use rumormill_scenario::values::shell;
@@ -26,7 +26,7 @@ pub(crate) struct InvitationFile {
     /// The loopback port of the cluster's first node.
     pub(super) port: u16,
     /// The ports of all of the cluster's nodes.
-    pub(super) ports: BTreeSet<u16>,
+    pub ports: BTreeSet<u16>,
     /// The value of `--cluster` that joins this cluster, quoted for a shell: its data directory, or
     /// else its process id.
     argument: String,
@@ -93,7 +93,7 @@ impl InvitationFile {
         self.fingerprint.is_some() && self.fingerprint == Fingerprint::of(directory)
     }
 
-    pub(super) fn of_process(process: u32) -> Vec<Self> {
+    pub(crate) fn of_process(process: u32) -> Vec<Self> {
         let created: Vec<PathBuf> =
             RunDirectory::of_process(&std::env::temp_dir(), process).collect();
         Self::running(&|directory| created.iter().any(|created| created == directory))

@@ -5,8 +5,7 @@
 
 use super::journal::Ending;
 use super::query::local_name;
-use super::{Query, find, journal};
-use crate::rpc::NodeIdentity;
+use super::{NodeIdentity, Query, find, journal};
 use rumormill_node::chain::{Hash256, NodeId};
 use rumormill_node::proto::Time;
 use rumormill_node::shared_sort::SharedSort;

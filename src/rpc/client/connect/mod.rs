@@ -10,11 +10,17 @@
 //! - Another directory: the server in its address file.
 //! - A name: a node of one of the user's clusters, then the user's single node with that name or
 //!   id.
+//!
+//! `members` finds a node within a cluster, and `owner` checks that the right server has answered.
 
-use super::query::Address;
-use super::{InvitationFile, Query, find, members, owner, prefer_requested};
+mod members;
+mod owner;
+
+use crate::local::{
+    Address, AddressFile, InvitationFile, Query, ServerlessCluster, find, prefer_requested,
+};
 use crate::rpc::client::{CallError, Client, ClientError, ConnectError, greet};
-use crate::rpc::{AddressFile, Endpoint, PORT_OFFSET, ServerlessCluster, ports_of};
+use crate::rpc::{Endpoint, PORT_OFFSET, ports_of};
 use std::net::SocketAddr;
 use std::path::Path;
 use tokio::task::JoinHandle;
@@ -112,7 +118,7 @@ async fn connect_to_only() -> Result<Client, ClientError> {
     clients.pop().ok_or(ClientError::NoNode)
 }
 
-pub(super) async fn first_to_answer(
+async fn first_to_answer(
     mut servers: Vec<AddressFile>,
     token: Option<String>,
 ) -> Result<Client, ConnectError> {
@@ -147,15 +153,15 @@ async fn open_url(
 
 /// A connection attempt that runs in its own task. Attempts run concurrently, so that several
 /// servers that hang take no longer than one.
-pub(super) struct Attempt(JoinHandle<Result<Client, ConnectError>>);
+struct Attempt(JoinHandle<Result<Client, ConnectError>>);
 
 impl Attempt {
-    pub(super) async fn result(self) -> Result<Client, ConnectError> {
+    async fn result(self) -> Result<Client, ConnectError> {
         self.0.await.map_err(|error| ConnectError::Other(error.to_string()))?
     }
 }
 
-pub(super) fn open_all(servers: Vec<AddressFile>) -> Vec<Attempt> {
+fn open_all(servers: Vec<AddressFile>) -> Vec<Attempt> {
     servers.into_iter().map(|server| Attempt(tokio::spawn(open(server)))).collect()
 }
 

@@ -1,7 +1,6 @@
 //! Parses what a user gives to name a node or a cluster, and matches it against the known ones.
 
-use super::{ClusterPath, Local};
-use crate::rpc::{AddressFile, NodeIdentity, node_name};
+use super::{AddressFile, ClusterPath, Local, NodeIdentity, node_name};
 use std::io;
 use std::net::{SocketAddr, ToSocketAddrs, UdpSocket};
 use std::path::Path;
@@ -100,7 +99,7 @@ impl<'a> Address<'a> {
     }
 
     /// Returns whether this address matches one that is written in a file.
-    pub(super) fn is(&self, written: &str) -> bool {
+    pub(crate) fn is(&self, written: &str) -> bool {
         let Some(written) = Address::parse(written) else { return false };
         let is_same_host = match self.host {
             None => true,
@@ -111,7 +110,7 @@ impl<'a> Address<'a> {
     }
 
     /// Returns whether the host is an address or a name of this machine.
-    pub(super) fn is_on_this_machine(&self) -> bool {
+    pub(crate) fn is_on_this_machine(&self) -> bool {
         let mut addresses = self.with_port(self.port).to_socket_addrs().unwrap_or_default();
         addresses
             .any(|address| address.ip().is_loopback() || is_own_source(address).unwrap_or(false))
@@ -133,7 +132,7 @@ impl<'a> Address<'a> {
     }
 
     /// Formats this address's host with another port, as HOST:PORT.
-    pub(super) fn with_port(&self, port: u16) -> String {
+    pub(crate) fn with_port(&self, port: u16) -> String {
         format!("{}:{port}", self.host.unwrap_or(LOOPBACK))
     }
 }
@@ -147,13 +146,13 @@ fn is_own_source(address: SocketAddr) -> io::Result<bool> {
     Ok(socket.local_addr()?.ip() == address.ip())
 }
 
-pub(super) fn is_called(node: &NodeIdentity, text: &str, port: &str) -> bool {
+pub(crate) fn is_called(node: &NodeIdentity, text: &str, port: &str) -> bool {
     node_name::is_called(node.name.as_deref(), &node.id, text, |suffix| suffix == port)
 }
 
 /// Shortens a loopback address to its port, however it is written. Other text is returned
 /// unchanged.
-pub(super) fn local_name(address: &str) -> &str {
+pub(crate) fn local_name(address: &str) -> &str {
     ["127.0.0.1:", "localhost:", ":"]
         .into_iter()
         .find_map(|host| address.strip_prefix(host))

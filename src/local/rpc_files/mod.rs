@@ -25,6 +25,8 @@ use std::path::{Path, PathBuf};
 /// The environment variable with the RPC token. It overrides the token in the file, so that many
 /// nodes can share one.
 pub const TOKEN_VARIABLE: &str = "RUMORMILL_RPC_TOKEN";
+/// The minimum length of an RPC token, in characters.
+pub const MIN_TOKEN: usize = 16;
 pub(crate) const ADDRESS_FILE: &str = "rpc-address";
 pub(crate) const TOKEN_FILE: &str = "rpc-token";
 const LOCK_FILE: &str = "lock";
@@ -53,7 +55,7 @@ pub(crate) struct NodeIdentity {
 
 /// Returns an address at which programs on this machine reach a server, by replacing a wildcard
 /// address with loopback.
-pub fn reachable(mut address: SocketAddr) -> SocketAddr {
+pub(crate) fn reachable(mut address: SocketAddr) -> SocketAddr {
     // Use IPv4 loopback even for `::`, which accepts IPv4 too. In many containers, the loopback
     // interface has no IPv6 address.
     if address.ip().is_unspecified() {
@@ -106,14 +108,14 @@ fn is_dead(listed: &Path) -> bool {
 
 /// Returns the RPC token in the environment variable [`TOKEN_VARIABLE`], if it is set and not
 /// empty.
-pub fn token_variable() -> Option<String> {
+pub(crate) fn token_variable() -> Option<String> {
     std::env::var(TOKEN_VARIABLE)
         .ok()
         .map(|token| token.trim().to_owned())
         .filter(|token| !token.is_empty())
 }
 
-pub fn new_token() -> io::Result<String> {
+pub(crate) fn new_token() -> io::Result<String> {
     let mut bytes = [0; 32];
     getrandom::fill(&mut bytes).map_err(|error| io::Error::other(error.to_string()))?;
     Ok(Hash256(bytes).to_string())
@@ -234,7 +236,7 @@ fn list() -> Result<PathBuf, StoreError> {
 }
 
 /// Reads the first non-empty line of a small file.
-pub fn read_line(path: &Path) -> io::Result<String> {
+pub(crate) fn read_line(path: &Path) -> io::Result<String> {
     let text = read_text(path, MAX_FILE)?;
     let line = text.lines().map(str::trim).find(|line| !line.is_empty());
     line.map(str::to_owned).ok_or_else(|| io::Error::other("it is empty"))

@@ -7,7 +7,7 @@ use std::path::Path;
 
 /// The header in which a server greets a client with the fingerprints of the directories that have
 /// its address.
-pub(super) const DIRECTORIES_HEADER: &str = "rumormill-directories";
+pub(crate) const DIRECTORIES_HEADER: &str = "rumormill-directories";
 const DIGITS: usize = 32;
 
 /// A hash that identifies a directory on this machine, and is the same under every path that leads
@@ -28,12 +28,12 @@ impl Fingerprint {
     }
 
     /// Formats fingerprints as the value of [`DIRECTORIES_HEADER`].
-    pub(super) fn join(fingerprints: &[Self]) -> String {
+    pub(crate) fn join(fingerprints: &[Self]) -> String {
         let texts: Vec<&str> = fingerprints.iter().map(Self::as_str).collect();
         texts.join(" ")
     }
 
-    pub(super) fn split(header: &str) -> Vec<Self> {
+    pub(crate) fn split(header: &str) -> Vec<Self> {
         header.split_whitespace().map(|text| Self(text.to_owned())).collect()
     }
 }

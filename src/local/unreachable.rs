@@ -1,10 +1,8 @@
 //! The user's nodes and clusters that are running, but that commands can't reach. Without them, a
 //! command would claim that nothing runs.
 
-use super::{Local, Query, find};
+use super::{Local, ServerlessCluster};
 use crate::output::time_zone;
-use crate::rpc::ServerlessCluster;
-use crate::rpc::client::ClientError;
 use rumormill_node::util::sanitize;
 use rumormill_scenario::state::Happening;
 use rumormill_scenario::system_time;
@@ -81,23 +79,4 @@ pub(crate) fn frozen_since(node: &Local) -> Option<String> {
         time_zone::LOCAL.date_and_time(last.at, now),
         format::duration(age)
     ))
-}
-
-/// Formats a client error, and mentions any nodes or clusters that are running but unreachable.
-pub(crate) fn explain(error: &ClientError) -> String {
-    let mut sentences = Vec::new();
-    match error {
-        ClientError::NoNode => {
-            let found = find(&Query::Any);
-            let listed = found.all().iter().filter(|local| local.is_listed);
-            sentences.extend(listed.map(|local| Unreachable::silent(local).to_string()));
-        }
-        // The name may be that of a node in a cluster without a server, so those clusters are
-        // listed too.
-        ClientError::NotANode { .. } => sentences.push(error.to_string()),
-        _ => return error.to_string(),
-    }
-
-    sentences.extend(Unreachable::serverless_clusters().iter().map(Unreachable::to_string));
-    if sentences.is_empty() { error.to_string() } else { sentences.join("\n") }
 }

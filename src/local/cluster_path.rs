@@ -46,8 +46,7 @@ impl ClusterPath {
 
     /// Returns the cluster's name for the node in this path. It differs from the directory's name
     /// if the preset names its nodes.
-    #[cfg(feature = "rpc")]
-    pub(super) fn member_name(&self) -> Option<String> {
+    pub(crate) fn member_name(&self) -> Option<String> {
         let member = self.member.as_ref()?;
         let by_index = node_index(member).and_then(|index| Some(self.preset()?.node_name(index)));
         Some(by_index.unwrap_or_else(|| member.clone()))
@@ -133,7 +132,6 @@ mod tests {
         assert!(directories("bob").is_empty());
         assert_eq!(ClusterPath::of(&path("mine")), None);
 
-        #[cfg(feature = "rpc")]
         assert_eq!(ClusterPath::of(&path("n1")).unwrap().member_name().unwrap(), "alice");
     }
 

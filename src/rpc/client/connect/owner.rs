@@ -12,14 +12,10 @@
 //! A directory that is shared with a virtual machine looks like a copy, so such a node has to be
 //! named by its address, with `--token-file`.
 
-use super::{Query, find, servers_at};
+use crate::local::{AddressFile, Fingerprint, Query, find, is_in_use, servers_at};
+use crate::rpc::Endpoint;
 use crate::rpc::client::ConnectError;
-use crate::rpc::{AddressFile, Endpoint, Fingerprint};
-use rumormill_node::store::limits::LOCK_FILE;
-use std::fs::File;
-use std::io::ErrorKind;
 use std::net::{SocketAddr, UdpSocket};
-use std::path::Path;
 
 /// Checks that the server which answered at the address in `file` is the one that wrote the file.
 /// `directories` are the fingerprints from its handshake.
@@ -98,15 +94,6 @@ fn by_list(file: &AddressFile, listed: &[AddressFile]) -> Option<bool> {
     verdict
 }
 
-/// Returns whether a process may hold the lock of a data directory. Use it sparingly: the check
-/// takes the lock for a moment, during which a single node can't start.
-pub(crate) fn is_in_use(directory: &Path) -> bool {
-    match File::open(directory.join(LOCK_FILE)) {
-        Ok(lock) => lock.try_lock_shared().is_err(),
-        Err(error) => error.kind() != ErrorKind::NotFound,
-    }
-}
-
 fn is_on_this_machine(address: &str) -> bool {
     let Ok(mut address) = address.parse::<SocketAddr>() else { return false };
     address.set_port(0);
@@ -128,7 +115,9 @@ fn describe(server: &Endpoint) -> String {
 mod tests {
     use super::*;
     use rumormill_node::store::DataDirectory;
+    use rumormill_node::store::limits::LOCK_FILE;
     use std::fs;
+    use std::path::Path;
 
     /// No server listens there, so no list has it.
     const ADDRESS: &str = "127.0.0.1:0";

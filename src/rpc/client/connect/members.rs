@@ -1,10 +1,12 @@
 //! Finds a node within a cluster, which shares its server with the others.
 
-use super::connect::{first_to_answer, open_all};
-use super::query::{is_called, local_name};
-use super::{ClusterPath, Query, find, is_in_use, prefer_requested, resume_command};
+use super::{first_to_answer, open_all};
+use crate::local::{
+    AddressFile, ClusterPath, NodeIdentity, Query, find, is_called, is_in_use, local_name,
+    prefer_requested, resume_command,
+};
+use crate::rpc::NodeSummary;
 use crate::rpc::client::{Client, ClientError, ConnectError};
-use crate::rpc::{AddressFile, NodeIdentity, NodeSummary};
 use std::path::Path;
 
 impl NodeSummary {
