@@ -10,19 +10,15 @@
 //! 4. The system releases the lock when the process ends, along with its ports. The command waits
 //!    for that.
 //!
-//! Only an empty file means success, because the `stop` of 0.1.6 treats any text as a failure.
-//! Release 0.1.4 ignores the text.
-//!
 //! A process also takes requests in its directory on the list of running servers, because it may
 //! have no data directory, or lose it.
 
 use crate::error::CliError;
-use crate::rpc::RpcServer;
 use crate::shutdown::{Reason, Shutdown};
 use rumormill_node::util::lock;
 use std::fs::File;
 use std::io::{self, Seek, Write};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Mutex;
 use std::time::Duration;
 
@@ -68,13 +64,12 @@ pub(crate) fn listen(directory: &Path, shutdown: Shutdown) -> Result<(), CliErro
     poll(Box::new(move || accept(&inbox)), shutdown)
 }
 
-/// Starts polling for stop requests in an RPC server's directory in the list of running servers, if
-/// there is a server.
-pub(crate) fn listen_beside(
-    server: Option<&RpcServer>,
+/// Starts polling for stop requests in this process's directory in the list of running servers.
+/// `listing` returns that directory, which changes if it is deleted.
+pub(crate) fn listen_in_list(
+    listing: Box<dyn Fn() -> Option<PathBuf> + Send>,
     shutdown: Shutdown,
 ) -> Result<(), CliError> {
-    let Some(listing) = server.map(RpcServer::listing) else { return Ok(()) };
     let accept_listed = move || {
         let directory = listing().ok_or(io::ErrorKind::NotFound)?;
         accept(&Inbox::open(&directory)?)
@@ -83,7 +78,7 @@ pub(crate) fn listen_beside(
 }
 
 /// Records that something couldn't be saved, so that `rumormill stop` fails with this reason.
-pub(super) fn note_unsaved(reason: String) {
+pub(crate) fn note_unsaved(reason: String) {
     lock(&ACCEPTED).unsaved.get_or_insert(reason);
 }
 
@@ -119,7 +114,7 @@ fn poll(
 }
 
 /// Accepts the stop request in a directory, or fails if there is none. A request counts even if it
-/// can't be read or locked; the command then waits for the lock of the directory instead.
+/// can't be opened or locked; the command then waits for the lock of the directory instead.
 fn accept(inbox: &Inbox) -> io::Result<()> {
     let request = match inbox.open_request() {
         Err(error) if error.kind() == io::ErrorKind::PermissionDenied => {
@@ -151,12 +146,8 @@ impl Inbox {
 
     fn open_request(&self) -> io::Result<File> {
         use rustix::fs::{Mode, OFlags, openat};
-        let open = |access| {
-            openat(&self.0, STOP_FILE, access | OFlags::NOFOLLOW | OFlags::CLOEXEC, Mode::empty())
-        };
-        // NFS needs write access for an exclusive lock. Release 0.1.4 doesn't grant that when
-        // another user runs it.
-        Ok(open(OFlags::RDWR).or_else(|_| open(OFlags::RDONLY))?.into())
+        let flags = OFlags::RDWR | OFlags::NOFOLLOW | OFlags::CLOEXEC;
+        Ok(openat(&self.0, STOP_FILE, flags, Mode::empty())?.into())
     }
 
     fn remove_request(&self) -> io::Result<()> {
@@ -167,7 +158,7 @@ impl Inbox {
 /// The path at which a stop request appears. It stays valid, because Windows doesn't rename a
 /// directory in which a process has open files.
 #[cfg(not(unix))]
-struct Inbox(std::path::PathBuf);
+struct Inbox(PathBuf);
 
 #[cfg(not(unix))]
 impl Inbox {

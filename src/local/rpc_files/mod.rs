@@ -25,6 +25,8 @@ use std::path::{Path, PathBuf};
 /// The environment variable with the RPC token. It overrides the token in the file, so that many
 /// nodes can share one.
 pub const TOKEN_VARIABLE: &str = "RUMORMILL_RPC_TOKEN";
+/// The minimum length of an RPC token, in characters.
+pub const MIN_TOKEN: usize = 16;
 pub(crate) const ADDRESS_FILE: &str = "rpc-address";
 pub(crate) const TOKEN_FILE: &str = "rpc-token";
 const LOCK_FILE: &str = "lock";
@@ -53,7 +55,7 @@ pub(crate) struct NodeIdentity {
 
 /// Returns an address at which programs on this machine reach a server, by replacing a wildcard
 /// address with loopback.
-pub fn reachable(mut address: SocketAddr) -> SocketAddr {
+pub(crate) fn reachable(mut address: SocketAddr) -> SocketAddr {
     // Use IPv4 loopback even for `::`, which accepts IPv4 too. In many containers, the loopback
     // interface has no IPv6 address.
     if address.ip().is_unspecified() {
@@ -95,40 +97,25 @@ pub(super) fn create_listed(port: u16) -> io::Result<(PathBuf, File)> {
     Ok((path, lock))
 }
 
-/// Returns whether the process of a listed server was killed, in which case the system has released
-/// its lock.
+/// Returns whether no process holds the lock of a listed server, as after a kill. A server whose
+/// lock file is deleted lists itself again in a new directory.
 fn is_dead(listed: &Path) -> bool {
     match File::open(listed.join(LOCK_FILE)) {
         Ok(lock) => lock.try_lock_shared().is_ok(),
-        // Earlier versions have no lock file, so check their process id instead.
-        Err(_) => process_of(listed).is_some_and(has_ended),
+        Err(error) => error.kind() == io::ErrorKind::NotFound,
     }
-}
-
-fn process_of(listed: &Path) -> Option<i32> {
-    listed.file_name()?.to_str()?.split('-').next()?.parse().ok()
-}
-
-/// Returns whether it is certain that no process has this id.
-#[cfg_attr(not(unix), expect(unused_variables, reason = "it is not known there"))]
-fn has_ended(process: i32) -> bool {
-    #[cfg(unix)]
-    return rustix::process::Pid::from_raw(process)
-        .is_some_and(|id| rustix::process::test_kill_process(id) == Err(rustix::io::Errno::SRCH));
-    #[cfg(not(unix))]
-    false
 }
 
 /// Returns the RPC token in the environment variable [`TOKEN_VARIABLE`], if it is set and not
 /// empty.
-pub fn token_variable() -> Option<String> {
+pub(crate) fn token_variable() -> Option<String> {
     std::env::var(TOKEN_VARIABLE)
         .ok()
         .map(|token| token.trim().to_owned())
         .filter(|token| !token.is_empty())
 }
 
-pub fn new_token() -> io::Result<String> {
+pub(crate) fn new_token() -> io::Result<String> {
     let mut bytes = [0; 32];
     getrandom::fill(&mut bytes).map_err(|error| io::Error::other(error.to_string()))?;
     Ok(Hash256(bytes).to_string())
@@ -181,11 +168,6 @@ impl Endpoint {
             (None, None) => self.address.clone(),
         }
     }
-
-    /// Returns all running servers of this user.
-    pub fn all() -> Vec<Self> {
-        running().iter().filter_map(|path| Self::in_directory(path)).collect()
-    }
 }
 
 /// The contents of the files in which an RPC server has published its address. They may be stale or
@@ -198,7 +180,7 @@ pub(crate) struct AddressFile {
     pub fingerprint: Option<Fingerprint>,
     pub endpoint: Endpoint,
     /// The name and the id of the server's node. Only the list of running servers has them, and not
-    /// for clusters or the earliest releases.
+    /// for clusters.
     pub identity: Option<NodeIdentity>,
 }
 
@@ -223,7 +205,7 @@ impl AddressFile {
 
     /// Returns the id of the server's process, if these files are in the list of running servers.
     pub(crate) fn process(&self) -> Option<i32> {
-        process_of(&self.folder)
+        self.folder.file_name()?.to_str()?.split('-').next()?.parse().ok()
     }
 
     /// Returns the former path of the server's data directory, if that was deleted while it ran.
@@ -254,7 +236,7 @@ fn list() -> Result<PathBuf, StoreError> {
 }
 
 /// Reads the first non-empty line of a small file.
-pub fn read_line(path: &Path) -> io::Result<String> {
+pub(crate) fn read_line(path: &Path) -> io::Result<String> {
     let text = read_text(path, MAX_FILE)?;
     let line = text.lines().map(str::trim).find(|line| !line.is_empty());
     line.map(str::to_owned).ok_or_else(|| io::Error::other("it is empty"))

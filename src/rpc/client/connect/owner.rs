@@ -4,22 +4,18 @@
 //! the directory can prove that: a copy has the same keys and the same token, and different nodes
 //! can share a token. The first of these that knows decides:
 //!
-//! 1. The server, which greets each client with the [`Fingerprint`]s of its directories. Earlier
-//!    releases don't, and fingerprints from another machine can't be compared.
+//! 1. The server, which greets each client with the [`Fingerprint`]s of its directories. Those from
+//!    another machine can't be compared.
 //! 2. The user's list of running servers, which has the address and the directory of each.
 //! 3. The lock of the directory, which nobody holds after a kill or in a copy.
 //!
 //! A directory that is shared with a virtual machine looks like a copy, so such a node has to be
 //! named by its address, with `--token-file`.
 
-use super::{Query, find, servers_at};
+use crate::local::{AddressFile, Fingerprint, Query, find, is_in_use, servers_at};
+use crate::rpc::Endpoint;
 use crate::rpc::client::ConnectError;
-use crate::rpc::{AddressFile, Endpoint, Fingerprint};
-use rumormill_node::store::limits::LOCK_FILE;
-use std::fs::File;
-use std::io::ErrorKind;
 use std::net::{SocketAddr, UdpSocket};
-use std::path::Path;
 
 /// Checks that the server which answered at the address in `file` is the one that wrote the file.
 /// `directories` are the fingerprints from its handshake.
@@ -98,15 +94,6 @@ fn by_list(file: &AddressFile, listed: &[AddressFile]) -> Option<bool> {
     verdict
 }
 
-/// Returns whether a process may hold the lock of a data directory. Use it sparingly: the check
-/// takes the lock for a moment, during which a single node can't start.
-pub(crate) fn is_in_use(directory: &Path) -> bool {
-    match File::open(directory.join(LOCK_FILE)) {
-        Ok(lock) => lock.try_lock_shared().is_err(),
-        Err(error) => error.kind() != ErrorKind::NotFound,
-    }
-}
-
 fn is_on_this_machine(address: &str) -> bool {
     let Ok(mut address) = address.parse::<SocketAddr>() else { return false };
     address.set_port(0);
@@ -128,12 +115,14 @@ fn describe(server: &Endpoint) -> String {
 mod tests {
     use super::*;
     use rumormill_node::store::DataDirectory;
+    use rumormill_node::store::limits::LOCK_FILE;
     use std::fs;
+    use std::path::Path;
 
     /// No server listens there, so no list has it.
     const ADDRESS: &str = "127.0.0.1:0";
 
-    /// The files in a data directory, as all releases write them.
+    /// The files in a data directory.
     fn data_directory(path: &Path) -> AddressFile {
         fs::create_dir(path).unwrap();
         fs::write(path.join("rpc-address"), format!("{ADDRESS}\n")).unwrap();
@@ -148,7 +137,7 @@ mod tests {
     }
 
     #[test]
-    fn list_tells_whose_server_of_an_earlier_release_it_is() {
+    fn list_tells_whose_server_it_is() {
         let home = tempfile::tempdir().unwrap();
         let original = data_directory(&home.path().join("original"));
         let copy = data_directory(&home.path().join("copy"));
@@ -165,7 +154,7 @@ mod tests {
     }
 
     #[test]
-    fn unlisted_server_of_an_earlier_release_counts_only_for_a_directory_in_use() {
+    fn unlisted_server_without_fingerprints_counts_only_for_a_directory_in_use() {
         let home = tempfile::tempdir().unwrap();
         let running = data_directory(&home.path().join("running"));
         let _lock = DataDirectory::open(&running.folder).unwrap();
