@@ -30,7 +30,7 @@ pub(super) struct Context {
     /// Whether the node is shutting down after [`Command::Shutdown`](super::Command::Shutdown), and
     /// so takes no new connections or work.
     pub(super) stopping: bool,
-    /// Whether [`Order::Offline`](super::Order::Offline) has taken the node off the network.
+    /// Whether [`Command::Offline`](super::Command::Offline) has taken the node off the network.
     pub(super) is_offline: bool,
     /// How fast the node mined before its mining was last changed, if it has ever mined.
     pub(super) earlier_mining: Option<Mining>,

@@ -10,6 +10,7 @@ use crate::chain::{
 };
 use crate::store::{Batch, SavedAddresses};
 use crate::wire::{Message, Priority, WireError};
+use std::any::Any;
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::{IpAddr, SocketAddr};
@@ -175,7 +176,18 @@ pub enum Command {
         /// The message to deliver, with its recipient.
         delivery: Box<super::Delivery>,
     },
+    /// Forgets a peer's penalties, and lifts any ban that they have led to. A ban by the user
+    /// stays. [`Event::Pardoned`] follows.
+    Pardon(NodeId),
+    /// Goes offline (`true`), leaving all peers and neither dialing nor accepting any, or comes
+    /// back (`false`). Unlike a cut link, this leaves no timeouts or backoffs to wait for.
+    Offline(bool),
 }
+
+/// An instruction for whichever [wrapper](super::BehaviorWrapper) of the node recognizes the type
+/// of its content. Unlike a [`Command`], it can't be serialized.
+#[derive(Debug)]
+pub struct Order(pub Box<dyn Any + Send>);
 
 /// The parameters of an attempt to spend coins twice.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
@@ -295,6 +307,8 @@ pub enum Input {
     Deadline,
     /// A command of the user or of a program.
     Command(Command),
+    /// An order for a wrapper of the node. The state machine itself ignores it.
+    Order(Order),
     /// The verdict on a block that [`Output::Validate`] submitted for validation.
     Validated(Arc<Verdict>),
     /// The results of the signature checks that [`Output::CheckTransactions`] requested.

@@ -81,7 +81,8 @@ pub use discovery::kademlia::LookedUp;
 pub(crate) use discovery::kademlia::VerifiedRecords;
 pub use event::{DoubleSpendStage, Event, PeerDownloads, StoredBlock, SyncPhase};
 pub use io::{
-    Admission, CloseReason, Command, DoubleSpend, EventFilter, EventSink, Input, NodeEvent, Output,
+    Admission, CloseReason, Command, DoubleSpend, EventFilter, EventSink, Input, NodeEvent, Order,
+    Output,
 };
 pub(crate) use outbox::Envelope;
 pub use outbox::{Backlog, Chunk, Outbox, OutboxFull, OutboxStats, Pacer, shortened};
@@ -100,7 +101,7 @@ pub use reason::{
     Misbehavior, PunchError, Refusal, ReputationReason, Requested, SubmitError,
 };
 pub use scope::{canonical, host, host_name};
-pub use state::{BehaviorWrapper, NodeBehavior, Order, State};
+pub use state::{BehaviorWrapper, NodeBehavior, State};
 pub use time::Time;
 pub use value::{ProtocolValue, ValueError};
 

@@ -14,7 +14,7 @@ use crate::capture::{Capture, Scope};
 use crate::chain::{Hash256, KeyPair, Ledger, MiningJob, ProtocolData, StoredPayments};
 use crate::proto::{
     Bandwidth, BehaviorWrapper, Command, Config, ConnectionId, Counters, Input, NodeBehavior,
-    Order, Output, Pacer, State, SubmitError, Time,
+    Output, Pacer, State, SubmitError, Time,
 };
 use crate::small_map::SmallMap;
 use crate::store::{SavedAddresses, Store, StoreError};
@@ -71,7 +71,7 @@ pub(super) struct Host {
     stored_ledger: Option<Box<Ledger>>,
     paused_since: Option<Time>,
     /// The inputs and orders that have arrived while the node is paused, in order.
-    backlog: Vec<Deferred>,
+    backlog: Vec<Input>,
     /// Which connections the node captures from its next start on.
     pub(super) capture_scope: Option<Box<Scope>>,
     pub(super) capture: Option<Box<Capture>>,
@@ -80,12 +80,6 @@ pub(super) struct Host {
     /// A running hash of the node's history: every message sent or delivered and every start and
     /// kill, in order and with its time.
     pub(super) trace: FixedHasher,
-}
-
-/// An input or order that has arrived for a paused node, and waits until it resumes.
-enum Deferred {
-    Input(Input),
-    Order(Order),
 }
 
 impl Host {
@@ -229,11 +223,8 @@ impl Host {
             self.miner.postpone(cx.now.since(since));
         }
         self.block_due = if paused { Time::MAX } else { self.miner.due() };
-        for waiting in std::mem::take(&mut self.backlog) {
-            match waiting {
-                Deferred::Input(input) => self.handle(input, cx),
-                Deferred::Order(order) => self.obey(order, cx),
-            }
+        for input in std::mem::take(&mut self.backlog) {
+            self.handle(input, cx);
         }
         self.update_deadline(cx.now);
     }
@@ -276,8 +267,7 @@ impl Host {
         };
         cx.now = time;
         let input = match event {
-            SimEvent::Command(command) => Some(Input::Command(*command)),
-            SimEvent::Order(order) => return self.obey(*order, cx),
+            SimEvent::Input(input) => Some(*input),
             SimEvent::Dial(connection) => return self.on_dial(connection, cx),
             SimEvent::Dialed { connection, syn } => return self.on_dialed(connection, syn, cx),
             SimEvent::Accepted { connection, by } => self.on_accepted(connection, by, cx),
@@ -306,7 +296,7 @@ impl Host {
             if let (Some(capture), Input::Connected { .. }) = (&mut self.capture, &input) {
                 capture.on_input(cx.now, &input);
             }
-            return self.backlog.push(Deferred::Input(input));
+            return self.backlog.push(input);
         }
         let Some(node) = &mut self.node else { return };
         if let Some(capture) = &mut self.capture {
@@ -314,17 +304,6 @@ impl Host {
         }
         let mut outputs = std::mem::take(&mut cx.worker.outputs);
         node.handle(cx.now, input, &mut outputs);
-        self.execute_all(outputs, cx);
-    }
-
-    fn obey(&mut self, order: Order, cx: &mut Context<'_>) {
-        if self.paused_since.is_some() {
-            return self.backlog.push(Deferred::Order(order));
-        }
-        let Some(node) = &mut self.node else { return };
-
-        let mut outputs = std::mem::take(&mut cx.worker.outputs);
-        node.obey(cx.now, order, &mut outputs);
         self.execute_all(outputs, cx);
     }
 

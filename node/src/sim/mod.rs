@@ -44,8 +44,8 @@ use crate::capture::{Capture, Scope};
 use crate::chain::{Block, BlockId, ChainSpec, Hash256, KeyPair, NodeId};
 use crate::link::LinkConditions;
 use crate::proto::{
-    BehaviorWrapper, Command, Config, Counters, EventFilter, EventSink, NodeBehavior, Order, State,
-    SubmitError, Time,
+    BehaviorWrapper, Command, Config, Counters, EventFilter, EventSink, Input, NodeBehavior, Order,
+    State, SubmitError, Time,
 };
 use crate::store::{MemoryStore, SavedAddresses, Store, StoreError};
 use agenda::Agenda;
@@ -413,15 +413,17 @@ impl Simulation {
 
     /// Sends a command to a node.
     pub fn command(&mut self, index: usize, command: Command) {
-        self.with_host(index, |host, cx| {
-            host.schedule(cx.now, SimEvent::Command(Box::new(command)))
-        });
+        self.schedule_input(index, Input::Command(command));
     }
 
     /// Sends an [`Order`] to a node, which handles it after the commands that were sent earlier.
     #[doc(hidden)]
     pub fn order(&mut self, index: usize, order: Order) {
-        self.with_host(index, |host, cx| host.schedule(cx.now, SimEvent::Order(Box::new(order))));
+        self.schedule_input(index, Input::Order(order));
+    }
+
+    fn schedule_input(&mut self, index: usize, input: Input) {
+        self.with_host(index, |host, cx| host.schedule(cx.now, SimEvent::Input(Box::new(input))));
     }
 
     /// Makes a node handle a command immediately, and returns the id of the payment or message that

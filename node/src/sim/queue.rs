@@ -3,14 +3,14 @@
 use super::dials::Syn;
 use super::link::Payload;
 use crate::chain::Verdict;
-use crate::proto::{Command, ConnectionId, DialError, Order, Time};
+use crate::proto::{ConnectionId, DialError, Input, Time};
 use std::collections::VecDeque;
 use std::sync::Arc;
 
 /// A scheduled event of the simulation at one node, such as an arriving message or a dial.
 pub(super) enum SimEvent {
-    Command(Box<Command>),
-    Order(Box<Order>),
+    /// A command or an order from the program that runs the simulation.
+    Input(Box<Input>),
     Dial(ConnectionId),
     /// A dial arrives. `connection` is the listener's end.
     Dialed {

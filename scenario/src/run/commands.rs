@@ -214,15 +214,10 @@ impl ScenarioRunner<'_> {
     fn perform_fault(&mut self, request: &FaultRequest) -> Answer {
         self.controls.host.require(Capability::Faults)?;
         match *request {
-            FaultRequest::Misbehave { node, how, duration } => {
-                self.cluster.faults.check_misconduct(node, how, duration)?;
-                // Another program's backend may not support misbehavior, so try it first. The node
-                // is honest, so this order changes nothing.
-                self.cluster.backend.set_misconduct(node, None)?;
-            }
             // Pending events come first, because a ban may have been replaced since the last turn.
             FaultRequest::Undo(_) => self.cluster.process_events(),
             FaultRequest::Inject(_)
+            | FaultRequest::Misbehave { .. }
             | FaultRequest::DoubleSpend { .. }
             | FaultRequest::Add { .. } => {}
         }

@@ -1,7 +1,7 @@
 //! Carries out what the fault scheduler and the story decide, and tells the checker and the
 //! audience of it.
 
-use super::backend::{Action, NodeAction, NodeOrder};
+use super::backend::{Action, NodeAction};
 use super::runner::ScenarioRunner;
 use crate::preset::Payment;
 use crate::state::model::{CommandEffect, Receipt, RelayKind, Sent};
@@ -86,16 +86,6 @@ impl ScenarioRunner<'_> {
         self.cluster.process_events();
         let now = self.cluster.now();
 
-        for (node, order) in std::mem::take(&mut self.cluster.faults.orders) {
-            match order {
-                // A refusal is ignored. On a backend without misconduct, the node can only have
-                // begun a double spend, which ends by itself.
-                NodeOrder::Conduct(misconduct) => {
-                    drop(self.cluster.backend.set_misconduct(node, misconduct))
-                }
-                NodeOrder::Pardon(peer) => self.cluster.backend.pardon(node, peer),
-            }
-        }
         for action in &actions {
             if let Action::Control(node, NodeAction::Kill) = action {
                 // Read the node's counters now, because they are lost when it is killed.

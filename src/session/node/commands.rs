@@ -4,7 +4,7 @@ use super::practice::{PracticePeers, PracticePlan};
 use super::sample_payments::SamplePayments;
 use crate::session::{Outputs, own_node};
 use rumormill_node::Node;
-use rumormill_node::proto::{EventSink, NodeEvent};
+use rumormill_node::proto::{Command, EventSink, NodeEvent};
 use rumormill_scenario::run::OwnFaults;
 use rumormill_scenario::state::model::{
     Answer, Capability, FaultRequest, Host, HostCommand, HostReport, NodeRequest, PlaybackRequest,
@@ -185,9 +185,8 @@ impl<'a> NodeHost<'a> {
             // These are only defaults, so in a class the teacher's fault on a link takes
             // precedence.
             self.node.set_other_links(self.faults.conditions());
-            for order in self.faults.orders() {
-                self.node.order(order);
-            }
+            self.node.command(Command::Offline(self.faults.is_offline()));
+            self.node.order(self.faults.conduct());
         }
     }
 

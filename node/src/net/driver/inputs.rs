@@ -21,10 +21,7 @@ impl Driver {
                 self.set_skew(millis, self.clock_lead)
             }
             Request::Command(command) => self.handle(Input::Command(command)),
-            Request::Order(order) => {
-                self.behavior.obey(self.now, order, &mut self.outputs);
-                self.execute();
-            }
+            Request::Order(order) => self.handle(Input::Order(order)),
             Request::Originate(command, reply) => {
                 self.behavior.handle(self.now, Input::Command(command), &mut self.outputs);
                 let id = Output::originated(&self.outputs);

@@ -227,7 +227,7 @@ impl NodeClient {
         self.send(Request::Command(command));
     }
 
-    /// Sends an [`Order`] to the node without waiting for it to be handled.
+    /// Sends an [`Order`] to the node's wrapper without waiting for it to be handled.
     #[doc(hidden)]
     pub fn order(&self, order: Order) {
         self.send(Request::Order(order));

@@ -1,10 +1,8 @@
 //! What a driver runs.
 
 use super::State;
-use crate::chain::NodeId;
 use crate::proto::{Backlog, ConnectionId, Input, Output, Time};
 use crate::wire::Message;
-use std::any::Any;
 use std::sync::Arc;
 
 /// The interface through which a driver runs a node: a [`State`], or a wrapper that changes its
@@ -15,10 +13,6 @@ pub trait NodeBehavior: Send {
     fn start(&mut self, now: Time, out: &mut Vec<Output>);
     /// Handles one input and appends the resulting outputs. Never blocks.
     fn handle(&mut self, now: Time, input: Input, out: &mut Vec<Output>);
-    /// Carries out an out-of-band order from the program that runs the node. A wrapper passes on
-    /// those that aren't meant for it.
-    #[doc(hidden)]
-    fn obey(&mut self, _now: Time, _order: Order, _out: &mut Vec<Output>) {}
     /// Counts bytes of a message that isn't complete yet. An [`Input::ReceivedChunk`] follows. If a
     /// wrapper doesn't pass this on, its node counts each message only when it ends.
     fn count_arriving(&mut self, _now: Time, _connection: ConnectionId, _bytes: usize) {}
@@ -46,20 +40,6 @@ pub trait NodeBehavior: Send {
     fn into_state(self: Box<Self>) -> Option<State> {
         None
     }
-}
-
-/// An instruction that only the program running a node can give it, unlike a
-/// [`Command`](crate::proto::Command). Drivers keep the two in sequence.
-#[doc(hidden)]
-#[derive(Debug)]
-pub enum Order {
-    /// Forget a peer's penalties, and lift any ban that they have led to. A ban by the user stays.
-    Pardon(NodeId),
-    /// Go offline (`true`), leaving all peers and neither dialing nor accepting any, or come back
-    /// (`false`). Unlike a cut link, this leaves no timeouts or backoffs to wait for.
-    Offline(bool),
-    /// An opaque order for whichever behavior wrapper recognizes its type.
-    Wrapper(Box<dyn Any + Send>),
 }
 
 /// A function that turns a [`State`] into the behavior that a driver runs, by wrapping it or

@@ -79,6 +79,8 @@ impl State {
                 self.unban_address(address, true);
                 self.discovery.save_bans(&mut self.cx, &self.peers);
             }
+            Command::Pardon(peer) => self.pardon(peer),
+            Command::Offline(is_offline) => self.set_offline(is_offline),
             Command::Report { part, error } => cx.report(part, error),
             Command::Read(counters) => self.report_counters(counters),
             Command::SkewClock { millis } => {
@@ -102,7 +104,7 @@ impl State {
         self.run_miner(Miner::start);
     }
 
-    pub(super) fn set_offline(&mut self, is_offline: bool) {
+    fn set_offline(&mut self, is_offline: bool) {
         let Self { cx, peers, discovery, .. } = self;
         cx.is_offline = is_offline;
         if is_offline {
@@ -113,7 +115,7 @@ impl State {
         }
     }
 
-    pub(super) fn pardon(&mut self, peer: NodeId) {
+    fn pardon(&mut self, peer: NodeId) {
         if self.peers.is_banned_for_misbehavior(&peer, self.cx.now) {
             self.on_command(Command::Unban(peer));
         }

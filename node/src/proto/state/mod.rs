@@ -26,7 +26,7 @@ mod protocols;
 mod repairs;
 mod send_queue;
 
-pub use behavior::{BehaviorWrapper, NodeBehavior, Order};
+pub use behavior::{BehaviorWrapper, NodeBehavior};
 
 use super::block_requests::BlockRequests;
 use super::context::Context;
@@ -369,6 +369,8 @@ impl State {
                 }
             }
             Input::Command(command) => self.on_command(command),
+            // No wrapper has recognized the order.
+            Input::Order(_) => {}
             Input::Validated(verdict) => self.on_validated(&verdict),
             Input::TransactionsChecked { request, results } => {
                 let has_new =
@@ -635,18 +637,6 @@ impl NodeBehavior for State {
             }
             state.postpone_after_pause();
             state.on_input(input);
-            state.maintain();
-        });
-    }
-
-    fn obey(&mut self, now: Time, order: Order, out: &mut Vec<Output>) {
-        self.run(now, out, |state| {
-            state.postpone_after_pause();
-            match order {
-                Order::Pardon(peer) => state.pardon(peer),
-                Order::Offline(is_offline) => state.set_offline(is_offline),
-                Order::Wrapper(_) => {}
-            }
             state.maintain();
         });
     }

@@ -51,12 +51,6 @@ fn news_of_ignored_peers_are_not_taken() {
     assert_eq!(test.tip(), blocks[1].id());
 }
 
-fn set_offline(test: &mut TestNode, is_offline: bool) {
-    let mut out = Vec::new();
-    test.node.obey(test.now, Order::Offline(is_offline), &mut out);
-    test.execute(out);
-}
-
 #[test]
 fn offline_node_has_no_neighbors_and_dials_as_soon_as_it_returns() {
     let given = "10.0.0.9:9000".parse().unwrap();
@@ -68,14 +62,14 @@ fn offline_node_has_no_neighbors_and_dials_as_soon_as_it_returns() {
     answer(&mut test, 9, given);
     test.dialed.clear();
 
-    set_offline(&mut test, true);
+    test.handle(Input::Command(Command::Offline(true)));
     test.connect(1);
     assert!(test.was_closed(9));
     assert!(test.was_closed(1));
     test.wait(Duration::from_secs(3_600));
     assert_eq!(test.dialed, []);
 
-    set_offline(&mut test, false);
+    test.handle(Input::Command(Command::Offline(false)));
     assert_eq!(test.dialed, [given]);
 }
 

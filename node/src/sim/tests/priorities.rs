@@ -39,7 +39,7 @@ struct Script {
 impl NodeBehavior for Script {
     fn start(&mut self, _: Time, _: &mut Vec<Output>) {}
 
-    fn handle(&mut self, _: Time, input: Input, _: &mut Vec<Output>) {
+    fn handle(&mut self, _: Time, input: Input, out: &mut Vec<Output>) {
         let mut log = self.log.lock().unwrap();
         match input {
             Input::Connected { connection, .. } => log.connections.push(connection),
@@ -47,17 +47,12 @@ impl NodeBehavior for Script {
                 log.received_low += encoded_len(&message)
             }
             Input::Received { message, .. } => log.received += encoded_len(&message),
+            Input::Order(Order(output)) => out.push(*output.downcast().unwrap()),
             Input::Deadline => {
                 log.deadlines += 1;
                 self.deadline = Time::MAX;
             }
             _ => {}
-        }
-    }
-
-    fn obey(&mut self, _: Time, order: Order, out: &mut Vec<Output>) {
-        if let Order::Wrapper(output) = order {
-            out.push(*output.downcast().unwrap());
         }
     }
 
@@ -116,10 +111,7 @@ impl Star {
             star.sim.restart(index).unwrap();
 
             if index != SENDER {
-                star.sim.order(
-                    index,
-                    Order::Wrapper(Box::new(Output::Dial(Simulation::address(SENDER)))),
-                );
+                star.sim.order(index, Order(Box::new(Output::Dial(Simulation::address(SENDER)))));
                 star.sim.run_for(SECOND);
             }
         }
@@ -142,7 +134,7 @@ impl Star {
                 message: Arc::clone(&message),
                 priority,
             };
-            self.sim.order(SENDER, Order::Wrapper(Box::new(output)));
+            self.sim.order(SENDER, Order(Box::new(output)));
         }
     }
 

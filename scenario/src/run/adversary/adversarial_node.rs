@@ -5,8 +5,8 @@ use rand::rngs::ChaCha8Rng;
 use rand::{Rng, SeedableRng};
 use rumormill_node::chain::{Block, MiningJob, Template};
 use rumormill_node::proto::{
-    Backlog, Command, ConnectionId, Counters, Event, Input, NodeBehavior, Order, Output, Priority,
-    State, Time, shortened,
+    Backlog, Command, ConnectionId, Counters, Event, Input, NodeBehavior, Output, Priority, State,
+    Time, shortened,
 };
 use rumormill_node::small_map::SmallMap;
 use rumormill_node::small_set::SmallSet;
@@ -346,14 +346,6 @@ impl<N: NodeBehavior> NodeBehavior for AdversarialNode<N> {
             self.pass_on(now, input, out);
         }
         self.count_sent(out.get_mut(first..).unwrap_or_default());
-    }
-
-    fn obey(&mut self, now: Time, order: Order, out: &mut Vec<Output>) {
-        let first = out.len();
-        let mut outputs = Vec::new();
-        self.node.obey(now, order, &mut outputs);
-        self.forward_outputs(now, outputs, out);
-        self.count_sent(&mut out[first..]);
     }
 
     fn count_arriving(&mut self, now: Time, connection: ConnectionId, bytes: usize) {

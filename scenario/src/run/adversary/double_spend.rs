@@ -14,7 +14,7 @@ use rumormill_node::chain::{
 };
 use rumormill_node::proto::{
     Backlog, BehaviorWrapper, Command, ConnectionId, DoubleSpend, DoubleSpendStage, Event, Input,
-    NodeBehavior, Order, Output, State, Time,
+    NodeBehavior, Output, State, Time,
 };
 use rumormill_node::wire::Message;
 use std::collections::BTreeSet;
@@ -446,12 +446,6 @@ impl NodeBehavior for DoubleSpender {
             self.decide(now, out);
             self.report_end(out);
         }
-    }
-
-    fn obey(&mut self, now: Time, order: Order, out: &mut Vec<Output>) {
-        let mut outputs = Vec::new();
-        self.node.obey(now, order, &mut outputs);
-        self.forward(now, outputs, out);
     }
 
     fn count_arriving(&mut self, now: Time, connection: ConnectionId, bytes: usize) {

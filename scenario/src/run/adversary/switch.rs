@@ -22,7 +22,7 @@ struct Conduct(Option<Misconduct>);
 /// Returns the order that makes a node with the [`wrapper`] misbehave in this way, or with `None`
 /// behave honestly again.
 pub(crate) fn order(misconduct: Option<Misconduct>) -> Order {
-    Order::Wrapper(Box::new(Conduct(misconduct)))
+    Order(Box::new(Conduct(misconduct)))
 }
 
 /// How soon a misbehaving node redials a peer that has dropped it for its low reputation.
@@ -115,6 +115,11 @@ impl NodeBehavior for Switchable {
     }
 
     fn handle(&mut self, now: Time, input: Input, out: &mut Vec<Output>) {
+        if let Input::Order(Order(content)) = &input
+            && let Some(Conduct(misconduct)) = content.downcast_ref()
+        {
+            return self.set_misconduct(now, *misconduct, out);
+        }
         if !self.has_misbehaved {
             return self.adversary.node.handle(now, input, out);
         }
@@ -125,18 +130,6 @@ impl NodeBehavior for Switchable {
             let dials: Vec<Output> =
                 out[first..].iter().filter_map(|output| self.redial_after(output)).collect();
             out.extend(dials);
-        }
-    }
-
-    fn obey(&mut self, now: Time, order: Order, out: &mut Vec<Output>) {
-        match order {
-            Order::Wrapper(order) => {
-                if let Some(Conduct(misconduct)) = order.downcast_ref() {
-                    self.set_misconduct(now, *misconduct, out);
-                }
-            }
-            _ if self.has_misbehaved => self.adversary.obey(now, order, out),
-            _ => self.adversary.node.obey(now, order, out),
         }
     }
 

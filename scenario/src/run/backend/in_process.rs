@@ -1,7 +1,7 @@
 //! Nodes on sockets in this process. A child process runs its one node in the same way.
 
 use super::sockets::{ANSWER_TIMEOUT, Launcher, NodeStart, RunningNode, UNFINISHED};
-use super::{DeletionWatch, NodeAction, NodeOrder};
+use super::{DeletionWatch, NodeAction};
 use crate::limits::STOP;
 use crate::run::adversary::switch;
 use crate::run::node_factory::{NodeFactory, NodePlan, node_keys};
@@ -9,7 +9,7 @@ use rumormill_node::Node;
 use rumormill_node::capture::{self, Query};
 use rumormill_node::chain::{Hash256, NodeId};
 use rumormill_node::net::{NodeClient, RequestError, StartError, Workers};
-use rumormill_node::proto::{Command, Config, EventSink, Mining, Order};
+use rumormill_node::proto::{Command, Config, EventSink, Mining};
 use rumormill_node::small_map::SmallMap;
 use rumormill_node::store::limits::CHAIN_FILE;
 use rumormill_node::store::{
@@ -179,6 +179,7 @@ impl RunningNode for LocalNode {
                     capture.release(peer);
                 }
             }
+            NodeAction::Misbehave(misconduct) => self.handle.order(switch::order(misconduct)),
             NodeAction::Pause(paused) => self.handle.set_paused(paused),
             NodeAction::DiskFull(full) => self.disk.set_full(full),
             NodeAction::Command(command) => {
@@ -188,13 +189,6 @@ impl RunningNode for LocalNode {
                 self.handle.command(command);
             }
         }
-    }
-
-    fn order(&self, order: NodeOrder) {
-        self.handle.order(match order {
-            NodeOrder::Conduct(misconduct) => switch::order(misconduct),
-            NodeOrder::Pardon(peer) => Order::Pardon(peer),
-        });
     }
 
     fn originate(&self, command: Command) -> Result<Option<Hash256>, String> {

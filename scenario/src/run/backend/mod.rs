@@ -90,7 +90,10 @@ impl Action {
                 | Self::Pay(_)
                 | Self::Control(
                     _,
-                    NodeAction::Command(Command::Publish { .. } | Command::MineBlock)
+                    NodeAction::Misbehave(_)
+                        | NodeAction::Command(
+                            Command::Publish { .. } | Command::MineBlock | Command::Pardon(_)
+                        )
                 )
         )
     }
@@ -118,17 +121,9 @@ pub enum NodeAction {
     Capture(Scope),
     /// Stops capturing the messages of a peer that nobody looks at any more.
     ReleaseCapture(NodeId),
-}
-
-/// An instruction for a node that isn't a [`NodeAction`], in a form that can be sent to its
-/// process.
-#[derive(Clone, Copy, Debug, PartialEq, serde::Serialize, serde::Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub(super) enum NodeOrder {
-    /// Makes the node misbehave, or with `None` behave again. See [`Backend::set_misconduct`].
-    Conduct(Option<Misconduct>),
-    /// Has the node forget a peer's penalties. See [`Backend::pardon`].
-    Pardon(NodeId),
+    /// Makes an honest node misbehave, even across restarts. `None` makes it honest again. Either
+    /// way, it gives up any double spend.
+    Misbehave(Option<Misconduct>),
 }
 
 /// Runs a cluster's nodes, in simulation or on sockets. Operations on a node that does not exist
@@ -184,31 +179,11 @@ pub trait Backend {
     /// Creates a node with the next index. It does not run yet.
     fn add_node(&mut self) {}
 
-    /// Makes an honest node misbehave, even across restarts. `None` makes it honest again, and ends
-    /// any double spend.
-    ///
-    /// # Errors
-    /// Why the nodes of this backend can't do that.
-    fn set_misconduct(
-        &mut self,
-        _node: u32,
-        _misconduct: Option<Misconduct>,
-    ) -> Result<(), String> {
-        Err("the nodes of this run cannot be made to misbehave".to_owned())
-    }
-
     /// Has a node start with `_rate` hashes per second instead of the preset's rate. In real time,
     /// a [`Command::Mine`] after the start can come too late to prevent a block. In virtual time,
     /// that command is enough.
     #[doc(hidden)]
     fn set_starting_hash_rate(&mut self, _node: u32, _rate: u64) {}
-
-    /// Has a running node forget a peer's penalties. By default, it only lifts its ban.
-    #[doc(hidden)]
-    fn pardon(&mut self, node: u32, peer: NodeId) {
-        // The result is ignored, because only starting a node can fail.
-        let _ = self.control(node, NodeAction::Command(Command::Unban(peer)));
-    }
 
     /// Has a node pay or publish. Returns the id of the payment or message, unless the node is slow
     /// to answer.

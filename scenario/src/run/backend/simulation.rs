@@ -10,7 +10,7 @@ use crate::values::units::UNLIMITED;
 use rumormill_node::capture::{Entry, Query};
 use rumormill_node::chain::{Hash256, NodeId};
 use rumormill_node::link::LinkConditions;
-use rumormill_node::proto::{Command, Counters, EventFilter, EventSink, Order, Time};
+use rumormill_node::proto::{Command, Counters, EventFilter, EventSink, Time};
 use rumormill_node::sim::Simulation;
 use rumormill_node::small_map::SmallMap;
 use rumormill_node::store::SharedStore;
@@ -135,6 +135,10 @@ impl Backend for SimulationBackend {
             }
             NodeAction::Pause(paused) => self.simulation.set_paused(index, paused),
             NodeAction::DiskFull(full) => self.simulation.set_disk_full(index, full),
+            NodeAction::Misbehave(misconduct) => {
+                self.misconduct.insert(node, misconduct);
+                self.simulation.order(index, switch::order(misconduct));
+            }
             NodeAction::Capture(scope) => self.simulation.set_capture(index, scope),
             NodeAction::ReleaseCapture(peer) => {
                 if let Some(capture) = self.simulation.capture(index) {
@@ -186,16 +190,6 @@ impl Backend for SimulationBackend {
         simulation.set_behavior(place, behavior);
         #[cfg(feature = "tcp")]
         self.clients.insert(index, self.requests.client(place, self.factory.id(index)));
-    }
-
-    fn set_misconduct(&mut self, node: u32, misconduct: Option<Misconduct>) -> Result<(), String> {
-        self.misconduct.insert(node, misconduct);
-        self.simulation.order(node as usize, switch::order(misconduct));
-        Ok(())
-    }
-
-    fn pardon(&mut self, node: u32, peer: NodeId) {
-        self.simulation.order(node as usize, Order::Pardon(peer));
     }
 
     fn originate(&mut self, node: u32, command: Command) -> Result<Option<Hash256>, String> {

@@ -4,7 +4,7 @@
 use super::heartbeat::Heartbeat;
 use super::in_process::AllStorage;
 use super::processes::{self, RunDirectory};
-use super::{Backend, NodeAction, NodeClients, NodeOrder, clock_time, in_process, system_time};
+use super::{Backend, NodeAction, NodeClients, clock_time, in_process, system_time};
 use crate::limits::STOP;
 use crate::measure::total_resident_memory;
 use crate::preset::{EngineKind, Preset};
@@ -75,7 +75,6 @@ pub(super) type Launcher = Box<
 /// A node on sockets, in this process or in a separate one.
 pub(super) trait RunningNode {
     fn control(&self, control: NodeAction);
-    fn order(&self, order: NodeOrder);
     /// Has the node pay or publish, and waits up to [`ANSWER_TIMEOUT`] for the id. See
     /// [`Backend::originate`].
     fn originate(&self, command: Command) -> Result<Option<Hash256>, String>;
@@ -298,7 +297,7 @@ impl SocketBackend {
             (previous, assigned) => launch(previous.or(assigned)),
         }?;
         if slot.misconduct.is_some() {
-            running.order(NodeOrder::Conduct(slot.misconduct));
+            running.control(NodeAction::Misbehave(slot.misconduct));
         }
         slot.running = Some(running);
         slot.start.address = Some(address);
@@ -343,6 +342,7 @@ impl Backend for SocketBackend {
                 slot.start.links.insert(to, conditions);
             }
             NodeAction::DiskFull(full) => slot.start.disk_full = full,
+            NodeAction::Misbehave(misconduct) => slot.misconduct = misconduct,
             NodeAction::Command(Command::Shutdown) => slot.shutting_down = true,
             NodeAction::Capture(scope) => {
                 slot.start.capture = Some(scope);
@@ -367,25 +367,9 @@ impl Backend for SocketBackend {
         }
     }
 
-    fn set_misconduct(&mut self, node: u32, misconduct: Option<Misconduct>) -> Result<(), String> {
-        if let Some(slot) = self.nodes.get_mut(node as usize) {
-            slot.misconduct = misconduct;
-        }
-        if let Some(running) = self.running(node) {
-            running.order(NodeOrder::Conduct(misconduct));
-        }
-        Ok(())
-    }
-
     fn set_starting_hash_rate(&mut self, node: u32, rate: u64) {
         if let Some(slot) = self.nodes.get_mut(node as usize) {
             slot.start.hash_rate = Some(rate);
-        }
-    }
-
-    fn pardon(&mut self, node: u32, peer: NodeId) {
-        if let Some(running) = self.running(node) {
-            running.order(NodeOrder::Pardon(peer));
         }
     }
 

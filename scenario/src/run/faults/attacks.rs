@@ -4,7 +4,7 @@ use super::FaultScheduler;
 use super::in_force::{Effect, Ending};
 use crate::limits::{MAX_HASH_POWER, MAX_MISCONDUCT};
 use crate::preset::{DoubleSpend, Fault, TimedFault};
-use crate::run::backend::{Action, NodeOrder};
+use crate::run::backend::{Action, NodeAction};
 use crate::state::model::{Answer, CommandEffect, Misconduct, Receipt, Refusal};
 use std::time::Duration;
 
@@ -86,10 +86,11 @@ impl FaultScheduler {
         Ok(receipt)
     }
 
-    /// Queues an order that makes a node misbehave or behave honestly, as the active faults
+    /// Queues an action that makes a node misbehave or behave honestly, as the active faults
     /// require. The node gives up any double spend.
     pub(super) fn update_conduct(&mut self, node: u32) {
-        self.orders.push((node, NodeOrder::Conduct(self.in_force.misconduct(node))));
+        let misconduct = self.in_force.misconduct(node);
+        self.actions.push(Action::Control(node, NodeAction::Misbehave(misconduct)));
     }
 
     /// Begins a double spend at the user's request. If the attacker borrows a `share` of the hash

@@ -118,13 +118,13 @@ impl FaultScheduler {
     }
 
     /// Ends the faults and changes whose awaited event has been observed, and advances the pardons
-    /// of misbehaving nodes. Returns whether any actions, orders or announcements are queued for
-    /// the caller.
+    /// of misbehaving nodes. Returns whether any actions or announcements are queued for the
+    /// caller.
     pub(in crate::run) fn follow_up(&mut self, at: Duration) -> bool {
         let reached = self.in_force.remove(&mut |entry| entry.ending == Ending::Reached);
         self.end_and_log(at, &reached);
         self.advance_pardons(at);
-        !self.actions.is_empty() || !self.orders.is_empty() || !self.news.is_empty()
+        !self.actions.is_empty() || !self.news.is_empty()
     }
 
     /// Ends the faults and changes that have expired or whose awaited event has happened, and logs

@@ -25,7 +25,7 @@ mod traffic;
 #[cfg(test)]
 mod tests;
 
-use super::backend::{Action, NodeAction, NodeOrder};
+use super::backend::{Action, NodeAction};
 use crate::limits::MAX_MESHED;
 use crate::measure::PastFault;
 use crate::preset::{Fault, Plan, TimedFault, TimelineEntry};
@@ -96,9 +96,6 @@ pub struct FaultScheduler {
     pub(crate) names: NameTable,
     /// The queue of actions for the backend to perform, which the caller drains.
     pub actions: Vec<Action>,
-    /// The queue of orders for nodes, which the caller drains and delivers before it performs the
-    /// actions.
-    pub(super) orders: Vec<(u32, NodeOrder)>,
     /// The queue of log messages about scheduled faults that have begun or ended, which the caller
     /// drains.
     pub messages: Vec<String>,
@@ -143,7 +140,6 @@ impl FaultScheduler {
             begun: Vec::new(),
             names: (0..).zip(plan.names.iter().cloned()).collect(),
             actions: Vec::new(),
-            orders: Vec::new(),
             messages: Vec::new(),
             news: Vec::new(),
         }

@@ -248,14 +248,15 @@ impl OwnFaults {
         RunEvent::Faults { faults: self.in_force.iter().filter_map(line).collect() }
     }
 
-    fn is_offline(&self) -> bool {
+    /// Returns whether the active faults take the node off the network.
+    pub fn is_offline(&self) -> bool {
         self.in_force.iter().any(|entry| entry.kind() == FaultKind::Partition)
     }
 
-    /// Returns the orders that make the node go offline or misbehave as the active faults require.
-    /// Repeating them does no harm.
-    pub fn orders(&self) -> [Order; 2] {
-        [Order::Offline(self.is_offline()), switch::order(self.in_force.misconduct(NODE))]
+    /// Returns the order that makes the node misbehave or behave honestly, as the active faults
+    /// require. Repeating it does no harm.
+    pub fn conduct(&self) -> Order {
+        switch::order(self.in_force.misconduct(NODE))
     }
 
     /// Returns the link conditions that the active faults impose on everything that the node sends.

@@ -6,9 +6,9 @@
 //! is back, since it has stored its ban.
 
 use super::FaultScheduler;
-use crate::run::backend::{Action, NodeOrder};
+use crate::run::backend::{Action, NodeAction};
 use rumormill_node::chain::NodeId;
-use rumormill_node::proto::{BanReason, Event, NodeEvent};
+use rumormill_node::proto::{BanReason, Command, Event, NodeEvent};
 use rumormill_node::small_map::SmallMap;
 use std::time::Duration;
 
@@ -72,9 +72,7 @@ impl FaultScheduler {
                     self.pardons.pending.insert((culprit, penalizer), PardonState::Open(*peer));
                 }
             }
-            // An unban counts as granted too, because a backend that knows no pardons only lifts
-            // the ban.
-            Event::Pardoned { peer } | Event::Unbanned { peer } => {
+            Event::Pardoned { peer } => {
                 if let Some(culprit) = index(peer)
                     && let Some(state @ PardonState::Ordered(_)) =
                         self.pardons.pending.get_mut(&(culprit, penalizer))
@@ -99,7 +97,8 @@ impl FaultScheduler {
 
             match *state {
                 PardonState::Open(id) => {
-                    self.orders.push((penalizer, NodeOrder::Pardon(id)));
+                    let pardon = NodeAction::Command(Command::Pardon(id));
+                    self.actions.push(Action::Control(penalizer, pardon));
                     *state = PardonState::Ordered(id);
                 }
                 PardonState::Ordered(_) => {}

@@ -100,7 +100,7 @@ fn any_attacker_obeys_a_request_for_two_blocks() {
 
     for how in Misconduct::VARIANTS {
         let mut miners = Miners::start(SLOW_MINERS);
-        miners.backend.set_misconduct(ATTACKER, Some(*how)).unwrap();
+        miners.backend.control(ATTACKER, NodeAction::Misbehave(Some(*how))).unwrap();
         cases.push((how.infinitive(), miners));
     }
 

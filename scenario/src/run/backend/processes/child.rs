@@ -164,7 +164,6 @@ async fn serve<T>(
             Some(request) = requests.recv() => match request {
                 Request::Control(NodeAction::Command(Command::Shutdown)) => break,
                 Request::Control(action) => node.control(action),
-                Request::Order(order) => node.order(order),
                 Request::Originate { number, command } => {
                     let id = node.await_id(command).await;
                     send(&Response::Originated(Originated { number, id }));

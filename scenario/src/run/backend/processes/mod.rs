@@ -13,7 +13,7 @@ pub use run_directory::RunDirectory;
 
 use super::in_process::node_directory;
 use super::sockets::{Launcher, NodeStart};
-use super::{NodeAction, NodeOrder, system_time};
+use super::{NodeAction, system_time};
 use crate::limits::MAX_CHANNEL_LINE;
 use crate::preset::Preset;
 use process::Process;
@@ -74,7 +74,6 @@ pub struct ChildSetup {
 pub(super) enum Request {
     Control(NodeAction),
     Captured(Query),
-    Order(NodeOrder),
     /// Asks the node to make a payment or publish a message. The response repeats `number`, so that
     /// a late response isn't mistaken for that of the next command.
     Originate {

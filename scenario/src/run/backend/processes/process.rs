@@ -3,8 +3,8 @@
 
 use super::{CHILD_COMMAND, ChildSetup, Originated, Request, Response, read_line, to_line};
 use crate::limits::{CHILD_REQUESTS, CHILD_START_TIMEOUT, CHILD_STDERR_TAIL};
+use crate::run::backend::NodeAction;
 use crate::run::backend::sockets::{ANSWER_TIMEOUT, RunningNode, UNFINISHED};
-use crate::run::backend::{NodeAction, NodeOrder};
 use rumormill_node::capture::{Entry, Query};
 use rumormill_node::chain::Hash256;
 use rumormill_node::proto::{self, EventSink, NodeEvent};
@@ -166,10 +166,6 @@ impl Process {
 impl RunningNode for Process {
     fn control(&self, control: NodeAction) {
         self.send(&Request::Control(control));
-    }
-
-    fn order(&self, order: NodeOrder) {
-        self.send(&Request::Order(order));
     }
 
     fn originate(&self, command: proto::Command) -> Result<Option<Hash256>, String> {

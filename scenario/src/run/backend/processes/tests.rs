@@ -1,6 +1,7 @@
 use super::run_directory::PREFIX;
 use super::*;
 use crate::run::backend::NodeAction;
+use crate::state::model::Misconduct;
 use rumormill_node::chain::{ChainId, KeyPair, Transfer};
 use rumormill_node::link::LinkConditions;
 use rumormill_node::proto::{Command, Event, Time};
@@ -29,12 +30,14 @@ fn messages_survive_encoding_and_decoding() {
         Command::Connect(SocketAddr::from(([127, 0, 0, 1], 1))),
         Command::Ban { peer, time: Some(latency) },
         Command::SkewClock { millis: i64::MIN },
+        Command::Pardon(peer),
         Command::Shutdown,
     ];
     let mut requests = vec![
         NodeAction::SetLink { to: 1, conditions },
         NodeAction::Pause(true),
         NodeAction::DiskFull(false),
+        NodeAction::Misbehave(Some(Misconduct::Spam)),
     ];
     requests.extend(commands.map(NodeAction::Command));
     let text: Vec<u8> = requests.iter().flat_map(|request| to_line(request).unwrap()).collect();

@@ -10,9 +10,8 @@ use crate::state::model::{
 use crate::testing::run::{Run, id};
 use crate::values::LinkChange;
 use rumormill_node::chain::SealKind;
-use rumormill_node::proto::{DisconnectReason, Order};
+use rumormill_node::proto::DisconnectReason;
 use rumormill_node::wire::GoodbyeReason;
-use std::assert_matches;
 use std::time::Duration;
 
 const SECOND: Duration = Duration::from_secs(1);
@@ -72,7 +71,7 @@ fn undoing_a_fault_leaves_the_others_in_force() {
 
     game.send(3_000, &FaultRequest::Undo(UndoTarget::Fault(Some(1)))).unwrap();
     assert!(game.faults.conditions().is_clear());
-    assert_matches!(game.faults.orders(), [Order::Offline(true), _]);
+    assert!(game.faults.is_offline());
 }
 
 #[test]

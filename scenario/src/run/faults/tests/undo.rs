@@ -26,7 +26,7 @@ fn line() -> Plan {
     plan
 }
 
-/// The nodes as the scheduler's actions and orders have left them.
+/// The nodes as the scheduler's actions have left them.
 #[derive(Clone, Debug, Default, PartialEq)]
 struct Nodes {
     /// `None` while a node is down.
@@ -38,12 +38,6 @@ struct Nodes {
 
 impl Nodes {
     fn follow(&mut self, scheduler: &mut FaultScheduler) {
-        for (node, order) in scheduler.orders.drain(..) {
-            if let NodeOrder::Conduct(misconduct) = order {
-                self.misconduct[node as usize] = misconduct;
-            }
-        }
-
         for action in std::mem::take(&mut scheduler.actions) {
             let Action::Control(node, action) = action else { continue };
             let index = node as usize;
@@ -53,6 +47,7 @@ impl Nodes {
                     self.rates[index] = None;
                     scheduler.on_node_down(node);
                 }
+                NodeAction::Misbehave(misconduct) => self.misconduct[index] = misconduct,
                 NodeAction::Pause(paused) => self.paused[index] = paused,
                 NodeAction::SetLink { to, conditions } if node.abs_diff(to) == 1 => {
                     self.links.insert((node, to), conditions);
@@ -87,12 +82,11 @@ impl FaultScheduler {
 
 /// Everything that a command can change.
 fn state(scheduler: &FaultScheduler) -> String {
-    let FaultScheduler {
-        in_force, applied, links, manual, history, omitted, actions, orders, ..
-    } = scheduler;
+    let FaultScheduler { in_force, applied, links, manual, history, omitted, actions, .. } =
+        scheduler;
     let network =
         (in_force.iter(), applied, links.linked(), scheduler.network(), scheduler.next_due());
-    let records = (manual.len(), history.len(), omitted, actions, orders);
+    let records = (manual.len(), history.len(), omitted, actions);
     format!("{network:?} {records:?}")
 }
 
@@ -310,10 +304,11 @@ fn pardon_is_repeated_for_a_peer_that_dies_before_granting_it() {
 
     scheduler.advance(2 * S);
     scheduler.follow_up(2 * S);
-    assert_eq!(scheduler.orders.last(), Some(&(1, NodeOrder::Pardon(peer))));
+    let pardon = Action::Control(1, NodeAction::Command(Command::Pardon(peer)));
+    assert_eq!(scheduler.actions.last(), Some(&pardon));
 
     scheduler.inject(2 * S, Fault::Restart(1.into()), None).unwrap();
     Nodes::default().follow(&mut scheduler);
     scheduler.follow_up(3 * S);
-    assert_eq!(scheduler.orders, [(1, NodeOrder::Pardon(peer))]);
+    assert_eq!(scheduler.actions, [pardon]);
 }

@@ -5,7 +5,7 @@ use ratatui::layout::Rect;
 use rumormill_node::chain::{Hash256, NodeId};
 use rumormill_node::proto::{Command, Counters, EventSink, Time};
 use rumormill_scenario::preset::EngineKind;
-use rumormill_scenario::state::model::{Answer, HostReport, Misconduct, RunSnapshot};
+use rumormill_scenario::state::model::{Answer, HostReport, RunSnapshot};
 use rumormill_scenario::state::{RunEvent, RunInfo, RunState};
 use rumormill_scenario::{
     Backend, NodeAction, NodeFactory, Plan, Preset, Readers, RunListener, RunSettings, Scenario,
@@ -196,14 +196,6 @@ impl Backend for Shared<'_> {
 
     fn add_node(&mut self) {
         self.0.borrow_mut().add_node();
-    }
-
-    fn set_misconduct(&mut self, node: u32, misconduct: Option<Misconduct>) -> Result<(), String> {
-        self.0.borrow_mut().set_misconduct(node, misconduct)
-    }
-
-    fn pardon(&mut self, node: u32, peer: NodeId) {
-        self.0.borrow_mut().pardon(node, peer);
     }
 
     fn originate(&mut self, node: u32, command: Command) -> Result<Option<Hash256>, String> {
