@@ -9,7 +9,7 @@ use rand::seq::IndexedRandom;
 use rand::{RngExt, SeedableRng};
 use rumormill_node::chain::{ChainSpec, KeyPair};
 use rumormill_node::net::Transport;
-use rumormill_node::proto::{AddressScope, Config, Mining, Relay, Timing};
+use rumormill_node::proto::{AddressScope, Config, Mining, Relay, RelayMode, Timing};
 use rumormill_node::sim::Simulation;
 use rumormill_node::store::MemoryStore;
 use rumormill_scenario::testing::random_settings::random_table;
@@ -101,7 +101,7 @@ fn described_defaults_are_those_of_the_profiles() {
     let per_ip = |config: &Config| {
         config.max_per_ip.map_or("unlimited".to_owned(), |limit| limit.to_string())
     };
-    let delay = |config: &Config| humantime::format_duration(config.timing.announce).to_string();
+    let delay = |config: &Config| humantime::format_duration(config.batch_delay()).to_string();
     for (key, lab, public) in [
         ("max_per_ip", per_ip(&lab), per_ip(&public)),
         ("relay_delay", delay(&lab), delay(&public)),
@@ -159,14 +159,10 @@ fn described_limits_are_those_of_the_values() {
 
 #[test]
 fn fan_out_stays_chosen_or_automatic_in_the_printed_file() {
-    for (arguments, is_chosen) in [(&[][..], false), (&["--relay-fan-out", "3"], true)] {
+    for (arguments, fan_out) in [(&[][..], None), (&["--relay-fan-out", "3"], Some(3))] {
         let printed = load(arguments, &[]).unwrap().print();
         let config = load_file(&printed, &[], &[]).unwrap().protocol();
-        assert_eq!(
-            (config.relay.fan_out, config.has_explicit_fan_out),
-            (3, is_chosen),
-            "{printed}"
-        );
+        assert_eq!(config.relay.fan_out, fan_out, "{printed}");
     }
 }
 
@@ -193,11 +189,15 @@ fn relay_has_a_table_in_the_file() {
     let config = load_file(file, &["--relay-mesh", "4"], &[]).unwrap().protocol();
     assert_eq!(
         config.relay,
-        Relay { fan_out: 5, push_transactions: true, mesh: 4, ..Relay::default() }
+        Relay {
+            fan_out: Some(5),
+            transactions: RelayMode::Push,
+            delay: Some(Duration::from_millis(50)),
+            mesh: 4,
+            ..Relay::default()
+        }
     );
-    assert_eq!(config.timing.announce, Duration::from_millis(50));
-    assert!(config.has_explicit_delay);
-    assert!(!load(&["--profile", "public"], &[]).unwrap().protocol().has_explicit_delay);
+    assert_eq!(load(&["--profile", "public"], &[]).unwrap().protocol().relay.delay, None);
     let error = load_file("[relay]\nfanout = 5", &[], &[]).err().unwrap().to_string();
     assert!(
         error.contains("mine.toml:2:1") && error.contains("did you mean `fan_out`?"),

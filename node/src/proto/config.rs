@@ -99,27 +99,19 @@ pub struct Config {
     /// Limits on the message rate of peers, the size of the address book, and how long seen
     /// transactions are remembered.
     pub limits: Limits,
-    /// Whether the user has chosen [`Timing::announce`]. Otherwise, the long batches of
-    /// [`Timing::PUBLIC`] apply only if [`Relay::push_transactions`] or
-    /// [`Relay::announce_transactions`] is set.
-    pub has_explicit_delay: bool,
-    /// Whether the user has set [`Relay::fan_out`] explicitly, which disables automatic fan-out.
-    /// Any value other than the default counts as explicit anyway.
-    pub has_explicit_fan_out: bool,
 }
 
 impl Config {
-    /// Returns the minimum time between two batches of pushed items. It ignores the long default of
-    /// public networks, since seconds at every hop would defeat the purpose of pushing.
-    pub(super) fn push_delay(&self) -> Duration {
-        let is_public_default =
-            self.timing.announce == Timing::PUBLIC.announce && !self.has_explicit_delay;
-        if is_public_default { Timing::LAB.announce } else { self.timing.announce }
+    /// Returns how long new transactions are batched in [`RelayMode::Push`] and
+    /// [`RelayMode::Announce`].
+    pub fn batch_delay(&self) -> Duration {
+        self.relay.delay.unwrap_or(self.timing.announce)
     }
 
-    /// Returns whether the size of a new block decides how many peers get it at once.
-    pub(super) fn is_fan_out_automatic(&self) -> bool {
-        !self.has_explicit_fan_out && self.relay.fan_out == Relay::default().fan_out
+    /// Returns the minimum time between two batches of pushed items. Its default is short on public
+    /// networks too, since seconds at every hop would defeat the purpose of pushing.
+    pub(super) fn push_delay(&self) -> Duration {
+        self.relay.delay.unwrap_or(Timing::LAB.announce)
     }
 
     /// Returns how many bytes the uplink can send in `time`, or [`usize::MAX`] if it is unlimited.
@@ -264,14 +256,14 @@ pub struct Relay {
     /// Number of peers that get a new block in full. The others get its header, and request the
     /// block if they need it.
     ///
-    /// Unless the number is [chosen](Config::has_explicit_fan_out), a tiny block goes to all peers,
+    /// With `None`, it's [`Relay::DEFAULT_FAN_OUT`], except that a tiny block goes to all peers,
     /// and a large one goes to one peer at a time if [`Bandwidth::total`] is the limit.
-    pub fan_out: usize,
-    /// Whether transactions are sent in full to all peers. Otherwise, peers that already get them
-    /// from others ask to be sent only the ids.
-    pub push_transactions: bool,
-    /// Whether peers get only the ids of transactions, and request those that they need.
-    pub announce_transactions: bool,
+    pub fan_out: Option<usize>,
+    /// How peers get new transactions.
+    pub transactions: RelayMode,
+    /// How long new transactions are batched before they are relayed. With `None`, it's 5 ms in
+    /// [`RelayMode::Mixed`], and [`Timing::announce`] in the other modes.
+    pub delay: Option<Duration>,
     /// Whether larger blocks are sent as short ids of their transactions, which peers take from
     /// their mempools.
     pub compact_blocks: bool,
@@ -282,33 +274,27 @@ pub struct Relay {
 
 /// How peers get new transactions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum RelayMode {
+pub enum RelayMode {
     /// Every peer gets new transactions in full.
     Push,
-    /// Every peer gets only the ids of new transactions.
+    /// Every peer gets only the ids of new transactions, and requests those that it needs.
     Announce,
-    /// Some peers get new transactions in full, and the rest get their ids.
+    /// Peers get new transactions in full, until they have other sources and ask for only the ids.
     Mixed,
 }
 
 impl Relay {
-    pub(super) fn mode(&self) -> RelayMode {
-        if self.push_transactions {
-            RelayMode::Push
-        } else if self.announce_transactions {
-            RelayMode::Announce
-        } else {
-            RelayMode::Mixed
-        }
-    }
+    /// The number of peers that get a block of ordinary size in full, if [`Relay::fan_out`] is
+    /// `None`.
+    pub const DEFAULT_FAN_OUT: usize = 3;
 }
 
 impl Default for Relay {
     fn default() -> Self {
         Self {
-            fan_out: 3,
-            push_transactions: false,
-            announce_transactions: false,
+            fan_out: None,
+            transactions: RelayMode::Mixed,
+            delay: None,
             compact_blocks: true,
             mesh: 6,
         }
@@ -421,8 +407,8 @@ pub struct Timing {
     pub idle: Duration,
     /// Duration of the first, second and any later ban of the same peer.
     pub bans: [Duration; 3],
-    /// How long new transactions are batched before they are relayed; see also
-    /// [`Config::has_explicit_delay`].
+    /// How long new transactions are batched in [`RelayMode::Push`] and [`RelayMode::Announce`],
+    /// unless [`Relay::delay`] is set.
     pub announce: Duration,
     /// Intervals at which the node reports [`Counters::Traffic`](super::Counters) and
     /// [`Counters::Statistics`](super::Counters) by itself. Zero: only on
@@ -628,8 +614,6 @@ impl Default for Config {
             plot_divisor: 1,
             situation: None,
             limits: Limits::default(),
-            has_explicit_delay: false,
-            has_explicit_fan_out: false,
         }
     }
 }

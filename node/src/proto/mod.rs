@@ -72,8 +72,8 @@ mod value;
 pub use block_details::{ChangedBody, HeaderDetails};
 pub use config::Mining;
 pub use config::{
-    AddressScope, Bandwidth, Config, Discovery, Limits, NatTraversal, Relay, Reputation, Sync,
-    SyncMode, Timing,
+    AddressScope, Bandwidth, Config, Discovery, Limits, NatTraversal, Relay, RelayMode, Reputation,
+    Sync, SyncMode, Timing,
 };
 pub use connection::ReceiveLimits;
 pub use connection::{ConnectionId, Direction, HostPeer};

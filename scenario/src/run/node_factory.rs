@@ -323,11 +323,14 @@ impl NodeFactory {
                 report: (Duration::ZERO, Duration::ZERO),
                 ..timing
             },
-            // Adversaries relay whole blocks, because their attacks change those.
-            relay: Relay { compact_blocks: !is_adversary, ..defaults.relay },
-            // Automatic fan-out is off for an adversary, because its attack decides who gets a
-            // block, and when.
-            has_explicit_fan_out: is_adversary,
+            relay: Relay {
+                // Adversaries relay whole blocks, because their attacks change those.
+                compact_blocks: !is_adversary,
+                // An adversary's fan-out is fixed, because its attack decides who gets a block, and
+                // when.
+                fan_out: is_adversary.then_some(Relay::DEFAULT_FAN_OUT),
+                ..defaults.relay
+            },
             preferred_miners: self.preferred_miners.get(&node).map(Arc::clone).unwrap_or_default(),
             // Without discovery, nodes connect only along the topology's links.
             discovery: Discovery { exchange, kademlia, ..Discovery::FIXED },

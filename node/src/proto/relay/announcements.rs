@@ -45,13 +45,13 @@ impl Relay {
             return;
         }
 
-        match cx.config.relay.mode() {
+        match cx.config.relay.transactions {
             RelayMode::Mixed if cx.now >= self.batch.earliest => {
                 self.send_batch(cx, peers, mempool)
             }
             RelayMode::Mixed => cx.timers.set(self.batch.earliest, Timer::Announce),
             RelayMode::Push | RelayMode::Announce => {
-                cx.set_timer(cx.config.timing.announce, Timer::Announce)
+                cx.set_timer(cx.config.batch_delay(), Timer::Announce)
             }
         }
     }
@@ -70,7 +70,7 @@ impl Relay {
                 bytes: Transaction::SIZE,
                 is_own: origin != Origin::Peer,
             };
-            match cx.config.relay.mode() {
+            match cx.config.relay.transactions {
                 RelayMode::Push => {
                     self.gossip.flood(peers, item, Route::InFull, now, &mut deliveries)
                 }
@@ -206,7 +206,7 @@ fn push(
     for id in ids {
         cx.report_relayed(*id, to);
     }
-    if cx.config.relay.mode() == RelayMode::Mixed {
+    if cx.config.relay.transactions == RelayMode::Mixed {
         peers.probe(cx, to, ids.len() * Transaction::SIZE);
     }
 

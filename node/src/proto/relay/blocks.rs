@@ -21,6 +21,7 @@
 use super::Relay;
 use super::compact::{compact_block, compact_size, is_sent_compact};
 use crate::chain::{Block, BlockId, Hash256, Header, Seal};
+use crate::proto::config;
 use crate::proto::context::Context;
 use crate::proto::limits::{
     COMPACT_BLOCK_BYTES, EAGER_BLOCK_BYTES, TINY_BLOCK_BYTES, TINY_BLOCK_TIME,
@@ -57,7 +58,7 @@ impl Form {
 
         let tiny =
             cx.config.uplink_bytes(TINY_BLOCK_TIME).clamp(2 * Header::SIZE, TINY_BLOCK_BYTES);
-        if peer.is_catching_up() || !cx.config.is_fan_out_automatic() {
+        if peer.is_catching_up() || cx.config.relay.fan_out.is_some() {
             Self::Header
         } else if size <= tiny {
             Self::Whole
@@ -83,11 +84,11 @@ impl Receivers {
     fn choose(cx: &Context, peers: &Peers, block: &Block, ranked: &[ConnectionId]) -> Self {
         let mut receivers = Self::default();
         let mut first_peers = 0;
+        let fan_out = cx.config.relay.fan_out.unwrap_or(config::Relay::DEFAULT_FAN_OUT);
         for &connection in ranked {
             let Some(peer) = peers.get(&connection) else { continue };
             let gets_proof = gets_proof(cx, &block.header, peer);
-            let is_first =
-                first_peers < cx.config.relay.fan_out && !peer.is_catching_up() && !gets_proof;
+            let is_first = first_peers < fan_out && !peer.is_catching_up() && !gets_proof;
             first_peers += usize::from(is_first);
 
             let form = Form::choose(cx, block, peer, is_first);

@@ -1,5 +1,6 @@
 use super::*;
 use crate::chain::{Hash256, Ledger, Mempool, Transaction};
+use crate::proto::RelayMode;
 use crate::proto::feed::AnnouncementStage;
 use crate::proto::limits::{FULL_LINKS, LATE_ANNOUNCEMENT, TRANSACTIONS_IN_FLIGHT};
 use crate::proto::payments::{Origin, Payments};
@@ -73,7 +74,7 @@ fn requests_to_one_peer_are_limited() {
 fn valid_transaction_is_announced_to_peers_that_do_not_have_it() {
     let (mut fixture, mut relay, _, mut mempool) = fixture(3);
     let transaction = pay(0, 0, 5, 1);
-    fixture.cx.config.relay.announce_transactions = true;
+    fixture.cx.config.relay.transactions = RelayMode::Announce;
     relay.on_announce(
         &mut fixture.cx,
         &mut fixture.peers,
@@ -147,10 +148,11 @@ fn peers_get_transactions_in_full_until_they_decline() {
 
 #[test]
 fn explicit_modes_treat_all_peers_alike() {
-    for (is_pushed, kind) in [(true, MessageKind::Transactions), (false, MessageKind::Announce)] {
+    for (mode, kind) in
+        [(RelayMode::Push, MessageKind::Transactions), (RelayMode::Announce, MessageKind::Announce)]
+    {
         let (mut fixture, mut relay, mut mempool) = mixed_fixture(5);
-        fixture.cx.config.relay.push_transactions = is_pushed;
-        fixture.cx.config.relay.announce_transactions = !is_pushed;
+        fixture.cx.config.relay.transactions = mode;
         fixture.peers.get_mut(&connection(3)).unwrap().relay.push.announce_only = true;
         fixture.peers.get_mut(&connection(4)).unwrap().capabilities = Capabilities::RELAY;
         fixture.peers.get_mut(&connection(5)).unwrap().capabilities = Capabilities(0);
@@ -249,7 +251,7 @@ fn unknown_block_is_not_served() {
 #[test]
 fn pushed_transactions_are_sent_without_a_request() {
     let (mut fixture, mut relay, _, mut mempool) = fixture(2);
-    fixture.cx.config.relay.push_transactions = true;
+    fixture.cx.config.relay.transactions = RelayMode::Push;
     relay.on_transactions(&mut fixture.cx, &mut fixture.peers, connection(1), &[pay(0, 0, 5, 1)]);
     assert!(check(&mut fixture, &mut relay, &mut mempool));
     relay.send_batch(&mut fixture.cx, &mut fixture.peers, &mempool);

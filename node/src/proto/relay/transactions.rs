@@ -209,7 +209,7 @@ impl Relay {
 
         // A batch counts as a duplicate if less than half of it is new. Under load, nearly every
         // batch has something new.
-        if cx.config.relay.mode() == RelayMode::Mixed && new.len() * 2 < transactions.len() {
+        if cx.config.relay.transactions == RelayMode::Mixed && new.len() * 2 < transactions.len() {
             self.gossip.pushers.on_duplicate(cx, peers, connection);
         }
         self.check(cx, check, new);
@@ -324,7 +324,7 @@ impl Relay {
         transaction: &Transaction,
         was_requested: bool,
     ) {
-        if cx.config.relay.mode() == RelayMode::Mixed
+        if cx.config.relay.transactions == RelayMode::Mixed
             && let Some(connection) = from
             && let Some(peer) = peers.get(&connection)
         {

@@ -206,7 +206,7 @@ fn is_uplink_the_limit(cx: &Context, bytes: usize, receivers: usize) -> bool {
             .is_none_or(|each| each.saturating_mul(receivers as u64) > total);
     let is_slow = cx.config.upload_time(bytes.saturating_mul(receivers)) >= SHORTEST_ROUND;
 
-    cx.config.is_fan_out_automatic() && bytes > LARGE_BYTES && is_shared && is_slow
+    cx.config.relay.fan_out.is_none() && bytes > LARGE_BYTES && is_shared && is_slow
 }
 
 fn round_trip(peer: &Peer) -> Duration {

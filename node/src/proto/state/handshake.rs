@@ -25,7 +25,7 @@ impl State {
         let dht = if cx.config.discovery.kademlia { Capabilities::DHT.0 } else { 0 };
         let compact =
             if cx.config.relay.compact_blocks { Capabilities::COMPACT_BLOCKS.0 } else { 0 };
-        let mixed = if cx.config.relay.mode() == RelayMode::Mixed {
+        let mixed = if cx.config.relay.transactions == RelayMode::Mixed {
             Capabilities::ANNOUNCE_ONLY.0
         } else {
             0

@@ -354,8 +354,8 @@ fn own_item_goes_to_one_peer_if_all_links_are_congested() {
 
 #[test]
 fn explicit_modes_ignore_the_backlog() {
-    let pushed = Relay { push_transactions: true, ..Relay::default() };
-    let announced = Relay { announce_transactions: true, ..Relay::default() };
+    let pushed = Relay { transactions: RelayMode::Push, ..Relay::default() };
+    let announced = Relay { transactions: RelayMode::Announce, ..Relay::default() };
     for (relay, expected) in [(pushed, (4, 0)), (announced, (0, 4))] {
         let mut node = limited_with(relay, Feed::Transactions);
         report(&mut node.test, 1, FULL_UPLINK);

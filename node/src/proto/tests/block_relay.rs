@@ -141,14 +141,17 @@ fn block_is_not_sent_back() {
     assert_eq!(source.offers_within(Duration::ZERO), [2, 3, 4, 5, 6]);
 }
 
+fn with_fan_out(fan_out: usize, config: Config) -> Config {
+    Config { relay: Relay { fan_out: Some(fan_out), ..config.relay }, ..config }
+}
+
 #[test]
 fn chosen_fan_out_applies_to_tiny_blocks_too() {
-    let explicit = Config { has_explicit_fan_out: true, ..Config::default() };
+    let explicit = with_fan_out(3, Config::default());
     assert_eq!(forms_of(0, explicit.clone(), CURRENT), [3, 0, 3]);
     assert_eq!(forms_of(20, explicit, CURRENT), [3, 0, 3]);
 
-    let other_number =
-        Config { relay: Relay { fan_out: 1, ..Relay::default() }, ..Config::default() };
+    let other_number = with_fan_out(1, Config::default());
     assert_eq!(forms_of(0, other_number, CURRENT), [1, 0, 5]);
 }
 
@@ -159,7 +162,7 @@ fn peers_take_turns_only_if_the_shared_uplink_is_the_limit() {
     let slow = limited(UPLINK.total, None);
     let cases = [
         (LARGE, slow.clone(), 1),
-        (LARGE, Config { has_explicit_fan_out: true, ..slow.clone() }, 6),
+        (LARGE, with_fan_out(3, slow.clone()), 6),
         (LARGE, limited(None, UPLINK.total), 6),
         (LARGE, limited(Some(120_000), Some(20_000)), 6),
         (LARGE, limited(Some(120_000), Some(20_001)), 1),

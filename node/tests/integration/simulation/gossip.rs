@@ -2,7 +2,7 @@
 
 use super::SECOND;
 use rumormill_node::link::LinkConditions;
-use rumormill_node::proto::{Bandwidth, Config, Relay, Timing};
+use rumormill_node::proto::{Bandwidth, Config, Relay, RelayMode, Timing};
 use rumormill_node::testing::gossip::{Item, Link, Load, Network, Outcome, random_links};
 use std::time::Duration;
 
@@ -63,11 +63,10 @@ fn payments_nearly_take_the_shortest_paths() {
 
 #[test]
 fn explicit_settings_still_batch_payments() {
-    let delayed = Config { has_explicit_delay: true, ..public() };
-    let pushed =
-        Config { relay: Relay { push_transactions: true, ..Relay::default() }, ..public() };
-    let custom = Config { timing: Timing { announce: 3 * SECOND, ..Timing::PUBLIC }, ..public() };
-    for config in [delayed, pushed, custom] {
+    let delayed = Relay { delay: Some(2 * SECOND), ..Relay::default() };
+    let pushed = Relay { transactions: RelayMode::Push, ..Relay::default() };
+    for relay in [delayed, pushed] {
+        let config = Config { relay, ..public() };
         let outcome = warmed_up(12, &config, PAYMENTS).measure(PAYMENTS, 30);
         assert!(outcome.median > SECOND, "{outcome:?}");
     }

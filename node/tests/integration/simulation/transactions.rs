@@ -1,16 +1,17 @@
 //! How transactions spread.
 
 use super::*;
+use rumormill_node::proto::RelayMode;
 use std::collections::BTreeMap;
 
 const NODES: usize = 60;
 
 /// Each node is linked with about eight others.
-fn network(announce_transactions: bool) -> Net {
+fn network(transactions: RelayMode) -> Net {
     let mut net = Net::new(spec(0), 41);
     for index in 0..NODES {
         let peers: Vec<_> = (1..=4).filter_map(|link| index.checked_sub(link * link)).collect();
-        let relay = Relay { announce_transactions, ..Relay::default() };
+        let relay = Relay { transactions, ..Relay::default() };
         net.add(Config { discovery: Discovery::FIXED, relay, ..config(&peers, false) });
     }
     net.sim.run_for(5 * SECOND);
@@ -41,8 +42,8 @@ fn receivers(net: &Net) -> Vec<usize> {
 
 #[test]
 fn transactions_reach_all_nodes_with_few_copies() {
-    let [announced, mixed] = [true, false].map(|announce| {
-        let mut net = network(announce);
+    let [announced, mixed] = [RelayMode::Announce, RelayMode::Mixed].map(|mode| {
+        let mut net = network(mode);
         submit(&mut net, 100);
         net.sim.run_for(5 * SECOND);
         receivers(&net);
@@ -59,7 +60,7 @@ fn transactions_reach_all_nodes_with_few_copies() {
 /// The remaining nodes then get them from others.
 #[test]
 fn transactions_reach_all_nodes_after_a_third_of_them_died() {
-    let mut net = network(false);
+    let mut net = network(RelayMode::Mixed);
     submit(&mut net, 100);
     net.sim.run_for(SECOND);
     (40..NODES).for_each(|index| net.sim.kill(index));

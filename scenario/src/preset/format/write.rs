@@ -635,7 +635,7 @@ mod tests {
                     between: between.into_iter().map(rule).collect(),
                 },
                 relay: Relay {
-                    fan_out,
+                    fan_out: Some(fan_out),
                     transactions,
                     delay,
                     mesh: fan_out,

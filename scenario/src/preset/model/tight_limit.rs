@@ -2,7 +2,7 @@
 //! would ban each other.
 
 use super::tuning::Tuning;
-use rumormill_node::proto::Config;
+use rumormill_node::proto::{Config, RelayMode};
 
 /// The number of unrequested messages that a peer sends per block: it passes the block on, and
 /// confirms that it has accepted one.
@@ -33,10 +33,10 @@ impl Tuning {
         let periodic: f64 = intervals.iter().map(|interval| interval.as_secs_f64().recip()).sum();
         // A peer either announces a batch of transactions or requests it. Those that it sends in
         // full have a limit of their own.
-        let most_batches = if config.relay.push_transactions {
+        let most_batches = if config.relay.transactions == RelayMode::Push {
             0.0
         } else {
-            timing.announce.as_secs_f64().recip()
+            config.batch_delay().as_secs_f64().recip()
         };
         let batches = payments_per_second.min(most_batches);
         let needed = (periodic + blocks_per_second * MESSAGES_PER_BLOCK + batches).ceil() as u64;

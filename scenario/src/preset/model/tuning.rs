@@ -9,7 +9,7 @@ use crate::limits::{
 };
 use crate::values::units::{UNLIMITED, bandwidth_limit, duration};
 use rumormill_node::proto::limits::{ADDRESSES_PER_GROUP, MAX_BOOK_ADDRESSES};
-use rumormill_node::proto::{self, Config};
+use rumormill_node::proto::{self, Config, RelayMode};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
@@ -29,13 +29,13 @@ pub struct Tuning {
 #[serde(default)]
 pub struct Relay {
     /// How many peers get a new block in full. The rest get its header.
-    #[serde(skip_serializing_if = "is_automatic")]
+    #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend(
         "x-default" = "3, except that a block of up to 1,200 bytes goes to every peer, and a \
                        block that fills the uplink goes to one peer at a time"
     ))]
     #[schemars(range(max = MAX_CONNECTIONS))]
-    pub fan_out: u32,
+    pub fan_out: Option<u32>,
     /// Send transactions in full ("push"), as ids first ("announce"), or in full until a peer has
     /// other sources ("mixed").
     pub transactions: TransactionRelay,
@@ -83,26 +83,18 @@ pub struct Relay {
 }
 
 impl Relay {
-    /// The value of [`Relay::fan_out`] if none is given. Like an unlimited bandwidth, it's beyond
-    /// the numbers that a file may have.
-    pub const AUTOMATIC_FAN_OUT: u32 = u32::MAX;
-
     /// Replaces a fan-out of 3 with the automatic one. Versions before 0.1.7 left 3 out of stored
     /// presets, because it was their default.
     #[doc(hidden)]
     pub fn as_stored_before_0_1_7(self) -> Self {
-        if self.fan_out == 3 { Self { fan_out: Self::AUTOMATIC_FAN_OUT, ..self } } else { self }
+        if self.fan_out == Some(3) { Self { fan_out: None, ..self } } else { self }
     }
-}
-
-fn is_automatic(fan_out: &u32) -> bool {
-    *fan_out == Relay::AUTOMATIC_FAN_OUT
 }
 
 impl Default for Relay {
     fn default() -> Self {
         Self {
-            fan_out: Self::AUTOMATIC_FAN_OUT,
+            fan_out: None,
             transactions: TransactionRelay::Mixed,
             delay: None,
             mesh: proto::Relay::default().mesh as u32,
@@ -344,14 +336,14 @@ impl Tuning {
 
     fn apply_relay(&self, config: &mut Config) {
         let relay = &self.relay;
-        if !is_automatic(&relay.fan_out) {
-            config.relay.fan_out = relay.fan_out as usize;
-            config.has_explicit_fan_out = true;
-        }
-        config.relay.push_transactions = relay.transactions == TransactionRelay::Push;
-        config.relay.announce_transactions = relay.transactions == TransactionRelay::Announce;
+        set(&mut config.relay.fan_out, relay.fan_out, |count| Some(count as usize));
+        config.relay.transactions = match relay.transactions {
+            TransactionRelay::Mixed => RelayMode::Mixed,
+            TransactionRelay::Announce => RelayMode::Announce,
+            TransactionRelay::Push => RelayMode::Push,
+        };
         config.relay.mesh = relay.mesh as usize;
-        config.has_explicit_delay |= relay.delay.is_some();
+        set(&mut config.relay.delay, relay.delay, Some);
         set(&mut config.bandwidth.total, relay.bandwidth, as_limit);
         set(&mut config.bandwidth.peer, relay.peer_bandwidth, as_limit);
     }
@@ -384,7 +376,7 @@ impl Tuning {
 
     /// Sets the timeouts and intervals, whose keys are spread over several tables.
     fn apply_times(&self, config: &mut Config) {
-        let Self { relay, reputation, discovery, timing, .. } = self;
+        let Self { reputation, discovery, timing, .. } = self;
         let times = &mut config.timing;
 
         let bans = [reputation.first_ban, reputation.second_ban, reputation.later_bans];
@@ -393,7 +385,6 @@ impl Tuning {
         times.request = ascending(times.request, timing.shortest_timeout, timing.longest_timeout);
 
         for (target, time) in [
-            (&mut times.announce, relay.delay),
             (&mut times.peer_exchange, discovery.exchange_interval),
             (&mut times.gossip.0, discovery.gossip_interval),
             (&mut times.lookup, discovery.lookup_interval),

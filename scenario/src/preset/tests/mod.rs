@@ -576,15 +576,12 @@ fn examples_in_documentation_are_valid() {
 
 #[test]
 fn fan_out_stays_chosen_or_automatic_when_a_preset_is_saved() {
-    for (changes, is_chosen) in [(vec![], false), (vec!["relay.fan_out = 3".to_owned()], true)] {
+    for (changes, fan_out) in [(vec![], None), (vec!["relay.fan_out = 3".to_owned()], Some(3))] {
         let text = Preset::find_with("mesh-16", &changes).unwrap().to_toml();
         let mut config = rumormill_node::proto::Config::default();
         Preset::parse("saved", &text).unwrap().tuning().apply(&mut config);
-        assert_eq!((config.relay.fan_out, config.has_explicit_fan_out), (3, is_chosen), "{text}");
+        assert_eq!(config.relay.fan_out, fan_out, "{text}");
     }
-
-    let reserved = format!("relay.fan_out = {}", Relay::AUTOMATIC_FAN_OUT);
-    assert!(Preset::find_with("mesh-16", &[reserved]).is_err());
 }
 
 #[test]
@@ -593,7 +590,7 @@ fn values_can_be_changed_for_one_run() {
         ["relay.fan_out = 5", "links.latency = \"70ms\"", "duration = \"9m\""].map(str::to_owned);
     let (before, changed) =
         (Preset::find("mesh-16").unwrap(), Preset::find_with("mesh-16", &changes).unwrap());
-    assert_eq!((changed.relay.fan_out, changed.duration), (5, Some(540 * SECOND)));
+    assert_eq!((changed.relay.fan_out, changed.duration), (Some(5), Some(540 * SECOND)));
     assert_eq!(changed.links.change.latency, Some(Duration::from_millis(70)));
     assert_eq!(changed.nodes, before.nodes, "other values stay");
     let ring =

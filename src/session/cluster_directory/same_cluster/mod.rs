@@ -8,8 +8,8 @@ use super::portable_text;
 use crate::error::CliError;
 use crate::lookup::description::{Description, PresetArguments};
 use rumormill_node::util::sanitize;
+use rumormill_scenario::Preset;
 use rumormill_scenario::preset::{Scene, Trigger};
-use rumormill_scenario::{Preset, Relay};
 use std::path::Path;
 use toml::Value;
 
@@ -86,7 +86,7 @@ fn is_in_force(
 /// Describes the first difference between the stored preset and the given one, as in
 /// `seed = 1, not 2`. Returns `None` if they are equivalent.
 fn difference(stored: &Preset, given: &Preset) -> Option<String> {
-    let is_stored_automatic = stored.relay.fan_out == Relay::AUTOMATIC_FAN_OUT;
+    let is_stored_automatic = stored.relay.fan_out.is_none();
     let relay =
         if is_stored_automatic { given.relay.as_stored_before_0_1_7() } else { given.relay };
     let given = &Preset { relay, ..given.clone() };

@@ -114,7 +114,7 @@ impl Quirks {
         if self.has_tiny_limits {
             config.sync.initial_download = 3;
             config.sync.parallel_downloads = 4;
-            config.relay.fan_out = 1;
+            config.relay.fan_out = Some(1);
             config.limits.addresses = 20;
             config.limits.message_burst = 20;
             config.limits.seen_time = 10 * SECOND;
