@@ -2,7 +2,7 @@
 #![no_main]
 
 use libfuzzer_sys::fuzz_target;
-use rumormill::cli::compare::{Runs, side_by_side};
+use rumormill::cli::compare::{Column, side_by_side};
 use rumormill_scenario::report::{to_dot, to_html};
 use std::io::Write;
 
@@ -13,7 +13,7 @@ fuzz_target!(|data: &[u8]| {
         file.write_all(b"{\"title\":\"x\",\"seed\":1,\"set\":[],\"figures\":{},").unwrap();
     }
     file.write_all(data).unwrap();
-    if let Ok(column) = Runs::read(file.path()) {
+    if let Ok(column) = Column::read(file.path()) {
         to_html(&column.reports.iter().map(|run| ("x".to_owned(), run)).collect::<Vec<_>>());
         to_dot(&column.reports);
         side_by_side(&[column]);

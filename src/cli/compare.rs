@@ -1,5 +1,8 @@
 //! `rumormill compare`: prints the figures of runs side by side.
 
+#[doc(hidden)] // For the fuzz target.
+pub use crate::study::compare::{Column, side_by_side};
+
 use crate::error::CliError;
 use crate::output::file_kind::FileKind;
 use crate::output::guard::Files;

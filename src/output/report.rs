@@ -6,8 +6,7 @@ use super::result_file::{Force, ResultFile};
 use super::{file, write_stderr, write_stdout};
 use crate::error::CliError;
 use rumormill_scenario::report::{
-    ARRIVAL_COLUMNS, FullReport, Report, RunReport, full_html, junit_of_suites, to_csv, to_dot,
-    to_json,
+    ARRIVAL_COLUMNS, Report, RunReport, junit_of_suites, to_csv, to_dot, to_html, to_json,
 };
 use rumormill_scenario::state::Format;
 use rumormill_scenario::state::model::Snapshot;
@@ -116,7 +115,7 @@ impl ReportArguments {
     /// Writes all files, as far as possible. Returns the first error.
     pub(crate) fn write(&self, report: &Report<'_>) -> Result<(), CliError> {
         let junit = self.junit_file().map_or(Ok(()), |file| file.write(&report.junit()));
-        let data = if self.report.is_some() { self.write_run(&report.full_data()) } else { Ok(()) };
+        let data = if self.report.is_some() { self.write_run(&report.data()) } else { Ok(()) };
         let arrivals = self.write_arrivals(&mut None, |mut out| report.write_arrivals(&mut out));
         data.and(junit).and(arrivals)
     }
@@ -150,30 +149,28 @@ impl ReportArguments {
     }
 
     /// Writes the report of one run, or of a classroom session.
-    pub(crate) fn write_run(&self, run: &FullReport) -> Result<(), CliError> {
+    pub(crate) fn write_run(&self, run: &RunReport) -> Result<(), CliError> {
         self.write_report(std::slice::from_ref(run), || to_json(run))
     }
 
     /// Writes the reports of runs with different seeds. As JSON they are a list, even if there is
     /// only one.
-    pub(crate) fn write_runs(&self, runs: &[FullReport]) -> Result<(), CliError> {
+    pub(crate) fn write_runs(&self, runs: &[RunReport]) -> Result<(), CliError> {
         self.write_report(runs, || to_json(runs))
     }
 
     fn write_report(
         &self,
-        runs: &[FullReport],
+        runs: &[RunReport],
         json: impl FnOnce() -> String,
     ) -> Result<(), CliError> {
         let Some(file) = self.report_file() else { return Ok(()) };
         let text = match (ReportFormat::named_by(file.path), runs) {
             (Some(ReportFormat::Json) | None, _) => json(),
             (Some(ReportFormat::Html), _) => {
-                full_html(&runs.iter().map(|run| (seed_name(run), run)).collect::<Vec<_>>())
+                to_html(&runs.iter().map(|run| (seed_name(run), run)).collect::<Vec<_>>())
             }
-            (Some(ReportFormat::Dot), _) => {
-                to_dot(&runs.iter().map(|report| report.run.clone()).collect::<Vec<_>>())
-            }
+            (Some(ReportFormat::Dot), _) => to_dot(runs),
             (Some(ReportFormat::Csv), [run]) if let Some(members) = &run.ranking => to_csv(members),
             (Some(ReportFormat::Csv), _) => to_csv(runs),
         };
@@ -307,7 +304,7 @@ fn disagreement_note(outcome: &Outcome) -> &'static str {
 #[derive(Serialize)]
 struct VerdictEvent {
     #[serde(flatten)]
-    report: FullReport,
+    report: RunReport,
     event: &'static str,
     agreed: bool,
     text: String,
@@ -324,7 +321,7 @@ impl VerdictEvent {
         let (height, tip) =
             tips.agreed().map(|(tip, height, _)| (*height, tip.to_string())).unzip();
         Self {
-            report: report.full_data(),
+            report: report.data(),
             event: "verdict",
             agreed: report.outcome.nodes_agree(),
             text: tips.describe(&report.plan.names),

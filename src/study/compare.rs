@@ -13,7 +13,7 @@ use rumormill_node::store::text_file::read_text;
 use rumormill_node::util::sanitize;
 use rumormill_scenario::measure::{Sample, may_be_chance, may_be_chance_in_pairs};
 use rumormill_scenario::preset::Figure;
-use rumormill_scenario::report::{FullReport, RunReport, from_full_json, full_html};
+use rumormill_scenario::report::{RunReport, from_json, to_html};
 use rumormill_scenario::state::model::Verdict;
 use std::path::{Path, PathBuf};
 use strum::VariantArray;
@@ -28,43 +28,40 @@ One run cannot show whether a difference is more than chance. For several runs i
 const MAX_REPORT: u64 = 1 << 30;
 
 /// Reads a figure from the report of a run.
-type Read<'a> = &'a dyn Fn(&FullReport) -> Option<f64>;
+type Read<'a> = &'a dyn Fn(&RunReport) -> Option<f64>;
 
 /// The reports of runs with the same settings, which form one column of a comparison table.
-pub(crate) struct Column {
+pub struct Column {
     pub name: String,
-    pub reports: Vec<FullReport>,
+    pub reports: Vec<RunReport>,
 }
 
 impl Column {
     /// Reads a JSON report, and names it after its file.
-    pub(crate) fn read(path: &Path) -> Result<Self, CliError> {
+    pub fn read(path: &Path) -> Result<Self, CliError> {
         Self::read_with(path, |report| report)
     }
 
     /// Reads a JSON report, but keeps only what the comparison table shows, which is a small part
     /// of it.
     fn read_figures(path: &Path) -> Result<Self, CliError> {
-        Self::read_with(path, |mut report| {
-            let RunReport { preset, seed, set, verdict, figures, nothing_checked, .. } = report.run;
-            report.run = RunReport {
-                preset,
-                seed,
-                set,
-                verdict,
-                figures,
-                nothing_checked,
-                ..RunReport::default()
-            };
-            report
+        Self::read_with(path, |report| RunReport {
+            preset: report.preset,
+            seed: report.seed,
+            set: report.set,
+            verdict: report.verdict,
+            figures: report.figures,
+            nothing_checked: report.nothing_checked,
+            protocol: report.protocol,
+            ..RunReport::default()
         })
     }
 
-    fn read_with(path: &Path, keep: fn(FullReport) -> FullReport) -> Result<Self, CliError> {
+    fn read_with(path: &Path, keep: fn(RunReport) -> RunReport) -> Result<Self, CliError> {
         let text = read_text(path, MAX_REPORT)
             .map_err(|error| invalid_report(path, format!("cannot be read: {error}")))?;
         let reports =
-            from_full_json(&text, keep).map_err(|error| invalid_report(path, error.to_string()))?;
+            from_json(&text, keep).map_err(|error| invalid_report(path, error.to_string()))?;
         Ok(Self {
             name: sanitize(&path.file_stem().unwrap_or_default().to_string_lossy()),
             reports,
@@ -128,7 +125,7 @@ pub(crate) fn run(paths: &[PathBuf], page: Option<ResultFile<'_>>) -> Result<(),
         .iter()
         .flat_map(|column| column.reports.iter().map(|run| (name(column, run), run)))
         .collect();
-    page.write(&full_html(&runs))
+    page.write(&to_html(&runs))
 }
 
 /// Returns the settings that differ from the preset.
@@ -137,7 +134,7 @@ fn changes(run: &RunReport) -> String {
 }
 
 /// Formats a figure for people.
-pub(crate) type Format = fn(f64) -> String;
+type Format = fn(f64) -> String;
 
 /// Returns whether a figure is a detail, whose row is indented below that of the preceding main
 /// figure.
@@ -161,11 +158,6 @@ const fn is_detail(figure: Figure) -> bool {
             | PunchAttempts
             | FirstBan
     )
-}
-
-/// Returns the title of a figure's row, and the format of its values.
-pub(crate) const fn style(figure: Figure) -> (&'static str, Format) {
-    (title(figure), figure.formatter())
 }
 
 /// Returns the title of a figure's row. That of a detail is indented, and only makes sense below
@@ -205,7 +197,7 @@ const fn title(figure: Figure) -> &'static str {
 
 /// Formats a comparison table: a description of the runs, and all their figures with the change
 /// relative to the first column.
-pub(crate) fn side_by_side(columns: &[Column]) -> String {
+pub fn side_by_side(columns: &[Column]) -> String {
     let values = |figure| {
         columns
             .iter()
@@ -343,9 +335,10 @@ fn figures(columns: &[Column], shown: &[Figure]) -> Vec<Row> {
     let mut rows = Vec::new();
     let mut heading = None;
     for &figure in Figure::VARIANTS {
-        let (title, format) = style(figure);
+        let title = title(figure);
+        let format: Format = figure.formatter();
         let row = if shown.contains(&figure) {
-            figure_row(columns, title, format, &|run| run.measured(figure))
+            figure_row(columns, title, format, &|run| run.figure(figure))
         } else {
             None
         };
@@ -470,11 +463,11 @@ mod tests {
     use super::*;
     use serde_json::{Value, json};
 
-    fn report(fields: Value) -> FullReport {
-        serde_json::from_value::<RunReport>(fields).unwrap().into()
+    fn report(fields: Value) -> RunReport {
+        serde_json::from_value(fields).unwrap()
     }
 
-    fn run(p95: u64, bytes: u64) -> FullReport {
+    fn run(p95: u64, bytes: u64) -> RunReport {
         let figures = json!({ "blocks": { "count": 40, "p95_us": p95 }, "bytes_sent": bytes });
         report(json!({ "verdict": "met", "figures": figures }))
     }

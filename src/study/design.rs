@@ -20,8 +20,8 @@ use rumormill_scenario::preset::EngineKind;
 use rumormill_scenario::preset::{AttackKind, Fault};
 use rumormill_scenario::report::Figures;
 use rumormill_scenario::report::{
-    FullReport, ProtocolFigures, RunReport, absent_cell, csv_cells, preset_hash,
-    preset_hash_of_0_1_0, sort_columns, text_cell,
+    ProtocolFigures, RunReport, absent_cell, csv_cells, preset_hash, preset_hash_of_0_1_0,
+    sort_columns, text_cell,
 };
 use rumormill_scenario::{BUILT_IN, Preset, PresetError, preset_change};
 use serde::Serialize;
@@ -281,7 +281,7 @@ impl Study {
         }
 
         let mut values: BTreeMap<_, _> =
-            trial.map(|trial| trial.report.run.figures.values).unwrap_or_default();
+            trial.map(|trial| trial.report.figures.values).unwrap_or_default();
         let expected =
             self.base.expectations.iter().filter_map(|expectation| expectation.what.value_name());
         values.extend(expected.map(|name| (name.to_owned(), Default::default())));
@@ -438,7 +438,7 @@ impl Study {
     }
 
     /// Returns the cells of a run's CSV row. `report` is `None` if the run has crashed.
-    pub(crate) fn row(&self, run: usize, report: Option<&FullReport>) -> Vec<String> {
+    pub(crate) fn row(&self, run: usize, report: Option<&RunReport>) -> Vec<String> {
         let known = match report {
             Some(report) => csv_cells(report),
             None => {

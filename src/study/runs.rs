@@ -4,7 +4,7 @@ use crate::error::CliError;
 use crate::protocol_program::Protocols;
 use rumormill_node::util::lock;
 use rumormill_scenario::preset::{EngineKind, TimelineEntry};
-use rumormill_scenario::report::{FullReport, Report};
+use rumormill_scenario::report::{Report, RunReport};
 use rumormill_scenario::state::model::RunFailure;
 use rumormill_scenario::{
     Backend, Plan, Preset, RunListener, RunResult, RunSettings, Scenario, What,
@@ -28,7 +28,7 @@ pub(crate) struct FinishedRun {
     /// the run incomplete.
     pub kill: Option<String>,
     pub has_failed: bool,
-    pub report: FullReport,
+    pub report: RunReport,
     /// The verdict in one line.
     pub line: String,
     pub junit_suite: String,
@@ -107,7 +107,7 @@ pub(crate) fn finish(
         is_complete: outcome.has_verdict,
         kill: None,
         has_failed: outcome.has_failed(),
-        report: report.full_data(),
+        report: report.data(),
         line: report.line(),
         junit_suite: report.junit_suite(&suite_name(preset, preset.seed)),
         arrivals,

@@ -10,7 +10,7 @@ use crate::output::progress::replace_line;
 use crate::output::{report, write_stderr, write_stdout};
 use crate::session::cluster::{ClusterPlan, ClusterSettings, backend_for_seed, exit_code};
 use crate::shutdown::{Reason, Shutdown};
-use rumormill_scenario::report::{FullReport, NOTHING_CHECKED, junit_suite_without_result};
+use rumormill_scenario::report::{NOTHING_CHECKED, RunReport, junit_suite_without_result};
 use rumormill_scenario::state::Format;
 use rumormill_scenario::values::format::plural;
 use rumormill_scenario::{Outcome, Preset, RunListener};
@@ -116,7 +116,7 @@ struct Results<'a> {
     preset: &'a Preset,
     shutdown: &'a Shutdown,
     stops_at_failure: bool,
-    reports: Vec<FullReport>,
+    reports: Vec<RunReport>,
     junit_suites: Vec<String>,
     arrivals: Option<Output>,
     /// The number of runs without a result, because their protocol's program was killed.
@@ -225,7 +225,7 @@ impl<'a> Results<'a> {
         }
     }
 
-    fn print_warnings(&self, runs: &[FullReport]) {
+    fn print_warnings(&self, runs: &[RunReport]) {
         let completed = runs.len();
         if let unchecked @ 1.. = runs.iter().filter(|run| run.nothing_checked).count() {
             write_stderr(format_args!(

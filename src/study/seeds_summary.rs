@@ -3,12 +3,12 @@
 use rumormill_node::small_map::SmallMap;
 use rumormill_scenario::measure::Sample;
 use rumormill_scenario::preset::Figure;
-use rumormill_scenario::report::FullReport;
+use rumormill_scenario::report::RunReport;
 use rumormill_scenario::state::model::Verdict;
 use rumormill_scenario::values::format::{decimal, exact, plural};
 
 /// Sums up the completed runs of `--seeds` in a few sentences. `planned` is how many were to run.
-pub(super) fn text(runs: &[FullReport], planned: u64) -> String {
+pub(super) fn text(runs: &[RunReport], planned: u64) -> String {
     let Some(first) = runs.first() else { return String::new() };
     let all = runs.len() as u64;
     let seeds = plural(planned, "seed", "seeds");
@@ -21,7 +21,7 @@ pub(super) fn text(runs: &[FullReport], planned: u64) -> String {
     lines.join("\n")
 }
 
-fn figures(runs: &[FullReport]) -> Vec<String> {
+fn figures(runs: &[RunReport]) -> Vec<String> {
     let mut lines = Vec::new();
     if let Some(blocks) = mean(runs, Figure::Blocks).filter(|blocks| *blocks > 0.0) {
         let stale = decimal(mean(runs, Figure::StaleBlocks).unwrap_or(0.0));
@@ -46,12 +46,12 @@ fn figures(runs: &[FullReport]) -> Vec<String> {
     lines
 }
 
-fn mean(runs: &[FullReport], figure: Figure) -> Option<f64> {
+fn mean(runs: &[RunReport], figure: Figure) -> Option<f64> {
     let sample: Sample = runs.iter().filter_map(|run| run.figures.get(figure)).collect();
     (sample.count > 0).then_some(sample.mean)
 }
 
-fn verdict(runs: &[FullReport]) -> Vec<String> {
+fn verdict(runs: &[RunReport]) -> Vec<String> {
     let all = plural(runs.len() as u64, "run", "runs");
     let failed: Vec<_> = runs.iter().filter(|run| run.verdict == Verdict::Missed).collect();
     if failed.is_empty() {

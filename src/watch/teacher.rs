@@ -99,7 +99,7 @@ pub(crate) async fn run(
         report::print_summary(&last, None, watch.record);
     }
     if let Some((results, path)) = results.zip(watch.report) {
-        reports.write_run(&results.into())?;
+        reports.write_run(&results)?;
         write_stderr(format_args!("the report is in {}", path.display()));
     }
     Ok(reason.exit_code())

@@ -2,7 +2,7 @@
 
 use rumormill_node::chain::NodeId;
 use rumormill_node::proto::{Protocol, ProtocolContext, ProtocolFactories};
-use rumormill_scenario::report::{FullReport, Report};
+use rumormill_scenario::report::{Report, RunReport};
 use rumormill_scenario::{NodeFactory, Plan, Preset, RunSettings, Scenario, SimulationBackend};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -77,7 +77,7 @@ impl Protocol for Push {
 }
 
 /// Returns the report as data and as text.
-fn spread(fan_out: usize, reports: bool) -> (FullReport, String, Truth) {
+fn spread(fan_out: usize, reports: bool) -> (RunReport, String, Truth) {
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().join("rumors.toml");
     std::fs::write(&path, PRESET).unwrap();
@@ -101,7 +101,7 @@ fn spread(fan_out: usize, reports: bool) -> (FullReport, String, Truth) {
     let report =
         Report { preset: &preset, plan: &plan, outcome: &result.outcome, facts: result.facts() };
     let truth = *truth.lock().unwrap();
-    (report.full_data(), report.text(), truth)
+    (report.data(), report.text(), truth)
 }
 
 #[test]

@@ -35,9 +35,10 @@ fn ending(directory: &Path, arguments: &str, verdict: &str, code: u32) -> String
 fn summary_has_the_figures_of_the_report_and_a_pipe_keeps_its_lines() {
     let directory = tempfile::tempdir().unwrap();
     let screen = ending(directory.path(), &format!("{PASSES} --report run.json"), "\nPassed: ", 0);
-    let report = from_json(&std::fs::read_to_string(directory.path().join("run.json")).unwrap())
-        .unwrap()
-        .remove(0);
+    let report =
+        from_json(&std::fs::read_to_string(directory.path().join("run.json")).unwrap(), |run| run)
+            .unwrap()
+            .remove(0);
     let blocks = report.figures.blocks;
     // The links of `hello` have no latency.
     assert!(blocks.p50_us.unwrap() < 100);

@@ -3,8 +3,8 @@
 use super::sequence::last_moments;
 use super::{
     ArrivalTimes, BanTimes, COMMIT, DoubleSpendTotals, ExpectationResult, FaultPeriod, FeeTimes,
-    Figures, Heading, LinkTimes, MessageTotals, MinerTotals, PropagationTimes, Report,
-    RoundTripTimes, RunReport, TraversalTotals, VerdictCounts, WaitingTimes, load_limits,
+    Figures, Heading, LinkTimes, MessageTotals, MinerTotals, PropagationTimes, ProtocolFigures,
+    Report, RoundTripTimes, RunReport, TraversalTotals, VerdictCounts, WaitingTimes, load_limits,
 };
 use crate::catalogue::{Measure, micros};
 use crate::measure::{
@@ -36,6 +36,7 @@ impl Report<'_> {
             skipped_expectations: preset.skipped_expectations.clone(),
             nothing_checked: self.has_checked_nothing(),
             drawn: preset.draws.drawn().to_vec(),
+            protocol: ProtocolFigures::of(facts),
             ..RunReport::measured(plan, outcome, facts)
         }
     }

@@ -141,6 +141,9 @@ pub struct RunReport {
     /// The random values that the seed drew for the preset's `[draw]` table, as text.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub drawn: Vec<String>,
+    /// The figures of the run's custom protocols, if any has sent or published anything.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub protocol: Option<super::ProtocolFigures>,
 }
 
 /// The serialized form of a [`Verdict`] in reports, which write it in lowercase, unlike recordings.

@@ -1,9 +1,8 @@
 //! Reports as a page with charts. The page contains the reports as JSON, and its scripts draw them.
 
-use super::{FullReport, RunReport};
+use super::RunReport;
 use crate::measure::student_t;
 use crate::preset::Figure;
-use serde::Serialize;
 use serde_json::{Value, json};
 
 /// The HTML template of the report page, into which the scripts and the reports are inserted.
@@ -23,34 +22,9 @@ const NOT_ON_PAGE: [&str; 2] = ["links", "heights"];
 /// Renders one or more reports as a self-contained HTML page with charts. `runs` has a name for
 /// each report.
 pub fn to_html(runs: &[(String, &RunReport)]) -> String {
-    html_page(runs)
-}
-
-/// Renders one or more reports, including the figures of their custom protocols, as a
-/// self-contained HTML page with charts. `runs` has a name for each report.
-pub fn full_html(runs: &[(String, &FullReport)]) -> String {
-    let mut shown = Vec::new();
-    for (name, report) in runs {
-        let mut fields = json!(report);
-        // A count of duplicates that means "unknown" must not appear as 0.
-        if report.measured(Figure::Duplicates).is_none() {
-            fields["figures"]["duplicates"] = Value::Null;
-        }
-        shown.push((name.clone(), fields));
-    }
-    html_page(&shown)
-}
-
-pub(crate) fn html_page(runs: &[(String, impl Serialize)]) -> String {
-    let shown = |mut report: Value| {
-        if let Value::Object(fields) = &mut report {
-            fields.retain(|name, _| !NOT_ON_PAGE.contains(&name.as_str()));
-        }
-        for_browser(report)
-    };
     let runs: Vec<_> = runs
         .iter()
-        .map(|(name, report)| json!({ "name": name, "report": shown(json!(report)) }))
+        .map(|(name, report)| json!({ "name": name, "report": shown_fields(report) }))
         .collect();
     // `<` is escaped, because a title could contain the tag that ends the script.
     let data = json!(runs).to_string().replace('<', "\\u003c");
@@ -60,6 +34,19 @@ pub(crate) fn html_page(runs: &[(String, impl Serialize)]) -> String {
     with_scripts(PAGE, SCRIPTS)
         .replace("\"STUDENT\"", &json!(student).to_string())
         .replace("\"RUNS\"", &data)
+}
+
+/// Returns the fields of a report that the page shows.
+fn shown_fields(report: &RunReport) -> Value {
+    let mut shown = json!(report);
+    if let Value::Object(fields) = &mut shown {
+        fields.retain(|name, _| !NOT_ON_PAGE.contains(&name.as_str()));
+    }
+    // A count of duplicates that means "unknown" must not appear as 0.
+    if report.figure(Figure::Duplicates).is_none() {
+        shown["figures"]["duplicates"] = Value::Null;
+    }
+    for_browser(shown)
 }
 
 /// Puts the scripts into the page. The result is the same if a checkout has changed the line

@@ -1,6 +1,6 @@
 //! Reports as JSON: an object for one run, or a list for several.
 
-use super::{FullReport, RunReport};
+use super::RunReport;
 use serde::Serialize;
 use serde_json::Value;
 use serde_json::value::RawValue;
@@ -20,28 +20,15 @@ pub fn to_json(reports: &(impl Serialize + ?Sized)) -> String {
     serde_json::to_string_pretty(reports).unwrap_or_default() + "\n"
 }
 
-/// Reads the reports in a file of this or any earlier release. There is at least one.
+/// Reads the reports in a file of this or any earlier release. There is at least one. They are read
+/// one at a time, and only what `keep` returns for each stays in memory.
 ///
 /// # Errors
 /// If the text is not JSON, has no run, or has a field of another type.
-pub fn from_json(text: &str) -> Result<Vec<RunReport>, ReadError> {
-    from_json_with(text, |report| report)
-}
-
-/// Reads the reports in a JSON file one at a time, and keeps only what `keep` returns for each.
-///
-/// # Errors
-/// If the text is not JSON, has no run, or has a field of another type.
-pub fn from_json_with<T>(text: &str, keep: impl Fn(RunReport) -> T) -> Result<Vec<T>, ReadError> {
-    from_full_json(text, |report| keep(report.run))
-}
-
-/// Reads the reports in a JSON file one at a time, including the figures of custom protocols, and
-/// keeps only what `keep` returns for each.
-///
-/// # Errors
-/// If the text is not JSON, has no run, or has a field of another type.
-pub fn from_full_json<T>(text: &str, keep: impl Fn(FullReport) -> T) -> Result<Vec<T>, ReadError> {
+pub fn from_json(
+    text: &str,
+    keep: impl Fn(RunReport) -> RunReport,
+) -> Result<Vec<RunReport>, ReadError> {
     let is_list = text.trim_start().starts_with('[');
     let runs: Vec<&RawValue> =
         if is_list { serde_json::from_str(text)? } else { vec![serde_json::from_str(text)?] };
@@ -51,8 +38,7 @@ pub fn from_full_json<T>(text: &str, keep: impl Fn(FullReport) -> T) -> Result<V
         if !run["figures"].is_object() {
             return Err(ReadError::NoRun);
         }
-        let protocol = serde_json::from_value(run["protocol"].clone())?;
-        Ok(keep(FullReport { run: serde_json::from_value(run)?, protocol }))
+        Ok(keep(serde_json::from_value(run)?))
     };
     if runs.is_empty() { Err(ReadError::NoRun) } else { runs.iter().map(read).collect() }
 }

@@ -33,12 +33,12 @@ pub use data::{
     RunReport, TraversalTotals, VerdictCounts, WaitingTimes,
 };
 pub use dot::to_dot;
-pub use html::{full_html, to_html};
-pub use json::{ReadError, from_full_json, from_json, from_json_with, to_json};
+pub use html::to_html;
+pub use json::{ReadError, from_json, to_json};
 pub use junit::{junit_of_suites, junit_suite_without_result};
 pub use load::load_limits;
-pub use protocol::{FullReport, ProtocolFigures};
-pub use runs_csv::{ABSENT_EVENTS, absent_cell, csv_cells, csv_line, text_cell, to_csv};
+pub use protocol::ProtocolFigures;
+pub use runs_csv::{absent_cell, csv_cells, csv_line, text_cell, to_csv};
 pub use sequence::DiagramRow;
 pub use summary::replay_summary;
 pub use text::{NOTHING_CHECKED, format_build, format_expectation};

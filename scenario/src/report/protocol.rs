@@ -1,27 +1,14 @@
 //! What the custom protocols of a run cost and achieved, apart from the nodes' own pings,
 //! handshakes and blocks.
 
-use super::{Report, RunReport};
+use super::RunReport;
 use crate::measure::{RunFacts, is_custom, is_of_protocol};
 use crate::preset::Figure;
 use serde::{Deserialize, Serialize};
-use std::ops::Deref;
 
 /// The kinds of messages that the dashboard and a preset's `[traffic]` publish without any
 /// protocol.
 const SAMPLE_KINDS: [&str; 3] = ["test message", "rumor text", "traffic message"];
-
-/// All results of a run as its report files have them: the [`RunReport`] plus the figures of custom
-/// protocols.
-#[derive(Clone, Debug, Default, PartialEq, Serialize)]
-#[non_exhaustive]
-pub struct FullReport {
-    #[serde(flatten)]
-    pub run: RunReport,
-    /// The figures of the run's custom protocols, if any has sent or published anything.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub protocol: Option<ProtocolFigures>,
-}
 
 /// The figures of all custom protocols of a run together.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -39,14 +26,6 @@ pub struct ProtocolFigures {
     pub duplicates: Option<u64>,
 }
 
-impl Report<'_> {
-    /// Collects the [results](Self::data) of the run together with the figures of its custom
-    /// protocols.
-    pub fn full_data(&self) -> FullReport {
-        FullReport { run: self.data(), protocol: ProtocolFigures::of(self.facts) }
-    }
-}
-
 impl RunReport {
     /// Returns whether a protocol of the user's has sent anything, not counting the built-in sample
     /// messages.
@@ -56,29 +35,13 @@ impl RunReport {
             .iter()
             .any(|totals| is_custom(&totals.kind) && !SAMPLE_KINDS.contains(&&*totals.kind))
     }
-}
 
-impl FullReport {
     /// Returns a figure as tables and pages show it, or `None` if the run hasn't measured it.
-    pub fn measured(&self, figure: Figure) -> Option<f64> {
+    pub fn figure(&self, figure: Figure) -> Option<f64> {
         let value = self.figures.get(figure)?;
         let is_unknown = figure == Figure::Duplicates
             && self.protocol.is_some_and(|protocol| protocol.hides_duplicates(value));
         (!is_unknown).then_some(value)
-    }
-}
-
-impl From<RunReport> for FullReport {
-    fn from(run: RunReport) -> Self {
-        Self { run, protocol: None }
-    }
-}
-
-impl Deref for FullReport {
-    type Target = RunReport;
-
-    fn deref(&self) -> &RunReport {
-        &self.run
     }
 }
 

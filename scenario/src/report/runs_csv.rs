@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 
 /// The CSV cell for the count of a kind of event that a report lacks, since it lists only those
 /// that occurred.
-pub const ABSENT_EVENTS: &str = "0";
+const ABSENT_EVENTS: &str = "0";
 
 /// Returns the CSV cell for a column that a report lacks but others have: empty if that means that
 /// nothing was measured, and otherwise 0.

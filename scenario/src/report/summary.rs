@@ -137,7 +137,7 @@ impl Report<'_> {
         lines.extend(payments(figures));
         lines.extend(data.load_limits.iter().map(|limit| format!("{limit}.")));
 
-        let protocol = ProtocolFigures::of(self.facts);
+        let protocol = data.protocol;
         if let Some(count @ 1..) = figures.published.count {
             lines.push(format!("{} published.", plural(count, "message was", "messages were")));
             lines.extend(protocol.as_ref().and_then(coverage));

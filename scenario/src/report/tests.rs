@@ -10,6 +10,7 @@ use rumormill_node::proto::Time;
 use serde_json::{Value, json};
 use std::assert_matches;
 use std::collections::{BTreeMap, BTreeSet};
+use std::convert::identity;
 use std::time::Duration;
 
 fn line(text: &str, verdict: Verdict) -> ExpectationLine {
@@ -184,13 +185,16 @@ fn reports_name_the_build() {
 #[test]
 fn texts_without_a_run_are_no_reports() {
     for text in ["{}", "[]", "[[]]", "{\"figures\":[]}"] {
-        assert_matches!(from_json(text), Err(ReadError::NoRun), "{text}");
+        assert_matches!(from_json(text, identity), Err(ReadError::NoRun), "{text}");
     }
     for text in ["{", "{\"figures\":{\"stale\":\"many\"}}"] {
-        assert_matches!(from_json(text), Err(ReadError::Invalid(_)), "{text}");
+        assert_matches!(from_json(text, identity), Err(ReadError::Invalid(_)), "{text}");
     }
-    let runs = from_json("[{\"figures\":{}},{\"figures\":{\"stale\":2},\"of_a_later_version\":1}]")
-        .unwrap();
+    let runs = from_json(
+        "[{\"figures\":{}},{\"figures\":{\"stale\":2},\"of_a_later_version\":1}]",
+        identity,
+    )
+    .unwrap();
     assert_eq!(runs.iter().map(|run| run.figures.stale).collect::<Vec<_>>(), [None, Some(2)]);
 }
 
@@ -203,7 +207,7 @@ fn report_has_the_faults_the_spread_of_a_block_and_the_block_tree() {
     let data =
         Report { preset: &preset, plan: &plan, outcome: &run.outcome, facts: run.checker.facts() }
             .data();
-    assert_eq!(from_json(&to_json(&data)).unwrap()[0].tree, data.tree);
+    assert_eq!(from_json(&to_json(&data), identity).unwrap()[0].tree, data.tree);
     let json = json!(data);
     let list = |name: &str| json[name].as_array().unwrap().clone();
     let faults = [
@@ -365,7 +369,7 @@ fn all_fields_are_documented() {
         facts: run.checker.facts(),
     }
     .data();
-    let report = FullReport { run: report, protocol: Some(ProtocolFigures::default()) };
+    let report = RunReport { protocol: Some(ProtocolFigures::default()), ..report };
     let mut found = BTreeMap::new();
     fields(&json!(report), "", &mut found);
     for section in format!("`\n{page}").split("\n### `") {
