@@ -46,7 +46,7 @@ const HASH: &str = "preset_hash";
 ///   setting.
 /// - The commit, so that another build of the same version can continue a study.
 /// - The memory, because several runs share that of the process.
-/// - The kinds of events that later versions added, because they would shift the later columns.
+/// - Some kinds of events, because scripts rely on the positions of the columns after them.
 const LEFT_OUT: &[&str] = &[
     VERSION,
     "commit",
@@ -688,7 +688,7 @@ fn read_setting(
 
 /// Returns an empty set of the figures that a study can have, to derive its columns from. Those
 /// about double spends, fees, routers and bans are included only where a run can have them, so that
-/// other files keep the columns of earlier releases.
+/// other files have no empty columns for them.
 fn possible_figures(preset: &Preset, vary: &[Vary]) -> Figures {
     let mut faults = preset
         .timeline
