@@ -16,7 +16,6 @@ mod omitted;
 mod program_files;
 
 pub(crate) use kubernetes::job_manifests;
-pub use kubernetes::{SERVER_SIDE, sweep_job};
 pub use omitted::omitted;
 pub(crate) use program_files::ProgramFiles;
 

@@ -55,11 +55,6 @@ impl MiningJob {
         self.difficulties.get(usize::from(stream)).copied().unwrap_or(u64::MAX)
     }
 
-    /// Builds a block of each stream. See [`MiningJob::build`].
-    pub fn build_all(&self, now: u64) -> Vec<Template> {
-        self.spec.streams().map(|(number, stream)| self.build_for(number, &stream, now)).collect()
-    }
-
     /// Builds a block of the first stream with the transactions that can be executed and fit. `now`
     /// is Unix milliseconds.
     ///

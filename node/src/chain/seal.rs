@@ -514,7 +514,11 @@ mod tests {
         for height in 1..=30u64 {
             let mut job = ledger.mining_job(miner);
             job.transactions = vec![pay(0, height / 3 * 3, 1, 1), pay(0, height / 3 * 3 + 1, 1, 1)];
-            let templates = job.build_all(ledger.tip().time + 1_000);
+            let now = ledger.tip().time + 1_000;
+            let templates: Vec<_> = spec
+                .streams()
+                .map(|(number, stream)| job.build_for(number, &stream, now))
+                .collect();
             assert_eq!(
                 templates.iter().map(|template| template.block.header.stream).collect::<Vec<_>>(),
                 [0, 1, 2]

@@ -129,8 +129,6 @@ pub const MAX_BOOK_ADDRESSES: usize = 100_000;
 /// The address book's capacity for addresses that have never answered; the rest is for tried ones.
 /// The ratio is that of Bitcoin Core's tables.
 pub const NEW_ADDRESSES: usize = 8_000;
-/// The address book's capacity for addresses that have answered before.
-pub const TRIED_ADDRESSES: usize = BOOK_ADDRESSES - NEW_ADDRESSES;
 /// The maximum number of untried addresses from one source in the address book: as many as one
 /// answer contains.
 pub const ADDRESSES_PER_SOURCE: usize = 1_000;
@@ -374,9 +372,6 @@ pub const ANNOUNCE_TO_NEW: usize = 1_000;
 /// The maximum bytes of transactions in one message. This is far below the size limit of such a
 /// message, so that other messages don't wait long behind it.
 pub const TRANSACTIONS_BYTES: usize = 64 * 1024;
-/// Number of peers of a typical node.
-#[deprecated(since = "0.1.1", note = "nothing depends on it")]
-pub const TYPICAL_PEERS: usize = 8;
 /// How long the node caches its answer to requests for the best transactions in its mempool.
 pub const MEMPOOL_ANSWER: Duration = Duration::from_secs(1);
 /// Interval at which transactions older than an hour are removed from the mempool.
@@ -658,20 +653,6 @@ pub const PUBLISH_RATE: u64 = 250;
 pub const fn publish_cost(bytes: usize) -> u64 {
     1 + bytes as u64 / 1_024
 }
-/// The maximum burst of announcements of unknown published messages that earlier releases accepted
-/// from a peer.
-#[deprecated(
-    since = "0.1.6",
-    note = "a node remembers the last `PUBLICATIONS` announcements of every peer"
-)]
-pub const ANNOUNCE_BURST: u64 = 2_000;
-/// The announcements of unknown messages per second that earlier releases accepted from a peer; see
-/// [`ANNOUNCE_BURST`].
-#[deprecated(
-    since = "0.1.6",
-    note = "a node remembers the last `PUBLICATIONS` announcements of every peer"
-)]
-pub const ANNOUNCE_RATE: u64 = 1_000;
 /// The size in bytes above which published messages are announced instead of pushed. Such messages
 /// exceed what TCP sends in its first flight, so their redundant copies would cost more than the
 /// round trip that they save.
@@ -684,12 +665,6 @@ pub const PUBLICATIONS: usize = 1_024;
 /// The number of former peers that a node on a public network remembers, so that it can offer them
 /// its chat messages when they return.
 pub(super) const FORMER_READERS: usize = 4_096;
-/// The number of announcing peers that earlier releases remembered for each published message.
-#[deprecated(
-    since = "0.1.6",
-    note = "a node remembers the last `PUBLICATIONS` announcements of every peer"
-)]
-pub const ANNOUNCERS: usize = 8;
 /// The maximum number of kinds of custom messages that are counted separately. It is limited
 /// because peers choose the kinds' names.
 pub const CUSTOM_KINDS: usize = 32;

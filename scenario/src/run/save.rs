@@ -212,6 +212,7 @@ mod tests {
     use super::*;
     use crate::preset::{Plan, read_fault};
     use crate::run::FaultScheduler;
+    use crate::state::model::UndoTarget;
     use crate::values::{LinkChange, Selection};
     use proptest::collection::vec;
     use proptest::option;
@@ -339,7 +340,7 @@ mod tests {
                 now += Duration::from_nanos(wait >> 14);
                 scheduler.advance(now);
                 if undoes {
-                    scheduler.undo_all(now);
+                    let _ = scheduler.undo(now, UndoTarget::AllFaults);
                 }
                 let _ = scheduler.inject(now, fault, duration);
             }

@@ -23,19 +23,8 @@ pub(super) const MAX_PRESET: usize = 1_000_000;
 const MAX_SWEEP_PREFIX: usize = 40;
 
 /// The first line of manifests that are too large for `kubectl apply`.
-pub const SERVER_SIDE: &str =
+pub(super) const SERVER_SIDE: &str =
     "# Too large for a plain `kubectl apply`: use `kubectl apply --server-side --filename FILE`.\n";
-
-/// Generates the manifests of a Kubernetes Job that runs a sweep on `pods` pods. `text` is the file
-/// of the preset, and `options` are those of `rumormill sweep`.
-pub fn sweep_job(
-    preset: &Preset,
-    text: &str,
-    options: Vec<String>,
-    pods: u32,
-) -> Result<String, ExportError> {
-    job_manifests(preset, text, options, pods, None).map(|job| job.text)
-}
 
 pub(crate) struct JobManifests {
     pub(crate) text: String,
@@ -45,8 +34,9 @@ pub(crate) struct JobManifests {
     pub(crate) results_pod: String,
 }
 
-/// Generates the manifests of a Kubernetes Job that runs a sweep on `pods` pods. `programs` are the
-/// files of its protocol programs, if it has any.
+/// Generates the manifests of a Kubernetes Job that runs a sweep on `pods` pods. `text` is the file
+/// of the preset, `options` are those of `rumormill sweep`, and `programs` are the files of its
+/// protocol programs, if it has any.
 pub(crate) fn job_manifests(
     preset: &Preset,
     text: &str,

@@ -7,7 +7,6 @@ mod stateful_set;
 mod tests;
 
 pub(crate) use job::job_manifests;
-pub use job::{SERVER_SIDE, sweep_job};
 pub(super) use stateful_set::files;
 
 use super::USER;

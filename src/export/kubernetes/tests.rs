@@ -1,6 +1,6 @@
-use super::job::MAX_PRESET;
+use super::job::{MAX_PRESET, SERVER_SIDE};
 use super::stateful_set::stateful_set;
-use super::{SERVER_SIDE, files, sweep_job};
+use super::{files, job_manifests};
 use crate::export::capacity::Capacity;
 use rumormill_scenario::Preset;
 use serde_json::json;
@@ -17,7 +17,9 @@ fn large_manifests_can_be_applied() {
     assert!(configs.len() > 1 && configs.iter().all(|text| size(text) < 256 << 10));
     assert_eq!(configs.iter().map(|text| text.matches(".toml:").count()).sum::<usize>(), 200);
     assert_eq!(files["stateful-set.yaml"].matches("configMap:").count(), configs.len());
-    let job = |bytes: usize| sweep_job(&mesh, &"#\n".repeat(bytes / 2), Vec::new(), 1).unwrap();
+    let job = |bytes: usize| {
+        job_manifests(&mesh, &"#\n".repeat(bytes / 2), Vec::new(), 1, None).unwrap().text
+    };
     assert!(job(200_000).starts_with(SERVER_SIDE) && !job(100_000).contains("server-side"));
 }
 
@@ -37,7 +39,7 @@ fn new_token_replaces_the_pods() {
 fn pods_run_all_parts_of_the_study() {
     let preset = Preset { name: "My study".to_owned(), ..Preset::find("mesh-16").unwrap() };
     let options = ["--vary", "title=$(HOME),b"].map(str::to_owned).to_vec();
-    let text = sweep_job(&preset, "title = \"a\"\n", options, 16).unwrap();
+    let text = job_manifests(&preset, "title = \"a\"\n", options, 16, None).unwrap().text;
     let kinds: Vec<_> = text.lines().filter_map(|line| line.strip_prefix("kind: ")).collect();
     assert_eq!(kinds, ["ConfigMap", "PersistentVolumeClaim", "Job", "Pod"], "{text}");
     for part in [
@@ -56,7 +58,7 @@ fn pods_run_all_parts_of_the_study() {
     let start = "title = \"T\"\nabout = \"A\"\nseed = 1\n[nodes]\n[topology]\n";
     let preset =
         Preset::parse("mine", &format!("{start}file = {:?}", network.to_string_lossy())).unwrap();
-    let text = sweep_job(&preset, "title = \"a\"\n", Vec::new(), 1).unwrap();
+    let text = job_manifests(&preset, "title = \"a\"\n", Vec::new(), 1, None).unwrap().text;
     for part in [
         "    source,target\n    a,b\n",
         "key: network\n",
@@ -66,8 +68,9 @@ fn pods_run_all_parts_of_the_study() {
         assert!(text.contains(part), "{part}: {text}");
     }
     assert!(
-        sweep_job(&preset, &"#".repeat(MAX_PRESET + 1), Vec::new(), 1)
-            .unwrap_err()
+        job_manifests(&preset, &"#".repeat(MAX_PRESET + 1), Vec::new(), 1, None)
+            .err()
+            .unwrap()
             .to_string()
             .contains("ConfigMap")
     );
@@ -78,7 +81,9 @@ fn sweeps_share_their_objects_only_if_they_are_the_same() {
     let preset = Preset { name: "x".repeat(100), ..Preset::find("hello").unwrap() };
     let names = |text: &str, seeds: &str, pods: u32| {
         let job =
-            sweep_job(&preset, text, vec!["--seeds".to_owned(), seeds.to_owned()], pods).unwrap();
+            job_manifests(&preset, text, vec!["--seeds".to_owned(), seeds.to_owned()], pods, None)
+                .unwrap()
+                .text;
         let names = job.lines().filter_map(|line| line.strip_prefix("  name: "));
         names.map(str::to_owned).collect::<Vec<_>>()
     };

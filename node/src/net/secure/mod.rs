@@ -63,9 +63,6 @@ impl Transport {
     pub const VARIANTS: &[Self] = &[Self::Noise, Self::Tls, Self::Plain, Self::Quic];
     /// The transports over TCP.
     pub const OVER_TCP: [Self; 3] = [Self::Noise, Self::Tls, Self::Plain];
-    /// The transports over TCP.
-    #[deprecated(note = "use `VARIANTS` or `OVER_TCP`")]
-    pub const ALL: [Self; 3] = Self::OVER_TCP;
 
     /// The name that [`FromStr`] parses.
     pub const fn name(self) -> &'static str {

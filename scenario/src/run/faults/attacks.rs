@@ -19,7 +19,7 @@ impl FaultScheduler {
     /// Checks that a node is honest, running and not paused, so that it can be made to attack.
     ///
     /// # Errors
-    /// A message for the user, unless the node is honest and can take an order.
+    /// A message for the user, if it is not.
     fn check_honest(&self, node: u32) -> Result<(), String> {
         // A pause has the same preconditions: room for a fault, and a node that exists and runs.
         self.check(&Fault::Pause(node.into()))?;
@@ -48,7 +48,7 @@ impl FaultScheduler {
     ///
     /// # Errors
     /// Why the node can't.
-    pub(in crate::run) fn check_misconduct(
+    fn check_misconduct(
         &self,
         node: u32,
         how: Misconduct,

@@ -29,26 +29,10 @@ impl FaultScheduler {
         }
     }
 
-    /// Injects a manual fault, with its values capped at the limits of presets. Returns a
-    /// description of what was done, which names the limits that were exceeded.
-    ///
-    /// Excessive values aren't refused, because older RPC clients may send them, and `:save` must
-    /// still write a valid preset.
-    ///
-    /// # Errors
-    /// A message for the user if it would have no effect.
-    pub fn inject(
-        &mut self,
-        elapsed: Duration,
-        fault: Fault,
-        duration: Option<Duration>,
-    ) -> Result<String, String> {
-        let receipt =
-            self.begin(elapsed, fault, duration).map_err(|refusal| refusal.to_string())?;
-        Ok(receipt.text)
-    }
-
     /// Checks and begins a fault at the user's request, of one of the kinds that a preset can have.
+    ///
+    /// Values beyond the limits of presets are capped, so that `:save` writes a valid preset. The
+    /// receipt names the limits that were exceeded.
     pub(super) fn begin(
         &mut self,
         at: Duration,

@@ -17,33 +17,6 @@ use rumormill_node::proto::{Command, Event, NodeEvent, SyncPhase};
 use std::time::Duration;
 
 impl FaultScheduler {
-    /// Ends a pause of a node that the user has injected. Returns a description of what was done.
-    ///
-    /// # Errors
-    /// A message for the user if the node is not paused, or is paused by the scenario.
-    pub fn resume(&mut self, elapsed: Duration, node: u32) -> Result<String, String> {
-        self.undo_in_words(elapsed, UndoTarget::Pause(node))
-    }
-
-    /// Ends the fault with this number, or the latest one. Returns a description of what was done.
-    ///
-    /// # Errors
-    /// A message for the user if there is no such fault.
-    pub fn undo(&mut self, elapsed: Duration, number: Option<u32>) -> Result<String, String> {
-        self.undo_in_words(elapsed, UndoTarget::Fault(number))
-    }
-
-    /// Ends all faults. Returns how many there were.
-    pub fn undo_all(&mut self, elapsed: Duration) -> usize {
-        let count = self.in_force.faults().count();
-        self.undo_on_request(elapsed, UndoTarget::AllFaults).map_or(0, |_| count)
-    }
-
-    fn undo_in_words(&mut self, at: Duration, target: UndoTarget) -> Result<String, String> {
-        let receipt = self.undo_on_request(at, target).map_err(|refusal| refusal.to_string())?;
-        Ok(receipt.text)
-    }
-
     /// Undoes a fault or change at the user's request.
     pub(super) fn undo_on_request(&mut self, at: Duration, target: UndoTarget) -> Answer {
         let ended = self.in_force.undo(target, &self.names)?;

@@ -2,7 +2,7 @@ use super::*;
 use crate::limits::MAX_FAULTS;
 use crate::preset::TrafficRate;
 use crate::run::backend::NodeAction;
-use crate::state::model::FaultKind;
+use crate::state::model::{FaultKind, FaultRequest, UndoTarget};
 use crate::values::LinkChange;
 use rumormill_node::proto::Command;
 
@@ -13,6 +13,27 @@ mod undo;
 
 const S: Duration = Duration::from_secs(1);
 const MS: Duration = Duration::from_millis(1);
+
+/// Shorthands for the requests of a user. Each returns the text of the receipt or of the refusal.
+impl FaultScheduler {
+    pub(crate) fn inject(
+        &mut self,
+        at: Duration,
+        kind: Fault,
+        duration: Option<Duration>,
+    ) -> Result<String, String> {
+        self.answer(at, &FaultRequest::Inject(TimedFault { kind, duration }))
+    }
+
+    pub(crate) fn undo(&mut self, at: Duration, target: UndoTarget) -> Result<String, String> {
+        self.answer(at, &FaultRequest::Undo(target))
+    }
+
+    fn answer(&mut self, at: Duration, request: &FaultRequest) -> Result<String, String> {
+        let receipt = self.perform(at, request).map_err(|refusal| refusal.to_string())?;
+        Ok(receipt.text)
+    }
+}
 
 fn base() -> LinkConditions {
     LinkConditions { latency: 10 * MS, ..Default::default() }
@@ -104,16 +125,22 @@ fn ending_a_link_fault_keeps_overlapping_ones() {
     assert_eq!(description, "fault #3: latency 300ms n0 -> n1");
     let link = |scheduler: &FaultScheduler| scheduler.applied.links[&(0, 1)];
     assert_eq!(link(&scheduler), LinkConditions { latency: 300 * MS, loss: 200_000, ..base() });
-    scheduler.undo(S, Some(3)).unwrap();
+    scheduler.undo(S, UndoTarget::Fault(Some(3))).unwrap();
     assert_eq!(link(&scheduler), LinkConditions { latency: 100 * MS, loss: 200_000, ..base() });
-    scheduler.undo(S, Some(1)).unwrap();
+    scheduler.undo(S, UndoTarget::Fault(Some(1))).unwrap();
     assert_eq!(link(&scheduler), LinkConditions { loss: 200_000, ..base() });
     scheduler.actions.clear();
-    assert_eq!(scheduler.undo(S, None).unwrap(), "undid fault #2: loss 20% n0 -> n1");
-    assert_eq!(scheduler.actions, [set_link(0, 1, base())]);
-    assert_eq!(scheduler.undo(S, None), Err("no fault is active: there is nothing to undo".into()));
     assert_eq!(
-        scheduler.undo(S, Some(2)),
+        scheduler.undo(S, UndoTarget::Fault(None)).unwrap(),
+        "undid fault #2: loss 20% n0 -> n1"
+    );
+    assert_eq!(scheduler.actions, [set_link(0, 1, base())]);
+    assert_eq!(
+        scheduler.undo(S, UndoTarget::Fault(None)),
+        Err("no fault is active: there is nothing to undo".into())
+    );
+    assert_eq!(
+        scheduler.undo(S, UndoTarget::Fault(Some(2))),
         Err("fault #2 is not active: choose one from the list of faults".into())
     );
     assert_eq!(scheduler.applied.links[&(1, 0)], base());
@@ -291,7 +318,7 @@ fn restarted_node_keeps_its_active_faults() {
         ]
     );
     scheduler.actions.clear();
-    assert_eq!(scheduler.undo_all(2 * S), 3);
+    scheduler.undo(2 * S, UndoTarget::AllFaults).unwrap();
     assert_eq!(scheduler.actions, [disk_full(1, false), pause(1, false), skew(1, 0)]);
 }
 
@@ -302,10 +329,10 @@ fn paused_node_is_resumed() {
         scheduler.inject(S, Fault::Pause(nodes([2])), Some(30 * S)).unwrap(),
         "fault #1: pause n2 for 30s"
     );
-    assert_eq!(scheduler.resume(4 * S, 2).unwrap(), "undid fault #1: pause n2");
+    assert_eq!(scheduler.undo(4 * S, UndoTarget::Pause(2)).unwrap(), "undid fault #1: pause n2");
     assert_eq!(scheduler.actions, [pause(2, true), pause(2, false)]);
     assert_eq!(scheduler.manual_faults(), [entry(1, Fault::Pause(nodes([2])), Some(3))]);
-    assert_eq!(scheduler.resume(5 * S, 2).unwrap_err(), "n2 is not paused");
+    assert_eq!(scheduler.undo(5 * S, UndoTarget::Pause(2)).unwrap_err(), "n2 is not paused");
 }
 
 #[test]
@@ -316,11 +343,11 @@ fn pause_of_the_scenario_ends_only_with_its_fault() {
     scheduler.inject(Duration::ZERO, Fault::Pause(nodes([3])), None).unwrap();
     scheduler.advance(S);
     assert_eq!(
-        scheduler.resume(2 * S, 2).unwrap_err(),
+        scheduler.undo(2 * S, UndoTarget::Pause(2)).unwrap_err(),
         "n2 is paused by fault #2 of the scenario: undo that one"
     );
     assert_eq!(scheduler.manual_faults().len(), 1);
-    assert_eq!(scheduler.resume(2 * S, 3).unwrap(), "undid fault #1: pause n3");
+    assert_eq!(scheduler.undo(2 * S, UndoTarget::Pause(3)).unwrap(), "undid fault #1: pause n3");
 }
 
 #[test]
@@ -328,9 +355,9 @@ fn manual_faults_repeat_from_a_timeline() {
     let mut manual = started(&plan());
     manual.inject(S, change(0, 1, latency(50)), Some(10 * S)).unwrap();
     manual.inject(2 * S, Fault::Kill(nodes([3])), None).unwrap();
-    manual.undo(5 * S, Some(2)).unwrap();
+    manual.undo(5 * S, UndoTarget::Fault(Some(2))).unwrap();
     manual.inject(6 * S, Fault::Partition { groups: vec![nodes([0, 1])] }, None).unwrap();
-    manual.undo_all(9 * S);
+    manual.undo(9 * S, UndoTarget::AllFaults).unwrap();
 
     let mut again = started(&Plan { timeline: manual.manual_faults().to_vec(), ..plan() });
     again.advance(20 * S);
