@@ -17,33 +17,6 @@ use rumormill_node::proto::{Command, Event, NodeEvent, SyncPhase};
 use std::time::Duration;
 
 impl FaultScheduler {
-    /// Ends a pause of a node that the user has injected. Returns a description of what was done.
-    ///
-    /// # Errors
-    /// A message for the user if the node is not paused, or is paused by the scenario.
-    pub fn resume(&mut self, elapsed: Duration, node: u32) -> Result<String, String> {
-        self.undo_in_words(elapsed, UndoTarget::Pause(node))
-    }
-
-    /// Ends the fault with this number, or the latest one. Returns a description of what was done.
-    ///
-    /// # Errors
-    /// A message for the user if there is no such fault.
-    pub fn undo(&mut self, elapsed: Duration, number: Option<u32>) -> Result<String, String> {
-        self.undo_in_words(elapsed, UndoTarget::Fault(number))
-    }
-
-    /// Ends all faults. Returns how many there were.
-    pub fn undo_all(&mut self, elapsed: Duration) -> usize {
-        let count = self.in_force.faults().count();
-        self.undo_on_request(elapsed, UndoTarget::AllFaults).map_or(0, |_| count)
-    }
-
-    fn undo_in_words(&mut self, at: Duration, target: UndoTarget) -> Result<String, String> {
-        let receipt = self.undo_on_request(at, target).map_err(|refusal| refusal.to_string())?;
-        Ok(receipt.text)
-    }
-
     /// Undoes a fault or change at the user's request.
     pub(super) fn undo_on_request(&mut self, at: Duration, target: UndoTarget) -> Answer {
         let ended = self.in_force.undo(target, &self.names)?;
@@ -118,13 +91,13 @@ impl FaultScheduler {
     }
 
     /// Ends the faults and changes whose awaited event has been observed, and advances the pardons
-    /// of misbehaving nodes. Returns whether any actions, orders or announcements are queued for
-    /// the caller.
+    /// of misbehaving nodes. Returns whether any actions or announcements are queued for the
+    /// caller.
     pub(in crate::run) fn follow_up(&mut self, at: Duration) -> bool {
         let reached = self.in_force.remove(&mut |entry| entry.ending == Ending::Reached);
         self.end_and_log(at, &reached);
         self.advance_pardons(at);
-        !self.actions.is_empty() || !self.orders.is_empty() || !self.news.is_empty()
+        !self.actions.is_empty() || !self.news.is_empty()
     }
 
     /// Ends the faults and changes that have expired or whose awaited event has happened, and logs
