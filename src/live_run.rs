@@ -4,8 +4,8 @@
 use rumormill_node::proto::{EventSink, NodeEvent, Time};
 use rumormill_node::util::lock;
 use rumormill_scenario::measure::{LoadMeter, SpeedMeter};
-use rumormill_scenario::state::diagnosis::Assessment;
-use rumormill_scenario::state::model::{Abilities, Host, HostReport, LogLevel, Snapshot};
+use rumormill_scenario::state::control::{Host, HostReport};
+use rumormill_scenario::state::model::{LogLevel, Snapshot};
 use rumormill_scenario::state::{EventFold, EventQueue, Incident, Record, RunEvent, RunInfo};
 use rumormill_scenario::{clock_lead, system_time};
 use serde_json::value::RawValue;

@@ -57,7 +57,7 @@ pub(super) struct SweepArguments {
     /// sets gets columns only if the first run sets it or an expectation names it.
     ///
     /// Text that a spreadsheet would take for a formula gets a leading apostrophe. If you save the
-    /// file from a spreadsheet, avoid thousands separators, because 1,000 can be ambiguous
+    /// file from a spreadsheet, leave out thousands separators, because 1,000 is ambiguous
     #[arg(long, value_name = "FILE", default_value = "runs.csv")]
     out: PathBuf,
     /// Write an HTML report that says what the varied keys changed, with a chart for each figure

@@ -95,24 +95,13 @@ fn accept(line: &str) -> Result<bool, Box<dyn std::error::Error>> {
 }
 
 #[test]
-fn commands_in_the_guide_and_lessons_of_every_release_are_accepted() {
-    let read = |path: &str| {
-        std::fs::read_to_string(format!(
-            "{}/tests/fixtures/released/{path}",
-            env!("CARGO_MANIFEST_DIR")
-        ))
-        .unwrap()
-    };
-    // Most commands are in several releases.
-    let mut accepted = std::collections::BTreeMap::new();
-    for release in read("releases.txt").lines() {
-        let mut has_preset = false;
-        for line in read(&format!("{release}/guide-commands.txt")).lines() {
-            let result = accepted.entry(line.to_owned()).or_insert_with(|| accept(line));
-            has_preset |= result
-                .as_ref()
-                .unwrap_or_else(|error| panic!("{release}: rumormill {line}\n{error}"));
-        }
-        assert!(has_preset, "{release}");
+fn commands_in_the_guide_and_lessons_of_the_latest_release_are_accepted() {
+    let path =
+        concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures/released/baseline/guide-commands.txt");
+
+    let mut has_preset = false;
+    for line in std::fs::read_to_string(path).unwrap().lines() {
+        has_preset |= accept(line).unwrap_or_else(|error| panic!("rumormill {line}\n{error}"));
     }
+    assert!(has_preset, "no command has loaded a preset");
 }

@@ -12,7 +12,7 @@ use crate::session::{start_runtime, thread_count};
 use crate::shutdown::Shutdown;
 use crate::watch::settings::WatchSettings;
 use crate::watch::{operator, teacher};
-use rumormill_scenario::state::model::ClassTopology;
+use rumormill_scenario::state::control::ClassTopology;
 use std::path::PathBuf;
 use std::process::ExitCode;
 

@@ -8,7 +8,6 @@ use crate::shutdown::{Reason, Shutdown};
 use rumormill_node::util::lock;
 use rumormill_scenario::preset::lessons::LessonRuns;
 use rumormill_scenario::run::{LiveSimulation, SaveRun, save_preset};
-use rumormill_scenario::save_preset;
 use rumormill_ui::{Options, Switching};
 use std::path::Path;
 use std::rc::Rc;

@@ -49,9 +49,8 @@ use printing::Printing;
 use recording::Recording;
 use rumormill_node::proto::{EventSink, Time};
 use rumormill_node::util::lock;
-use rumormill_scenario::state::model::{
-    Answer, Host, HostCommand, HostReport, LogLevel, Snapshot, answer_text,
-};
+use rumormill_scenario::state::control::{Answer, Host, HostCommand, HostReport, answer_text};
+use rumormill_scenario::state::model::{LogLevel, Snapshot};
 use rumormill_scenario::state::{EventQueue, Format, RunEvent, RunInfo, affects_lines};
 use std::sync::atomic::AtomicBool;
 use std::sync::mpsc::{Receiver, channel};

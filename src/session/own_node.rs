@@ -4,7 +4,7 @@ use rumormill_node::chain::{Hash256, SealKind};
 use rumormill_node::net::NodeClient;
 use rumormill_node::proto::Command;
 use rumormill_scenario::run::{NodeAccess, NodeExecutor};
-use rumormill_scenario::state::model::{Answer, NodeRequest, Refusal, Sent};
+use rumormill_scenario::state::control::{Answer, NodeRequest, Refusal, Sent};
 
 /// The index that this process's own node has on its dashboard.
 pub(crate) const INDEX: u32 = 0;

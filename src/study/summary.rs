@@ -9,6 +9,7 @@ use rumormill_scenario::measure::Sample;
 use rumormill_scenario::report::ProtocolFigures;
 use rumormill_scenario::state::model::Verdict;
 use std::path::Path;
+use unicode_width::UnicodeWidthStr;
 
 /// The maximum number of settings that the summary table lists.
 const MAX_ROWS: usize = 100;
@@ -272,7 +273,7 @@ pub(super) fn table(study: &Study, groups: &[Group], width: usize) -> String {
         values.chain(MAIN.iter().map(|(name, _)| *name)).filter_map(shown).collect();
     loop {
         let table = table_of(study, groups, &figures);
-        if figures.len() <= 1 || table.lines().all(|line| line.chars().count() <= width) {
+        if figures.len() <= 1 || table.lines().all(|line| line.width() <= width) {
             return table;
         }
         let constant = figures.iter().rposition(|figure| !Group::differ(groups, *figure));

@@ -5,10 +5,11 @@ use crate::local::{self, Query};
 use crate::session::Outputs;
 use rumormill_scenario::class::Aggregator;
 use rumormill_scenario::state::RunEvent;
-use rumormill_scenario::state::model::{
-    Answer, Capability, CommandEffect, FaultRequest, Host, HostCommand, NodeRequest, NodeState,
-    Receipt, Refusal, RunRequest, Snapshot,
+use rumormill_scenario::state::control::{
+    Answer, Capability, CommandEffect, FaultRequest, Host, HostCommand, NodeRequest, Receipt,
+    Refusal, RunRequest,
 };
+use rumormill_scenario::state::model::{NodeState, Snapshot};
 use std::sync::Arc;
 
 /// Carries out the dashboard's commands on watched nodes, which run in other processes.

@@ -6,7 +6,7 @@ use super::{NodeCommands, conversation, follow};
 use crate::session::Outputs;
 use rumormill_node::proto::EventSink;
 use rumormill_scenario::class::{Aggregator, SourceName};
-use rumormill_scenario::state::model::{Host, HostCommand, PlaybackRequest};
+use rumormill_scenario::state::control::{Host, HostCommand, PlaybackRequest};
 use rumormill_scenario::state::{ConversationReader, Record};
 use std::sync::Arc;
 use tokio::task::AbortHandle;

@@ -7,7 +7,8 @@ use rumormill_node::small_map::SmallMap;
 use rumormill_scenario::PeerAddress;
 use rumormill_scenario::class::{Aggregator, SourceName};
 use rumormill_scenario::run::{NodeAccess, NodeExecutor};
-use rumormill_scenario::state::model::{Answer, Node, NodeRequest, RelayKind, Sent, Snapshot};
+use rumormill_scenario::state::control::{Answer, NodeRequest, Sent};
+use rumormill_scenario::state::model::{Node, Snapshot};
 use std::sync::Arc;
 use tokio::sync::Mutex;
 
@@ -130,7 +131,7 @@ impl NodeAccess for RpcNode<'_> {
 
     async fn mine(&mut self, blocks: u32) -> Result<Option<Sent>, String> {
         let ids = self.client.mining_mine(blocks).await.map_err(|error| error.to_string())?;
-        Ok(ids.first().map(|&id| Sent::Known { kind: RelayKind::Block, id }))
+        Ok(ids.first().map(|&id| Sent::Block(id)))
     }
 
     async fn switch_mining(&mut self, is_on: bool) -> Result<Option<u64>, String> {

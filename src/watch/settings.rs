@@ -5,7 +5,7 @@ use crate::output::guard::Files;
 use crate::output::report::ReportArguments;
 use crate::output::result_file::Force;
 use crate::session::display::DisplayArguments;
-use rumormill_scenario::state::model::ClassTopology;
+use rumormill_scenario::state::control::ClassTopology;
 use std::path::Path;
 
 /// The settings of a `rumormill watch` session. The arguments with the same names describe the

@@ -105,15 +105,13 @@ fn folders_use_only_those_below_them() {
         for path in rust_files(&source) {
             let inside = path.strip_prefix(&source).unwrap();
             let folder = inside.iter().next().unwrap().to_str().unwrap().trim_end_matches(".rs");
-            if matches!(folder, "lib" | "main" | "allocator" | "compat") {
+            if matches!(folder, "lib" | "main" | "allocator") {
                 continue;
             }
             let own = layer(folder)
                 .unwrap_or_else(|| panic!("add {folder} to the order of {}", source.display()));
             let depth = inside.iter().count() - usize::from(path.ends_with("mod.rs"));
-            let code = production_code(&path)
-                .replace(&"super::".repeat(depth), "crate::")
-                .replace("pub use crate::compat::", "");
+            let code = production_code(&path).replace(&"super::".repeat(depth), "crate::");
             for rest in code.split("crate::").skip(1) {
                 let used = rest
                     .split(|c: char| !c.is_alphanumeric() && c != '_')
@@ -131,39 +129,15 @@ fn folders_use_only_those_below_them() {
 }
 
 #[test]
-fn replaced_types_stay_in_compat() {
-    const REPLACED: [&str; 4] =
-        ["UserCommand", "RunCommand", "into_user_command", "into_run_command"];
-
-    let mut conversions = 0;
-    for source in ["src", "scenario/src", "ui/src", "web/src"] {
-        for path in rust_files(&root().join(source)) {
-            let is_compat = path
-                .strip_prefix(root())
-                .unwrap()
-                .iter()
-                .any(|name| name == "compat" || name == "compat.rs");
-
-            for line in production_code(&path).lines() {
-                if REPLACED.iter().any(|name| line.contains(name))
-                    && !line.starts_with("pub use crate::compat::")
-                {
-                    assert!(is_compat, "{} should use `HostCommand`: {line}", path.display());
-                    conversions += 1;
-                }
-            }
-        }
-    }
-    assert!(conversions > 50, "{conversions}");
-}
-
-#[test]
-fn only_compat_deduces_the_host_from_a_seed_or_a_ranking() {
+fn only_a_recordings_header_deduces_the_host() {
     const GUESSES: [&str; 4] =
         ["seed.is_some()", "seed.is_none()", "ranking.is_some()", "ranking.is_none()"];
 
     for source in ["scenario/src/state", "ui/src"] {
         for path in rust_files(&root().join(source)) {
+            if path.ends_with("records/mod.rs") {
+                continue;
+            }
             let code = production_code(&path);
             assert!(
                 !GUESSES.iter().any(|guess| code.contains(guess)),
@@ -175,8 +149,17 @@ fn only_compat_deduces_the_host_from_a_seed_or_a_ranking() {
 }
 
 /// The layers of the state of a run.
-const STATE: [&str; 8] =
-    ["limits", "model", "records", "topics", "fold", "diagnosis", "wording", "run_state"];
+const STATE: [&str; 9] = [
+    "limits",
+    "control",
+    "model",
+    "records",
+    "topics",
+    "fold",
+    "diagnosis",
+    "wording",
+    "run_state",
+];
 
 /// Its topics, after the modules that they share.
 const TOPICS: [&str; 15] = [

@@ -9,7 +9,6 @@ use rumormill_scenario::testing::run::Run;
 use rumormill_scenario::testing::snapshots;
 use rumormill_ui::{App, ColorDepth, Input, Key, KeyCode, Options, ThemeName};
 use std::hint::black_box;
-use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 const ROUNDS: u32 = 100;
@@ -58,7 +57,7 @@ fn frame(transactions: u32) -> Duration {
     app.set_run_snapshot(completed(snapshot));
     let mut screen = Buffer::empty(Rect::new(0, 0, 120, 36));
     let mut press = |code| {
-        app.respond(&Input::Key(Key { code, control: false }));
+        app.command_for(&Input::Key(Key { code, control: false }));
         app.draw(screen.area, &mut screen);
     };
     press(KeyCode::Char('6'));
@@ -73,7 +72,7 @@ fn key_press(nodes: u32) -> Duration {
     app.set_run_snapshot(completed(snapshots::cluster(nodes, snapshots::TICK)));
     let mut screen = Buffer::empty(Rect::new(0, 0, 200, 55));
     let mut press = |code| {
-        app.respond(&Input::Key(Key { code, control: false }));
+        app.command_for(&Input::Key(Key { code, control: false }));
         screen.reset();
         app.draw(screen.area, &mut screen);
     };

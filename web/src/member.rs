@@ -19,7 +19,8 @@ use rumormill_node::util::lock;
 use rumormill_node::wire::Message;
 use rumormill_scenario::class::{Feed, Instruction, Missed, NextLine, Reporter, WAITING};
 use rumormill_scenario::run::BrowserHost;
-use rumormill_scenario::state::model::{Host, HostCommand, HostReport, Snapshot, answer_text};
+use rumormill_scenario::state::control::{Host, HostCommand, HostReport, answer_text};
+use rumormill_scenario::state::model::Snapshot;
 use rumormill_scenario::state::{
     CurrentEvents, EventFold, EventQueue, Record, RunEvent, RunInfo, agent_with_name,
 };

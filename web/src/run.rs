@@ -3,7 +3,8 @@
 use rumormill_scenario::preset::EngineKind;
 use rumormill_scenario::preset::lessons::{self, Lesson};
 use rumormill_scenario::run::{LiveSimulation, SaveRun};
-use rumormill_scenario::state::model::{HostCommand, PlaybackRequest, Snapshot};
+use rumormill_scenario::state::control::{HostCommand, PlaybackRequest};
+use rumormill_scenario::state::model::Snapshot;
 use rumormill_scenario::values::{format, parse_moment};
 use rumormill_scenario::{Preset, Speed, preset_change, preset_with_faults};
 use serde_json::json;

@@ -5,9 +5,8 @@ use crate::run::Run;
 use rumormill_node::chain::{AccountId, NodeId};
 use rumormill_scenario::limits::DEFAULT_FEE;
 use rumormill_scenario::preset::{Sequel, Stage};
-use rumormill_scenario::state::model::{
-    Clock, ClockMode, HostCommand, NodeRequest, Payment, Snapshot,
-};
+use rumormill_scenario::state::control::{HostCommand, NodeRequest};
+use rumormill_scenario::state::model::{Clock, ClockMode, Payment, Snapshot};
 use rumormill_scenario::values::{format, parse_coins};
 use rumormill_ui::App;
 use serde_json::{Value, json};

@@ -93,9 +93,6 @@ pub struct Config {
     /// A network name that separates networks with the same chain and keys, such as a cluster and
     /// its copy. Nodes connect only if their realms are equal.
     pub realm: Option<String>,
-    /// If set, the only nodes that must present this node's realm (its network name); any other may
-    /// dial in without one. Versions before 0.1.4 never have a realm.
-    pub realm_required_of: Option<Arc<[NodeId]>>,
     /// Limits on the message rate of peers, the size of the address book, and how long seen
     /// transactions are remembered.
     pub limits: Limits,
@@ -595,7 +592,6 @@ impl Default for Config {
             neighbors: None,
             dials_only_given: false,
             realm: None,
-            realm_required_of: None,
             ignored: BTreeSet::new(),
             max_per_ip: None,
             address_scope: AddressScope::Any,

@@ -2,7 +2,7 @@
 
 use super::node_requests::{NodeAccess, NodeExecutor};
 use crate::state::ConversationReader;
-use crate::state::model::{
+use crate::state::control::{
     Answer, Capability, FaultRequest, Host, HostCommand, NodeRequest, PlaybackRequest, RunRequest,
     Sent,
 };

@@ -7,7 +7,7 @@ use super::save::preset_name;
 use super::user_changes;
 use crate::preset::Fault;
 use crate::state::RunEvent;
-use crate::state::model::{
+use crate::state::control::{
     Answer, Capability, FaultRequest, Host, HostCommand, HostReport, NodeRequest, PlaybackRequest,
     Receipt, Refusal, RunRequest, Sent, answer_text,
 };

@@ -4,7 +4,7 @@
 use super::backend::{Action, NodeAction};
 use super::runner::ScenarioRunner;
 use crate::preset::Payment;
-use crate::state::model::{CommandEffect, Receipt, RelayKind, Sent};
+use crate::state::control::{CommandEffect, Receipt, Sent};
 use crate::state::{Happening, RunEvent};
 use crate::values::format;
 use rumormill_node::proto::{Command, Counters, Time};
@@ -77,7 +77,7 @@ impl ScenarioRunner<'_> {
         let to = self.cluster.backend.id(to)?.account();
         let id =
             self.cluster.backend.originate(from, Command::Transfer { to, amount, fee }).ok()??;
-        Some(Sent::Known { kind: RelayKind::Transaction, id })
+        Some(Sent::Payment(id))
     }
 
     fn apply_actions(&mut self) {

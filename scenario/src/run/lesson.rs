@@ -5,7 +5,8 @@ use crate::preset::variable::{UNKNOWN, fill};
 use crate::preset::{
     Comparison, Mention, Moment, Preset, Scene, Stage, StageFigure, StagePanel, Subject,
 };
-use crate::state::model::{Abilities, ClockMode, HostCommand, PlaybackRequest, Snapshot};
+use crate::state::control::{Abilities, HostCommand, PlaybackRequest};
+use crate::state::model::{ClockMode, Snapshot};
 use rumormill_node::util::sanitize;
 use std::sync::Arc;
 

@@ -2,7 +2,7 @@
 
 use crate::measure::Outcome;
 use crate::state::RunEvent;
-use crate::state::model::HostReport;
+use crate::state::control::HostReport;
 use rumormill_node::proto::Time;
 use std::time::Duration;
 

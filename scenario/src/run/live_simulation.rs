@@ -6,7 +6,8 @@ use super::{Readers, RunListener, RunSettings, SavePreset, Scenario, ScenarioRun
 use crate::measure::{Outcome, SpeedMeter};
 use crate::preset::lessons::LessonRuns;
 use crate::preset::{EngineKind, Preset, TimelineEntry};
-use crate::state::model::{HostCommand, HostReport, Snapshot};
+use crate::state::control::{HostCommand, HostReport};
+use crate::state::model::Snapshot;
 use crate::state::{EventFold, EventQueue, Record, RunEvent, RunInfo};
 use crate::values::Speed;
 use rumormill_node::proto::Time;

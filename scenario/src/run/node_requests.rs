@@ -3,7 +3,7 @@
 //! Every host passes its requests to a [`NodeExecutor`]. They differ only in their [`NodeAccess`]:
 //! a task in this process, a simulation, a cluster's backend, or an RPC client.
 
-use crate::state::model::{Answer, CommandEffect, NodeRequest, Receipt, Refusal, RelayKind, Sent};
+use crate::state::control::{Answer, CommandEffect, NodeRequest, Receipt, Refusal, Sent};
 use crate::values::format::{coins, plural};
 use crate::values::{PEER_FORMAT, PeerAddress};
 use rumormill_node::chain::{Hash256, NodeId, Transfer};
@@ -236,12 +236,8 @@ impl Translation {
     /// any payment or message that it has created.
     fn receipt(self, name: &str, id: Option<Hash256>) -> Receipt {
         let effect = match (&self.command, id) {
-            (Command::Publish { .. }, Some(id)) => {
-                CommandEffect::Sent(Sent::Known { kind: RelayKind::Message, id })
-            }
-            (Command::Transfer { .. }, Some(id)) => {
-                CommandEffect::Sent(Sent::Known { kind: RelayKind::Transaction, id })
-            }
+            (Command::Publish { .. }, Some(id)) => CommandEffect::Sent(Sent::Message(id)),
+            (Command::Transfer { .. }, Some(id)) => CommandEffect::Sent(Sent::Payment(id)),
             _ => self.effect,
         };
         Receipt { text: format!("{name} {}", self.description), effect }

@@ -20,7 +20,7 @@ use super::user_changes;
 use crate::measure::{ExpectationChecker, Outcome};
 use crate::preset::{Preset, TimelineEntry};
 use crate::state::RunEvent;
-use crate::state::model::{Host, HostReport};
+use crate::state::control::{Host, HostReport};
 use rumormill_node::proto::Command;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{Receiver, RecvTimeoutError};

@@ -202,7 +202,7 @@ mod tests {
     use super::*;
     use crate::preset::{Plan, read_fault};
     use crate::run::FaultScheduler;
-    use crate::state::model::UndoTarget;
+    use crate::state::control::UndoTarget;
     use crate::values::{LinkChange, Selection};
     use proptest::collection::vec;
     use proptest::option;

@@ -21,21 +21,23 @@
 //! Each layer uses only those above it in this list.
 //!
 //! 1. [`limits`] has the bounds of all lists.
-//! 2. [`model`] is what comes out: the public types of a snapshot.
-//! 3. `records` is what comes in, and its queue.
-//! 4. `topics` is the private core. Each topic owns its data, how events change it, and its saved
+//! 2. [`control`] has the commands, their hosts and their answers.
+//! 3. [`model`] is what comes out: the public types of a snapshot.
+//! 4. `records` is what comes in, and its queue.
+//! 5. `topics` is the private core. Each topic owns its data, how events change it, and its saved
 //!    form.
-//! 5. `fold` routes events to the topics, fills snapshots, and saves and restores the history for a
+//! 6. `fold` routes events to the topics, fills snapshots, and saves and restores the history for a
 //!    watcher.
-//! 6. [`diagnosis`] finds and explains the problems in a snapshot, and ranks the conditions of its
+//! 7. [`diagnosis`] finds and explains the problems in a snapshot, and ranks the conditions of its
 //!    nodes and links.
-//! 7. `wording` puts events into words: log lines, incidents, notes and [`Lines`].
-//! 8. `run_state` has [`RunState`], which calls the others in order.
+//! 8. `wording` puts events into words: log lines, incidents, notes and [`Lines`].
+//! 9. `run_state` has [`RunState`], which calls the others in order.
 //!
 //! To show a new fact, keep it in its topic, add a field to the [`model`], and fill that in the
 //! same topic. The history carries it to a watcher without further code; a test asks you to approve
 //! the new saved field.
 
+pub mod control;
 pub mod diagnosis;
 mod fold;
 pub mod limits;

@@ -2,7 +2,8 @@
 
 use crate::preset::{BUILT_IN, Plan, Preset};
 use crate::run::{Readers, RunListener, RunSettings, Scenario};
-use crate::state::model::{HostReport, Snapshot};
+use crate::state::control::HostReport;
+use crate::state::model::Snapshot;
 use crate::state::{RunEvent, RunInfo, RunState};
 use crate::values::Speed;
 use rumormill_node::proto::{EventSink, Time};

@@ -6,10 +6,10 @@ use super::{Call, NoParameters, Registry, RpcError, find_node};
 use rumormill_node::proto::{Command, Mining, State};
 use rumormill_scenario::limits::DEFAULT_MISCONDUCT;
 use rumormill_scenario::preset::Fault;
-use rumormill_scenario::state::model::{
-    Answer, FaultLine, FaultRequest, HostCommand, Misconduct, NodeRequest, Refusal, RunRequest,
-    Snapshot, UndoTarget,
+use rumormill_scenario::state::control::{
+    Answer, FaultRequest, HostCommand, Misconduct, NodeRequest, Refusal, RunRequest, UndoTarget,
 };
+use rumormill_scenario::state::model::{FaultLine, Snapshot};
 use rumormill_scenario::values::{LinkChange, parse_share};
 use rumormill_scenario::{CommandRequest, read_fault};
 use schemars::JsonSchema;

@@ -167,7 +167,7 @@ impl Brief {
         if now >= self.status_due && self.pending.iter().all(|line| line.kind != Kind::State) {
             self.pending.push(Line { time: now, kind: Kind::State, text: self.status(&snapshot) });
         }
-        snapshot.snapshot
+        snapshot
     }
 
     /// Adds a pending line for an event of the dashboard, if it has settled by `until` and has no

@@ -17,7 +17,7 @@ use crate::shutdown::{Reason, Shutdown};
 use rumormill_scenario::preset::TimelineEntry;
 use rumormill_scenario::run::{SavePreset, save_preset};
 use rumormill_scenario::state::RunEvent;
-use rumormill_scenario::state::model::{Host, HostCommand};
+use rumormill_scenario::state::control::{Host, HostCommand};
 use rumormill_scenario::{Backend, CommandRequest, Scenario, Speed};
 use std::path::Path;
 use std::sync::Arc;

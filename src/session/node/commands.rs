@@ -6,7 +6,7 @@ use crate::session::{Outputs, own_node};
 use rumormill_node::Node;
 use rumormill_node::proto::{Command, EventSink, NodeEvent};
 use rumormill_scenario::run::OwnFaults;
-use rumormill_scenario::state::model::{
+use rumormill_scenario::state::control::{
     Answer, Capability, FaultRequest, Host, HostCommand, HostReport, NodeRequest, PlaybackRequest,
     Receipt, RunRequest, Undoable,
 };

@@ -5,7 +5,7 @@ use super::plan::StartPlan;
 use crate::config::Settings;
 use crate::session::Outputs;
 use crate::session::own_address::AddressWatcher;
-use rumormill_scenario::state::model::{HostReport, JoinHints};
+use rumormill_scenario::state::control::{HostReport, JoinHints};
 use std::net::{IpAddr, SocketAddr};
 use std::path::Path;
 

@@ -10,7 +10,8 @@ use clap::ValueEnum;
 use rumormill_node::chain::{ChainSpec, NodeId, SealKind};
 use rumormill_node::net::Transport;
 use rumormill_node::proto::{Config, Failure, Time};
-use rumormill_scenario::state::model::{Host, HostKind, RunKind};
+use rumormill_scenario::state::control::{Host, HostKind};
+use rumormill_scenario::state::model::RunKind;
 use rumormill_scenario::state::{RunInfo, agent_with_name, default_name, diagnosis};
 use std::net::SocketAddr;
 use std::num::NonZeroUsize;
@@ -299,7 +300,7 @@ mod tests {
     use clap::{Args, Command, FromArgMatches};
     use rumormill_node::chain::KeyPair;
     use rumormill_scenario::state::Format;
-    use rumormill_scenario::state::model::Capability;
+    use rumormill_scenario::state::control::Capability;
     use std::path::Path;
 
     /// Checks the plan of `rumormill node` with these arguments, on a terminal unless they say

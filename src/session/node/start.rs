@@ -23,7 +23,7 @@ use rumormill_node::store::limits::CHAIN_FILE;
 use rumormill_node::store::plot_file::{self, PlotFile};
 use rumormill_scenario::class::{Follower, Instruction, Reporter};
 use rumormill_scenario::run::{DeletionWatch, OwnFaults};
-use rumormill_scenario::state::model::{Capability, HostCommand};
+use rumormill_scenario::state::control::{Capability, HostCommand};
 use rumormill_scenario::{NodeClients, system_time};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;

@@ -3,7 +3,7 @@
 use super::presenter::{DESKTOP, PROJECTOR, Presenter};
 use super::{demo, lesson, small_preset};
 use rumormill_scenario::Preset;
-use rumormill_scenario::state::model::{HostCommand, PlaybackRequest};
+use rumormill_scenario::state::control::{HostCommand, PlaybackRequest};
 use rumormill_ui::{Input, Key, KeyCode, KeyMap, Options, Switching};
 use std::time::Duration;
 

@@ -3,7 +3,7 @@
 
 use super::lesson;
 use super::presenter::{DESKTOP, PROJECTOR, Presenter};
-use rumormill_scenario::state::model::{HostCommand, PlaybackRequest};
+use rumormill_scenario::state::control::{HostCommand, PlaybackRequest};
 use rumormill_ui::{Input, Key, KeyCode};
 use std::time::Duration;
 

@@ -11,7 +11,8 @@ use rand::{RngExt as _, SeedableRng as _, rngs::ChaCha8Rng};
 use rumormill_node::chain::PaymentStatus;
 use rumormill_scenario::Selection;
 use rumormill_scenario::preset::{DEMOS, Trigger, When};
-use rumormill_scenario::state::model::{BlockPlace, HostCommand, Node, PlaybackRequest, Snapshot};
+use rumormill_scenario::state::control::{HostCommand, PlaybackRequest};
+use rumormill_scenario::state::model::{BlockPlace, Node, Snapshot};
 use std::collections::BTreeSet;
 
 /// The values that a note has in place of the names in a text; `None` if it isn't made from that

@@ -8,7 +8,7 @@ use crate::keys::{Action, InputMode};
 use crate::panels::footer::has_use;
 use crate::state::location::Overlay;
 use crate::state::pacing::Approach;
-use rumormill_scenario::state::model::HostCommand;
+use rumormill_scenario::state::control::HostCommand;
 
 impl App {
     /// Returns the actions that apply to the current view, by their names in the configuration.

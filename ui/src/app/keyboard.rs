@@ -8,7 +8,7 @@ use crate::input::outcome::Outcome;
 use crate::input::popup::PopUp;
 use crate::keys::{Action, CONTROL_C, Input, InputMode, Key, KeyCode};
 use crate::state::Switching;
-use rumormill_scenario::state::model::HostCommand;
+use rumormill_scenario::state::control::HostCommand;
 
 impl App {
     /// Returns whether a key requests to suspend the process (Ctrl-Z).

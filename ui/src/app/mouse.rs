@@ -4,7 +4,7 @@ use super::App;
 use crate::keys::Action;
 use crate::state::Hit;
 use crate::state::location::Overlay;
-use rumormill_scenario::state::model::HostCommand;
+use rumormill_scenario::state::control::HostCommand;
 
 /// Rows that the mouse wheel scrolls by.
 const WHEEL_ROWS: usize = 3;

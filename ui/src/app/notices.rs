@@ -5,9 +5,8 @@
 //! speed.
 
 use crate::state::UiState;
-use rumormill_scenario::state::model::{
-    Answer, HostCommand, PlaybackRequest, Snapshot, answer_text,
-};
+use rumormill_scenario::state::control::{Answer, HostCommand, PlaybackRequest, answer_text};
+use rumormill_scenario::state::model::Snapshot;
 
 /// How long a notice or the explanation of the selection stays on the screen, in snapshots: six
 /// seconds.

@@ -20,7 +20,7 @@ use crate::stage;
 use crate::state::location::{Location, Overlay, Screen};
 use crate::state::{Switching, UiState};
 use crate::view_id::ViewId;
-use rumormill_scenario::state::model::{HostCommand, PlaybackRequest};
+use rumormill_scenario::state::control::{HostCommand, PlaybackRequest};
 
 impl App {
     /// Handles whatever the user does. Returns the command that the run has to carry out, if any.

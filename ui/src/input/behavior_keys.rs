@@ -6,10 +6,10 @@ use super::popup::PopUp;
 use crate::keys::Action;
 use crate::state::UiState;
 use rumormill_scenario::limits::DEFAULT_MISCONDUCT;
-use rumormill_scenario::state::model::{
-    Capability, FaultKind, FaultRequest, HostCommand, Misconduct, NodeRequest, RunRequest,
-    UndoTarget,
+use rumormill_scenario::state::control::{
+    Capability, FaultRequest, HostCommand, Misconduct, NodeRequest, RunRequest, UndoTarget,
 };
+use rumormill_scenario::state::model::FaultKind;
 use std::time::Duration;
 
 /// The default duration of a single node's misbehavior. It is long enough for the node to get

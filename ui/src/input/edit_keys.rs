@@ -6,7 +6,8 @@ use super::popup::PopUp;
 use crate::keys::Action;
 use crate::state::UiState;
 use rumormill_scenario::preset::{DoubleSpend, Fault};
-use rumormill_scenario::state::model::{FaultRequest, HostCommand, Snapshot};
+use rumormill_scenario::state::control::{FaultRequest, HostCommand};
+use rumormill_scenario::state::model::Snapshot;
 use rumormill_scenario::values::{Selection, format};
 use std::time::Duration;
 

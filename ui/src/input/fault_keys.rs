@@ -6,9 +6,10 @@ use super::popup::PopUp;
 use crate::keys::Action;
 use crate::state::UiState;
 use rumormill_scenario::preset::Fault;
-use rumormill_scenario::state::model::{
-    Capability, FaultKind, FaultRequest, HostCommand, HostKind, RunRequest, Snapshot, UndoTarget,
+use rumormill_scenario::state::control::{
+    Capability, FaultRequest, HostCommand, HostKind, RunRequest, UndoTarget,
 };
+use rumormill_scenario::state::model::{FaultKind, Snapshot};
 use rumormill_scenario::values::LinkChange;
 use std::time::Duration;
 

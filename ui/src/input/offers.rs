@@ -6,7 +6,8 @@ use crate::keys::Action;
 use crate::state::UiState;
 use rumormill_scenario::limits::DEFAULT_FEE;
 use rumormill_scenario::preset::DoubleSpend;
-use rumormill_scenario::state::model::{Capability, FaultKind, Node};
+use rumormill_scenario::state::control::Capability;
+use rumormill_scenario::state::model::{FaultKind, Node};
 
 pub(crate) fn works_now(action: Action, ui: &UiState) -> bool {
     use Action::*;

@@ -5,7 +5,8 @@ use crate::keys::Action;
 use crate::state::input_line::MAX_TEXT;
 use crate::state::location::Screen;
 use crate::view_id::ViewId;
-use rumormill_scenario::state::model::{HostCommand, Relay, RelayKind, Snapshot};
+use rumormill_scenario::state::control::HostCommand;
+use rumormill_scenario::state::model::{Relay, RelayKind, Snapshot};
 use std::sync::Arc;
 
 /// What the dashboard has to do after a handler has changed its own state. `App::apply` carries it

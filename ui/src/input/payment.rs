@@ -6,9 +6,8 @@ use super::popup::{PopUp, ValidationError};
 use crate::state::UiState;
 use crate::state::peer_rows::PeerRow;
 use rumormill_scenario::limits::DEFAULT_FEE;
-use rumormill_scenario::state::model::{
-    HostCommand, NodeRequest, Payment, Peer, Snapshot, SyncPhase, Transfer,
-};
+use rumormill_scenario::state::control::{HostCommand, NodeRequest};
+use rumormill_scenario::state::model::{Payment, Peer, Snapshot, SyncPhase, Transfer};
 use rumormill_scenario::state::{fee_warning, lag_warning};
 use rumormill_scenario::values::{self, format};
 

@@ -5,7 +5,7 @@ use crate::state::input_line::{InputLine, MAX_TEXT};
 use crate::widgets::table::Table;
 use rumormill_scenario::limits::{MAX_LATENCY, MAX_MISCONDUCT, MAX_RACE_BLOCKS};
 use rumormill_scenario::preset::{DoubleSpend, Fault, TimedFault};
-use rumormill_scenario::state::model::{FaultRequest, HostCommand, NodeRequest, UndoTarget};
+use rumormill_scenario::state::control::{FaultRequest, HostCommand, NodeRequest, UndoTarget};
 use rumormill_scenario::values::{LinkChange, format};
 use std::borrow::Cow;
 use std::time::Duration;

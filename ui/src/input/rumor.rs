@@ -7,7 +7,7 @@ use super::popup::PopUp;
 use crate::state::UiState;
 use crate::state::input_line::InputLine;
 use rumormill_node::proto::chat::MAX_LENGTH;
-use rumormill_scenario::state::model::{Answer, HostCommand, NodeRequest};
+use rumormill_scenario::state::control::{Answer, HostCommand, NodeRequest};
 use std::collections::VecDeque;
 
 /// The line in which the user of a single node types one rumor after another.

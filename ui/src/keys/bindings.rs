@@ -7,7 +7,7 @@ use super::menu::Group::{self, Act, Fail, Links, Misbehave, Peer};
 use super::menu::{MenuEntry, Wording};
 use super::{Action, InputMode, Key, KeyBinding, KeyCode};
 use crate::view_id::ViewId;
-use rumormill_scenario::state::model::Capability;
+use rumormill_scenario::state::control::Capability;
 use std::sync::LazyLock;
 
 const fn ch(character: char) -> Key {

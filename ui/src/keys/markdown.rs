@@ -5,7 +5,7 @@ use super::bindings::KEY_BINDINGS;
 use super::{Action, KeyBinding, Requires, Scope, view_names};
 use crate::style::glyphs::GlyphSet;
 use crate::view_id::ViewId;
-use rumormill_scenario::state::model::Capability;
+use rumormill_scenario::state::control::Capability;
 use std::fmt::Write as _;
 
 #[derive(Clone, Copy, PartialEq, Eq)]

@@ -17,7 +17,7 @@ pub use markdown::key_table_markdown;
 use menu::MenuEntry;
 pub(crate) use requires::{KeyContext, Requires};
 use rumormill_scenario::preset::EngineKind;
-use rumormill_scenario::state::model::{Abilities, Host, HostKind};
+use rumormill_scenario::state::control::{Abilities, Host, HostKind};
 use std::collections::BTreeSet;
 
 /// An action that a key or a menu entry triggers.

@@ -1,6 +1,7 @@
 //! When a key or a command is available.
 
-use rumormill_scenario::state::model::{Capability, Host, HostKind, Snapshot};
+use rumormill_scenario::state::control::{Capability, Host, HostKind};
+use rumormill_scenario::state::model::Snapshot;
 
 /// The facts that decide which keys are available.
 #[derive(Clone, Copy, Debug, Default)]

@@ -1,5 +1,5 @@
 use super::*;
-use rumormill_scenario::state::model::Capability;
+use rumormill_scenario::state::control::Capability;
 
 fn modes() -> impl Iterator<Item = InputMode> {
     ViewId::ALL.iter().copied().map(InputMode::View).chain([

@@ -6,7 +6,8 @@ use crate::keys::Action;
 use crate::state::{Hit, RenderContext};
 use crate::widgets::list::Cursor;
 use ratatui::layout::Rect;
-use rumormill_scenario::state::model::{Capability, FaultLine};
+use rumormill_scenario::state::control::Capability;
+use rumormill_scenario::state::model::FaultLine;
 use rumormill_scenario::values::format;
 use std::time::Duration;
 

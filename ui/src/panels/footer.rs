@@ -10,9 +10,8 @@ use crate::state::location::Overlay;
 use crate::state::{Hit, RenderContext, Switching, UiState};
 use crate::view_id::ViewId;
 use ratatui::layout::Rect;
-use rumormill_scenario::state::model::{
-    Capability, ClockMode, HostKind, NodeState, ProblemKind, RunKind, Severity,
-};
+use rumormill_scenario::state::control::{Capability, HostKind};
+use rumormill_scenario::state::model::{ClockMode, NodeState, ProblemKind, RunKind, Severity};
 use rumormill_scenario::values::shell;
 
 /// The key hints that a screen wants to show in the footer.

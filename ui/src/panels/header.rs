@@ -8,9 +8,10 @@ use crate::view_id::ViewId;
 use ratatui::layout::Rect;
 use ratatui::style::{Modifier, Style};
 use rumormill_node::shared_sort::SharedSort;
+use rumormill_scenario::state::control::{Capability, HostKind};
 use rumormill_scenario::state::diagnosis::Status;
 use rumormill_scenario::state::model::{
-    Capability, Clock, ClockMode, HostKind, Known, Node, Reachability, Severity, Snapshot,
+    Clock, ClockMode, Known, Node, Reachability, Severity, Snapshot,
 };
 use rumormill_scenario::values::format;
 use std::cmp::Reverse;

@@ -14,9 +14,10 @@ use ratatui::layout::Rect;
 use ratatui::style::Style;
 use rumormill_node::shared_sort::SharedSort;
 use rumormill_node::small_map::SmallMap;
+use rumormill_scenario::state::control::Capability;
 use rumormill_scenario::state::describe_status;
 use rumormill_scenario::state::model::{
-    AccountId, Capability, Involvement, Payment, PaymentStatus, Snapshot, TxId,
+    AccountId, Involvement, Payment, PaymentStatus, Snapshot, TxId,
 };
 use rumormill_scenario::values::format;
 use std::cmp::Reverse;

@@ -7,7 +7,7 @@ use crate::keys::Action;
 use crate::state::{Hit, RenderContext};
 use crate::widgets::list::{self, Scroll};
 use ratatui::layout::Rect;
-use rumormill_scenario::state::model::{HostCommand, NodeRequest};
+use rumormill_scenario::state::control::{HostCommand, NodeRequest};
 
 const MIN_WIDTH: u16 = 46;
 /// The number of a pop-up's rows that aren't fields: frame, help, keys and gaps.

@@ -14,7 +14,7 @@ use crate::state::input_line::InputLine;
 use crate::widgets::list::{Scroll, row_step};
 use preview::Preview;
 use rumormill_scenario::preset::gallery::{self, Choice, Group};
-use rumormill_scenario::state::model::{HostCommand, PlaybackRequest};
+use rumormill_scenario::state::control::{HostCommand, PlaybackRequest};
 
 /// How many entries the Page Up and Page Down keys move the selection by.
 const PAGE: u16 = 10;

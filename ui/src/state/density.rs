@@ -4,7 +4,8 @@
 //! network is dense as soon as it has too many. It is sparse again only after it has had far fewer
 //! for a while.
 
-use rumormill_scenario::state::model::{HostKind, LinkEnd, Snapshot};
+use rumormill_scenario::state::control::HostKind;
+use rumormill_scenario::state::model::{LinkEnd, Snapshot};
 use std::time::Duration;
 
 /// The number of links that can be followed as lines in any network, however few nodes it has.

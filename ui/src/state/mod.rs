@@ -37,10 +37,12 @@ use reserved_rows::ReservedRows;
 use retarget::Retarget;
 use rumormill_node::small_map::SmallMap;
 use rumormill_scenario::preset::Stage;
+use rumormill_scenario::state::control::{
+    Answer, FaultRequest, HostCommand, HostKind, NodeRequest, UndoTarget, Undoable,
+};
 use rumormill_scenario::state::model::{
-    Answer, ChainBlock, FaultKind, FaultRequest, HostCommand, HostKind, MessageCount, Node,
-    NodeRequest, Payment, Relay, RelayKind, RunKind, Sequence, Snapshot, Totals, UndoTarget,
-    Undoable,
+    ChainBlock, FaultKind, MessageCount, Node, Payment, Relay, RelayKind, RunKind, Sequence,
+    Snapshot, Totals,
 };
 use spread::Spread;
 use std::sync::Arc;

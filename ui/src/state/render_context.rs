@@ -14,7 +14,8 @@ use crate::view_id::{Panel, ViewId};
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
-use rumormill_scenario::state::model::{HostKind, Node, RunKind, Severity, Snapshot};
+use rumormill_scenario::state::control::HostKind;
+use rumormill_scenario::state::model::{Node, RunKind, Severity, Snapshot};
 use rumormill_scenario::values::format;
 use std::borrow::Cow;
 

@@ -3,7 +3,8 @@
 use crate::style::palette::NODE_COLORS;
 use crate::style::theme::Tint;
 use rumormill_node::small_map::SmallMap;
-use rumormill_scenario::state::model::{AccountId, HostKind, Node, Snapshot};
+use rumormill_scenario::state::control::HostKind;
+use rumormill_scenario::state::model::{AccountId, Node, Snapshot};
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
 

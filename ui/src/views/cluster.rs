@@ -24,7 +24,8 @@ use crate::state::{RenderContext, UiState};
 use crate::view_id::{Panel, ViewId};
 use crate::widgets::table::Table;
 use ratatui::layout::Rect;
-use rumormill_scenario::state::model::{HostKind, RunKind};
+use rumormill_scenario::state::control::HostKind;
+use rumormill_scenario::state::model::RunKind;
 
 const NODES: Panel = 0;
 const EVENTS: Panel = 1;

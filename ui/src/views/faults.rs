@@ -11,7 +11,8 @@ use crate::state::{RenderContext, UiState};
 use crate::view_id::Panel;
 use crate::widgets::list::{Cursor, Scroll, rows};
 use ratatui::layout::Rect;
-use rumormill_scenario::state::model::{Capability, FaultLine, HostCommand, UndoTarget};
+use rumormill_scenario::state::control::{Capability, HostCommand, UndoTarget};
+use rumormill_scenario::state::model::FaultLine;
 
 const FAULTS: Panel = 0;
 const TIMELINE: Panel = 1;

@@ -6,7 +6,8 @@ use crate::input::popup::PopUp;
 use crate::keys::Action;
 use crate::state::UiState;
 use crate::state::peer_rows::PeerRow;
-use rumormill_scenario::state::model::{HostCommand, HostKind, Node, NodeRequest};
+use rumormill_scenario::state::control::{HostCommand, HostKind, NodeRequest};
+use rumormill_scenario::state::model::Node;
 
 /// Handles a key that connects, disconnects, bans, unbans or forgets a peer. `selected` is the
 /// visibly selected peer, if there is one.

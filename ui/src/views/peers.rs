@@ -15,7 +15,7 @@ use crate::view_id::{Panel, ViewId};
 use crate::widgets::list::{Scroll, rows};
 use crate::widgets::table::Table;
 use ratatui::layout::Rect;
-use rumormill_scenario::state::model::HostKind;
+use rumormill_scenario::state::control::HostKind;
 
 const TABLE: Panel = 0;
 const DETAILS: Panel = 1;

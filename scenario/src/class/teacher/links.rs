@@ -2,7 +2,7 @@
 //!
 //! Random links are chosen by rendezvous hashing.
 
-use crate::state::model::ClassTopology;
+use crate::state::control::ClassTopology;
 use crate::topology::Topology;
 use rumormill_node::chain::NodeId;
 use rumormill_node::shared_sort::SharedSort;

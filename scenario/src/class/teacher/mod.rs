@@ -16,10 +16,11 @@ use super::ranking::Ranking;
 use crate::preset::{Fault, Plan, TimedFault};
 use crate::run::{Action, FaultScheduler, NodeAction};
 use crate::state::RunEvent;
-use crate::state::model::{
-    Answer, Capability, ClassTopology, FaultRequest, Host, HostCommand, LinkEnd, NodeRequest,
-    Receipt, Refusal, RunRequest, Snapshot, Standing, Undoable,
+use crate::state::control::{
+    Answer, Capability, ClassTopology, FaultRequest, Host, HostCommand, NodeRequest, Receipt,
+    Refusal, RunRequest, Undoable,
 };
+use crate::state::model::{LinkEnd, Snapshot, Standing};
 use crate::values::{NameTable, Selection, format_duration};
 use links::{edges, relays};
 use rumormill_node::chain::NodeId;
@@ -520,8 +521,8 @@ pub(super) fn names(snapshot: &Snapshot) -> NameTable {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::state::control::{HostCommand, NodeRequest, UndoTarget};
     use crate::state::model::Node;
-    use crate::state::model::{HostCommand, NodeRequest, UndoTarget};
 
     const START: Time = Time(1_000_000);
 

@@ -11,11 +11,9 @@ use super::limits::{
 };
 use super::reader::{Position, Reader};
 use crate::measure::SpeedMeter;
+use crate::state::control::{Capability, Host, HostCommand, HostReport, PlaybackRequest};
 use crate::state::limits::SPEEDS;
-use crate::state::model::{
-    Capability, ClockMode, Host, HostCommand, HostReport, Load, LogLevel, PlaybackRequest,
-    Recording, Snapshot,
-};
+use crate::state::model::{ClockMode, Load, LogLevel, Recording, Snapshot};
 use crate::state::{Record, RunEvent, RunState};
 use crate::values::{Speed, format_duration};
 use std::collections::BTreeMap;

@@ -1,10 +1,8 @@
 use super::*;
 use crate::recording::Recorder;
 use crate::recording::limits::{MARKS, MAX_LINE_BYTES};
-use crate::state::model::{
-    Abilities, FaultLine, Host, HostCommand, LinkConditions, PlaybackRequest, TimelineLine,
-    UndoTarget,
-};
+use crate::state::control::{Abilities, Host, HostCommand, PlaybackRequest, UndoTarget};
+use crate::state::model::{FaultLine, LinkConditions, TimelineLine};
 use crate::state::{LinkLine, RunEvent, RunInfo};
 use rumormill_node::chain::{ChainSpec, KeyPair};
 use rumormill_node::proto::{

@@ -4,7 +4,7 @@ use super::colluders::Colluders;
 use super::*;
 use crate::preset::Preset;
 use crate::run::{Backend, NodeAction, NodeFactory, OwnFaults, SimulationBackend};
-use crate::state::model::Misconduct;
+use crate::state::control::Misconduct;
 use rumormill_node::chain::{ChainSpec, KeyPair, NodeId};
 use rumormill_node::proto::{
     Command, Config, DisconnectReason, Discovery, Event, Mining, Misbehavior, NodeEvent, Relay,

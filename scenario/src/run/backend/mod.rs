@@ -28,7 +28,7 @@ pub use sockets::SocketBackend;
 use crate::preset::traffic::Payment;
 use crate::preset::{DoubleSpend, EngineKind};
 use crate::state::Incident;
-use crate::state::model::Misconduct;
+use crate::state::control::Misconduct;
 use rumormill_node::capture::{Entry, Query, Scope};
 use rumormill_node::chain::{Hash256, NodeId};
 use rumormill_node::link::LinkConditions;

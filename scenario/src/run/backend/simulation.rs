@@ -5,7 +5,7 @@ use crate::limits::MAX_MESHED;
 use crate::preset::{EngineKind, Settings, Uploads};
 use crate::run::adversary::switch;
 use crate::run::node_factory::{NodeFactory, NodePlan};
-use crate::state::model::Misconduct;
+use crate::state::control::Misconduct;
 use crate::values::units::UNLIMITED;
 use rumormill_node::capture::{Entry, Query};
 use rumormill_node::chain::{Hash256, NodeId};

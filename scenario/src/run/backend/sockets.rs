@@ -10,7 +10,7 @@ use crate::measure::total_resident_memory;
 use crate::preset::{EngineKind, Preset};
 use crate::run::node_factory::NodeFactory;
 use crate::state::Incident;
-use crate::state::model::Misconduct;
+use crate::state::control::Misconduct;
 use rumormill_node::capture::{Entry, Query, Scope};
 use rumormill_node::chain::{Hash256, NodeId};
 use rumormill_node::link::LinkConditions;

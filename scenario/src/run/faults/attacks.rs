@@ -5,7 +5,7 @@ use super::in_force::{Effect, Ending};
 use crate::limits::{MAX_HASH_POWER, MAX_MISCONDUCT};
 use crate::preset::{DoubleSpend, Fault, TimedFault};
 use crate::run::backend::{Action, NodeAction};
-use crate::state::model::{Answer, CommandEffect, Misconduct, Receipt, Refusal};
+use crate::state::control::{Answer, CommandEffect, Misconduct, Receipt, Refusal};
 use std::time::Duration;
 
 /// The longest that a double spender keeps its borrowed hash power, unless its chain is slow: see

@@ -5,7 +5,7 @@ use super::FaultScheduler;
 use super::in_force::{Effect, Ending, Entry};
 use crate::preset::{Fault, TimedFault};
 use crate::run::backend::Action;
-use crate::state::model::{Answer, CommandEffect, FaultRequest, Receipt, Refusal};
+use crate::state::control::{Answer, CommandEffect, FaultRequest, Receipt, Refusal};
 use crate::values::{LinkChange, Selection};
 use std::time::Duration;
 

@@ -18,7 +18,7 @@ use super::in_force::{Effect, Ending, Entry, MinerSetting};
 use crate::limits::MAX_SIMULATED_NODES;
 use crate::preset::{Fault, Payment, Plan, TimedFault, TimelineEntry};
 use crate::run::backend::{Action, NodeAction};
-use crate::state::model::{CommandEffect, Refusal};
+use crate::state::control::{CommandEffect, Refusal};
 use crate::values::Selection;
 use rumormill_node::proto::Command;
 use std::collections::BTreeSet;

@@ -11,7 +11,7 @@ use super::FaultScheduler;
 use super::in_force::{Effect, Ending, Entry, describe_undo};
 use crate::preset::{AttackKind, Fault, TimedFault, TimelineEntry};
 use crate::run::backend::{Action, NodeAction};
-use crate::state::model::{Answer, UndoTarget};
+use crate::state::control::{Answer, UndoTarget};
 use rumormill_node::chain::NodeId;
 use rumormill_node::proto::{Command, Event, NodeEvent, SyncPhase};
 use std::time::Duration;

@@ -6,7 +6,7 @@ use crate::limits::{MAX_HASH_POWER, MAX_TRIES};
 use crate::preset::Fault;
 use crate::run::backend::{Action, NodeAction};
 use crate::run::node_requests::describe_switch;
-use crate::state::model::{Answer, CommandEffect, Receipt, Refusal};
+use crate::state::control::{Answer, CommandEffect, Receipt, Refusal};
 use rumormill_node::link::MILLION;
 use rumormill_node::proto::{Command, Mining};
 use std::time::Duration;

@@ -30,7 +30,7 @@ use crate::limits::MAX_MESHED;
 use crate::measure::PastFault;
 use crate::preset::{Fault, Plan, TimedFault, TimelineEntry};
 use crate::state::RunEvent;
-use crate::state::model::{CommandEffect, Receipt};
+use crate::state::control::{CommandEffect, Receipt};
 use crate::values::{NameTable, Selection, connects};
 use edits::EditRules;
 use in_force::{Effect, Entry, InForce};

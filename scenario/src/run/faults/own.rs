@@ -9,10 +9,11 @@ use crate::limits::MAX_MISCONDUCT;
 use crate::preset::{Fault, TimedFault};
 use crate::run::adversary::switch;
 use crate::state::RunEvent;
-use crate::state::model::{
-    Answer, Capability, CommandEffect, FaultKind, FaultLine, FaultRequest, Host, Misconduct,
-    NodeRequest, Receipt, Refusal, Snapshot, Undoable,
+use crate::state::control::{
+    Answer, Capability, CommandEffect, FaultRequest, Host, Misconduct, NodeRequest, Receipt,
+    Refusal, Undoable,
 };
+use crate::state::model::{FaultKind, FaultLine, Snapshot};
 use crate::values::NameTable;
 use rumormill_node::chain::KeyPair;
 use rumormill_node::link::LinkConditions;

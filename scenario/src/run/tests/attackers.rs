@@ -4,7 +4,7 @@
 use super::*;
 use crate::preset::{Stage, StageFigure};
 use crate::run::NodeAction;
-use crate::state::model::Misconduct;
+use crate::state::control::Misconduct;
 use rumormill_node::proto::Command;
 use std::sync::atomic::AtomicUsize;
 use strum::VariantArray;

@@ -1,7 +1,7 @@
 use super::*;
 use crate::limits::CAPTURED_NODES;
 use crate::state::Captured;
-use crate::state::model::PlaybackRequest;
+use crate::state::control::PlaybackRequest;
 use rumormill_node::capture::{Content, Note, Query};
 
 /// Plays a preset for ten seconds, with commands halfway. Returns the backend and what was

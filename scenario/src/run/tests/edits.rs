@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::preset::TimelineEntry;
-use crate::state::model::NodeRequest;
+use crate::state::control::NodeRequest;
 
 fn inject(faults: impl IntoIterator<Item = Fault>) -> Vec<HostCommand> {
     faults.into_iter().map(|fault| HostCommand::inject(fault, None)).collect()

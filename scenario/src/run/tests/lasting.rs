@@ -3,7 +3,7 @@
 use super::save::{send, wait_until};
 use super::*;
 use crate::run::saved_network::SavedNetwork;
-use crate::state::model::NodeRequest;
+use crate::state::control::NodeRequest;
 use rumormill_node::proto::{Command, Mining};
 
 /// What a simulation of [`quiet`] leaves behind.

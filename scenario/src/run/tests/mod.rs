@@ -6,9 +6,8 @@ use crate::measure::{ExpectationChecker, Outcome};
 use crate::preset::{EngineKind, Fault};
 use crate::report::{Report, format_expectation};
 use crate::state::RunEvent;
-use crate::state::model::{
-    HostCommand, NodeRequest, PlaybackRequest, RunRequest, UndoTarget, Verdict,
-};
+use crate::state::control::{HostCommand, NodeRequest, PlaybackRequest, RunRequest, UndoTarget};
+use crate::state::model::Verdict;
 use crate::values::LinkChange;
 use crate::*;
 use rumormill_node::net::Workers;

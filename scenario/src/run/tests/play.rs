@@ -6,11 +6,11 @@ use crate::recording::{Player, Reader};
 use crate::run::SaveRun;
 use crate::run::save::MAX_NAME;
 use crate::run::{CommandRequest, LiveSimulation, Readers, RunSettings, Scenario, SocketBackend};
-use crate::state::diagnosis::block_time;
-use crate::state::model::{
-    FaultRequest, HostCommand, LogLevel, Misconduct, Node, NodeRequest, PaymentStatus, RunRequest,
-    Snapshot, UndoTarget,
+use crate::state::control::{
+    FaultRequest, HostCommand, Misconduct, NodeRequest, RunRequest, UndoTarget,
 };
+use crate::state::diagnosis::block_time;
+use crate::state::model::{LogLevel, Node, PaymentStatus, Snapshot};
 use rumormill_node::net::Workers;
 use rumormill_node::proto::{Event, ProtocolFactories};
 use std::rc::Rc;

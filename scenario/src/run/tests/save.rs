@@ -3,7 +3,7 @@
 use super::*;
 use crate::preset::TimelineEntry;
 use crate::run::backend::NodeAction;
-use crate::state::model::{NodeRequest, RunRequest, UndoTarget};
+use crate::state::control::{NodeRequest, RunRequest, UndoTarget};
 use rumormill_node::proto::{Command, Mining};
 
 /// Acts on a simulation of [`quiet`] with more keys, and saves it. Returns the timeline of the

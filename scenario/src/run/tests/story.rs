@@ -1,7 +1,7 @@
 use super::*;
 use crate::preset::Scene;
+use crate::state::control::PlaybackRequest;
 use crate::state::model::ClockMode;
-use crate::state::model::PlaybackRequest;
 use std::assert_matches;
 
 /// Continues a run that pauses.

@@ -2,7 +2,8 @@
 
 use super::finding::{Finding, MinorityFork};
 use super::{Survey, WARM_UP, has_no_peers, is_settled};
-use crate::state::model::{HostKind, Link, LinkEnd, Node, NodeState, Snapshot};
+use crate::state::control::HostKind;
+use crate::state::model::{Link, LinkEnd, Node, NodeState, Snapshot};
 use rumormill_node::chain::BlockId;
 use rumormill_node::small_map::SmallMap;
 use std::cmp::Reverse;

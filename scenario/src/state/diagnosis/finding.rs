@@ -3,9 +3,10 @@
 use super::is_settled;
 use super::links::BadLink;
 use super::readiness::{is_harmless, needs_peers};
+use crate::state::control::HostKind;
 use crate::state::model::{
-    AbsentPeer, Ban, ExpectationLine, FaultKind, HostKind, Node, Obstacle, Payment, Peer,
-    ProblemKind, Severity, Snapshot, Subject,
+    AbsentPeer, Ban, ExpectationLine, FaultKind, Node, Obstacle, Payment, Peer, ProblemKind,
+    Severity, Snapshot, Subject,
 };
 use crate::state::records::Reason;
 use rumormill_node::proto::Failure;

@@ -4,7 +4,8 @@
 //! Snapshots alone can't tell, because the node is often back before the next one.
 
 use super::{Assessment, Sanctions, Status};
-use crate::state::model::{Misconduct, Node, Severity, Snapshot};
+use crate::state::control::Misconduct;
+use crate::state::model::{Node, Severity, Snapshot};
 use crate::state::topics::names::Names;
 use crate::values::format;
 use rumormill_node::proto::{DisconnectReason, Event, Time};

@@ -4,10 +4,10 @@
 use super::finding::{Barrier, Finding, Isolation, MinorityFork, StallCause};
 use super::payment_status::describe_payment;
 use super::{LinkTrouble, behind, time_since};
+use crate::state::control::Capability;
 use crate::state::limits::BREAKS_WINDOW;
 use crate::state::model::{
-    Ban, Capability, Node, Obstacle, Payment, PaymentStatus, Peer, Problem, Remedy, RunKind,
-    Snapshot,
+    Ban, Node, Obstacle, Payment, PaymentStatus, Peer, Problem, Remedy, RunKind, Snapshot,
 };
 use crate::state::records::Reason;
 use crate::state::topics::journal::CRASHES;

@@ -6,6 +6,7 @@
 //! counted from the Unix epoch; see [`Clock::began`].
 
 use crate::preset::{Moment, Stage, StageFigure};
+use crate::state::control::{Host, HostStatus, Undoable};
 use assessment::Assessment;
 use rumormill_node::chain::BlockId;
 use rumormill_node::small_map::SmallMap;
@@ -16,23 +17,18 @@ use std::time::Duration;
 use strum::{EnumString, IntoStaticStr};
 
 mod absent_peer;
-mod answer;
 pub(super) mod assessment;
 mod blocks;
 mod class;
-mod command;
 pub(super) mod condition;
 mod conversation;
 mod curve;
 mod discovery;
 mod failure;
-mod host;
-mod host_status;
 mod ids;
 mod known;
 mod link;
 mod lookup;
-mod misconduct;
 mod node;
 mod past;
 mod payment;
@@ -48,25 +44,18 @@ mod sync_status;
 
 pub use crate::topology::Layout;
 pub use absent_peer::{Absence, AbsentPeer, EndedBy};
-pub use answer::{Answer, CommandEffect, Receipt, Refusal, Sent, answer_text};
 pub use blocks::{
     BlockLine, BlockPlace, Branch, ChainBlock, EarlierBlocks, RefusedCopy, Reorg, branch_letter,
 };
-pub use class::{ClassTopology, Standing};
-pub use command::{
-    EntryId, FaultRequest, HostCommand, NodeRequest, PlaybackRequest, RunRequest, UndoTarget,
-};
+pub use class::Standing;
 pub use conversation::{Conversation, ConversationFilter, ConversationLine, FieldLine, Glossary};
 pub use curve::Curve;
 pub use discovery::{AddressBook, Dials, KnownAddress};
 pub use failure::{FailureKind, FailureMark, RunFailure};
-pub use host::{Abilities, Capability, Host, HostKind};
-pub use host_status::{HostReport, HostStatus, JoinHints, Undoable};
 pub(crate) use ids::{replace_ids, with_short_ids};
 pub use known::Known;
 pub use link::{BrokenLink, Link, LinkEnd};
 pub use lookup::{Fork, total_blocks, total_work};
-pub use misconduct::Misconduct;
 pub use node::{BlockRange, DownloadState, Mining, Node, NodeState, Sync};
 pub use past::{EventGroup, Past};
 pub use payment::{Involvement, Payment, PaymentStep};
@@ -248,7 +237,7 @@ impl Clock {
         (self.mode == ClockMode::Live).then_some(self.speed_percent)
     }
 
-    /// The speed that means "as fast as the machine can go". [`PlaybackRequest::Speed`] accepts it too.
+    /// The speed that means "as fast as the machine can go". A request for a speed accepts it too.
     pub const FULL_SPEED: u32 = u32::MAX;
 }
 
@@ -384,6 +373,13 @@ pub struct FaultLine {
     pub until: Option<Duration>,
 }
 
+impl From<&FaultLine> for Undoable {
+    fn from(fault: &FaultLine) -> Self {
+        let name = fault.kind.undo_name(fault.number, &fault.text);
+        Self { id: None, fault: Some(fault.number), name, text: fault.text.clone() }
+    }
+}
+
 impl FaultLine {
     /// Returns the time left until the fault ends, or `None` if it doesn't end by itself.
     pub fn time_left(&self, now: Duration) -> Option<Duration> {
@@ -407,6 +403,23 @@ pub enum FaultKind {
     #[default]
     #[serde(other)]
     Other,
+}
+
+impl FaultKind {
+    /// Returns the [short name](Undoable::name) of a fault of this kind, which the list of faults
+    /// describes with `text`.
+    pub(crate) fn undo_name(self, number: u32, text: &str) -> String {
+        /// The most characters of a description that fit beside the undo key in the footer.
+        const SHORT_TEXT: usize = 12;
+
+        match self {
+            Self::Kill | Self::Pause | Self::Other if text.chars().count() <= SHORT_TEXT => {
+                text.to_owned()
+            }
+            Self::Other => format!("fault #{number}"),
+            kind => kind.into_str().to_owned(),
+        }
+    }
 }
 
 /// The level of a log line, ordered from severe to verbose.

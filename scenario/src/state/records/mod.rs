@@ -13,7 +13,7 @@ pub use queue::{EventQueue, Queue, tee};
 pub(crate) use reason::Reason;
 
 use crate::preset::{NodeRole, Preset, Scene, Stage};
-use crate::state::model::HostKind;
+use crate::state::control::HostKind;
 use crate::state::model::{
     ClockMode, ExpectationLine, FaultLine, LinkConditions, LogLevel, RunFailure, RunKind, Standing,
     TimelineLine,

@@ -2,9 +2,9 @@
 
 use super::{RunState, opened, wording_context};
 use crate::preset::{Moment, Scene, Stage};
+use crate::state::control::HostKind;
 use crate::state::fold::History;
 use crate::state::limits::{CONVERSATIONS, FAILURES, MOMENTS};
-use crate::state::model::HostKind;
 use crate::state::model::{Conversation, LogLevel, RunFailure, RunKind};
 use crate::state::records::{Captured, EVENTS, FAULTS, Happening, Incident, RunEvent};
 use crate::state::topics::bounded::push_bounded;

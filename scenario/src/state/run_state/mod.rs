@@ -8,11 +8,10 @@ pub use event_fold::EventFold;
 
 use crate::limits::{MAX_PAYMENT, MAX_SAMPLE_PAYMENT};
 use crate::preset::Stage;
+use crate::state::control::{Abilities, Host, HostKind, HostReport};
 use crate::state::diagnosis::{History, OwnSanctions, examine};
 use crate::state::fold::{Fold, Novelty};
-use crate::state::model::{
-    Abilities, Clock, Host, HostKind, HostReport, LogLevel, RunKind, Snapshot,
-};
+use crate::state::model::{Clock, LogLevel, RunKind, Snapshot};
 use crate::state::records::{Incident, Record, RunInfo};
 use crate::state::topics::journal::Journal;
 use crate::state::topics::log::{LogEntry, is_users_payment};

@@ -2,6 +2,7 @@
 //! and has a low reputation, with a ban and two faults. They depend only on the tick, so they are
 //! reproducible.
 
+use crate::state::control::{Abilities, Host, HostKind};
 use crate::state::model::*;
 use crate::testing::diagnosis::diagnose;
 use rumormill_node::chain::BlockId;

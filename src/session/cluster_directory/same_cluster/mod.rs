@@ -6,7 +6,7 @@
 
 use super::portable_text;
 use crate::error::CliError;
-use crate::lookup::description::{Description, PresetArguments};
+use crate::local::description::{Description, PresetArguments};
 use rumormill_node::util::sanitize;
 use rumormill_scenario::Preset;
 use rumormill_scenario::preset::{Scene, Trigger};

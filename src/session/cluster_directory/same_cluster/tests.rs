@@ -54,10 +54,16 @@ fn command_resumes_the_cluster_of_any_release() {
     let commands = [command(&[]), command(&["links.latency = '7ms'", "topology.kind = 'line'"])];
 
     let mut resumed = [0; 2];
-    for release in releases.lines().skip_while(|release| *release != FIRST_RELEASE_WITH_DIRECTORIES)
-    {
+    let releases: Vec<_> = releases.lines().collect();
+    let first = releases.iter().position(|release| *release == FIRST_RELEASE_WITH_DIRECTORIES);
+    for (index, release) in releases.iter().enumerate().skip(first.unwrap()) {
         for (name, _) in BUILT_IN {
-            let file = fixtures.join(format!("{release}/presets/{name}.toml"));
+            // A release's folder has only the presets that the release has changed.
+            let files = releases[..=index]
+                .iter()
+                .map(|earlier| fixtures.join(format!("{earlier}/presets/{name}.toml")));
+            let Some(file) = files.rev().find(|file| file.exists()) else { continue };
+
             for (arguments, count) in commands.iter().zip(&mut resumed) {
                 let Some(released) = preset_of(file.to_str().unwrap(), arguments) else { continue };
                 assert_eq!(

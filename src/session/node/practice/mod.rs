@@ -12,7 +12,7 @@ use rumormill_node::chain::{AccountId, ChainSpec, Transfer};
 use rumormill_node::net::{RequestError, Transport, Workers};
 use rumormill_node::proto::{Command, Config, Discovery, Mining, SyncMode};
 use rumormill_scenario::limits::DEFAULT_FEE;
-use rumormill_scenario::state::model::Refusal;
+use rumormill_scenario::state::control::Refusal;
 use rumormill_scenario::state::practice_agent;
 use std::sync::Arc;
 use std::time::Duration;

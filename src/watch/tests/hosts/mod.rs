@@ -7,11 +7,11 @@ use super::TIMEOUT;
 use rigs::{Kind, RATE, Rig};
 use rumormill_node::chain::NodeId;
 use rumormill_scenario::preset::{DoubleSpend, Fault};
-use rumormill_scenario::state::model::{
-    Capability, ClassTopology, ClockMode, FaultRequest, Host, HostCommand, Misconduct, Node,
-    NodeRequest, PlaybackRequest, Refusal, RelayKind, RunRequest, Snapshot, UndoTarget,
-    answer_text,
+use rumormill_scenario::state::control::{
+    Capability, ClassTopology, FaultRequest, HostCommand, Misconduct, NodeRequest, PlaybackRequest,
+    Refusal, RunRequest, UndoTarget, answer_text,
 };
+use rumormill_scenario::state::model::{ClockMode, Node, RelayKind, Snapshot};
 use rumormill_scenario::values::{LinkChange, Selection};
 use std::net::TcpListener;
 use std::time::{Duration, Instant};

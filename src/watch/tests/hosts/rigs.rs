@@ -17,9 +17,8 @@ use rumormill_node::{Node, Simulation};
 use rumormill_scenario::class::{Aggregator, Class, Members};
 use rumormill_scenario::recording::{Player, Reader};
 use rumormill_scenario::run::{BrowserHost, LiveSimulation, OwnFaults};
-use rumormill_scenario::state::model::{
-    Answer, ClassTopology, Host, HostCommand, LogLevel, Refusal, RunKind, Snapshot,
-};
+use rumormill_scenario::state::control::{Answer, ClassTopology, Host, HostCommand, Refusal};
+use rumormill_scenario::state::model::{LogLevel, RunKind, Snapshot};
 use rumormill_scenario::state::{RunEvent, RunInfo, tee};
 use rumormill_scenario::{NodeClients, Preset};
 use std::cell::Cell;
@@ -87,7 +86,7 @@ fn start_cluster() -> LiveSimulation {
     LiveSimulation::start(
         Preset::parse("pair", PRESET).unwrap(),
         None,
-        Rc::new(|_, _| "saved".to_owned()),
+        Rc::new(|_, _, _| "saved".to_owned()),
     )
 }
 

@@ -6,7 +6,7 @@ use crate::input::{payment, rumor};
 use crate::keys::Action;
 use crate::state::UiState;
 use crate::views::View;
-use rumormill_scenario::state::model::{HostCommand, NodeRequest};
+use rumormill_scenario::state::control::{HostCommand, NodeRequest};
 
 pub(crate) fn perform(
     action: Action,

@@ -8,7 +8,7 @@ use crate::state::UiState;
 use crate::state::peer_rows::PeerRow;
 use crate::views::View;
 use rumormill_scenario::preset::Fault;
-use rumormill_scenario::state::model::{
+use rumormill_scenario::state::control::{
     FaultRequest, HostCommand, NodeRequest, PlaybackRequest, RunRequest,
 };
 

@@ -14,7 +14,7 @@ use crate::state::input_line::InputLine;
 use crate::state::{RenderContext, UiState};
 use crate::views::node;
 use ratatui::layout::Rect;
-use rumormill_scenario::state::model::Answer;
+use rumormill_scenario::state::control::Answer;
 
 enum Text {
     /// A `:` command is being typed. Its text is in [`Typing::command_line`].

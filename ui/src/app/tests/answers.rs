@@ -2,10 +2,10 @@
 
 use super::menu::keys;
 use super::*;
-use rumormill_scenario::state::model::{
-    Answer, CommandEffect, EntryId, Problem, ProblemKind, Receipt, Refusal, RunKind, Severity,
-    Subject, Undoable,
+use rumormill_scenario::state::control::{
+    Answer, CommandEffect, EntryId, Receipt, Refusal, Undoable,
 };
+use rumormill_scenario::state::model::{Problem, ProblemKind, RunKind, Severity, Subject};
 
 const PROBLEM: &str = "alice has no peers";
 const OUTCOME: &str = "isn't mining";

@@ -1,6 +1,7 @@
 //! Explanations, details of blocks and reorgs, and columns.
 
 use super::*;
+use rumormill_scenario::state::model::Remedy;
 use rumormill_scenario::state::model::{
     Ban, BlockPlace, ChainBlock, ExpectationLine, LinkEnd, MessageCount, Problem, ProblemKind,
     Relay, RelayKind, Severity, Subject, Verdict,
@@ -256,29 +257,29 @@ fn two_blocks_at_once_are_a_fork_only_in_a_split_network() {
     assert!(text.starts_with(" ▲ fork of 2 branches since block") && has_branch, "{text}");
 }
 
-fn problem(text: &str, keys: &str) -> Problem {
-    let kind = ProblemKind::Partition;
-    let severity = Severity::Warning;
-    let subject = Subject::Cluster;
-    Problem { kind, severity, text: text.to_owned(), keys: keys.to_owned(), subject }
-}
-
 #[test]
 fn long_problem_is_one_key_away_on_narrow_screens() {
-    let app_of = |keys: &str| {
+    let app_of = |text: &str| {
         let mut snapshot = snapshots::cluster(12, snapshots::TICK);
-        snapshot.problems =
-            vec![problem("n6..n11 are cut off from n0..n5: links cut by fault #1", keys)];
+        snapshot.problems = vec![Problem {
+            kind: ProblemKind::Partition,
+            severity: Severity::Warning,
+            text: text.to_owned(),
+            remedy: Some(Remedy::ShowPeers),
+            subject: Subject::Cluster,
+        }];
         app_with(ThemeName::Default, GlyphSet::Unicode, snapshot)
     };
-    let shown = text(&drawn(&mut app_of("u undoes it"), 80, 24));
-    assert!(shown.contains("fault #1. u undoes it\n"), "{shown}");
+    let shown = text(&drawn(&mut app_of("n6..n11 are cut off"), 80, 24));
+    assert!(shown.contains("cut off. Press 3 to see the peers\n"), "{shown}");
+
     // Half of a hint does not help.
-    let mut app = app_of("Press u to undo it, or wait until it ends by itself");
+    let mut app = app_of("n6..n11 are cut off from n0..n5: links cut by fault #1");
     let shown = text(&drawn(&mut app, 80, 24));
-    assert!(shown.contains("E details\n") && !shown.contains("Press u"), "{shown}");
+    assert!(shown.contains("E details\n"), "{shown}");
+    assert!(!shown.contains("Press 3"), "{shown}");
     press(&mut app, "E");
-    assert!(text(&drawn(&mut app, 80, 24)).contains("or wait until it ends by itself"));
+    assert!(text(&drawn(&mut app, 80, 24)).contains("see the peers"));
 }
 
 #[test]

@@ -2,9 +2,9 @@
 
 use super::*;
 use rumormill_scenario::preset::Fault;
+use rumormill_scenario::state::control::{Host, HostCommand, Misconduct};
 use rumormill_scenario::state::model::{
-    FaultKind, FaultLine, Host, HostCommand, Link, LinkConditions, LinkEnd, Misconduct, NodeState,
-    RunKind,
+    FaultKind, FaultLine, Link, LinkConditions, LinkEnd, NodeState, RunKind,
 };
 use std::sync::LazyLock;
 use std::time::Duration;

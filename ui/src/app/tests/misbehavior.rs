@@ -6,9 +6,8 @@ use super::*;
 use rumormill_node::proto::{DisconnectReason, Event};
 use rumormill_node::wire::GoodbyeReason;
 use rumormill_scenario::state::RunEvent;
-use rumormill_scenario::state::model::{
-    CommandEffect, Direction, FaultKind, FaultLine, HostReport, Misconduct, Receipt,
-};
+use rumormill_scenario::state::control::{CommandEffect, HostReport, Misconduct, Receipt};
+use rumormill_scenario::state::model::{Direction, FaultKind, FaultLine};
 use rumormill_scenario::testing::run::{Run, id};
 
 /// A node whose only peer is `:8001`, and its dashboard. Each step takes a second.

@@ -4,13 +4,13 @@ use super::*;
 use crate::keys::{Action, Input, InputMode, Key, KeyCode};
 use crate::style::glyphs::GlyphSet;
 use crate::style::theme::ThemeName;
-use host::{Sample, act, app_with, edit, played, press, press_code, show};
+use host::{Sample, act, app_with, as_class, edit, played, press, press_code, show};
 use ratatui::buffer::Buffer;
 use ratatui::style::{Color, Modifier};
-use rumormill_scenario::state::model::{
-    Abilities, BlockRange, ExternalPeer, FaultRequest, Host, HostKind, NodeRequest,
-    PlaybackRequest, RunRequest, Standing, Sync, SyncPhase, UndoTarget,
+use rumormill_scenario::state::control::{
+    Abilities, FaultRequest, Host, HostKind, NodeRequest, PlaybackRequest, RunRequest, UndoTarget,
 };
+use rumormill_scenario::state::model::{BlockRange, ExternalPeer, Standing, Sync, SyncPhase};
 use rumormill_scenario::testing::snapshots;
 use std::fmt::Write as _;
 
@@ -417,7 +417,7 @@ fn control_characters_in_names_are_not_drawn() {
         relay.id = "aé漢".into();
         relay.path = vec!["漢字".repeat(9); 30];
     }
-    snapshot.problems = rumormill_scenario::state::diagnosis::diagnose(&snapshot);
+    snapshot.problems = rumormill_scenario::testing::diagnosis::diagnose(&snapshot);
     let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);
     for keys in ["1", "t", "t2", "3", "4", "4\n", "5", "5\n", "7", "8", "1x", "l"] {
         press(&mut app, keys);

@@ -4,7 +4,8 @@ use super::dozen::{node_with_peers, screen, showing};
 use super::*;
 use rumormill_node::proto::{BanReason, DialError, DisconnectReason, Event};
 use rumormill_node::wire::GoodbyeReason;
-use rumormill_scenario::state::model::{Direction, Host, HostReport, JoinHints};
+use rumormill_scenario::state::control::{Host, HostReport, JoinHints};
+use rumormill_scenario::state::model::Direction;
 use rumormill_scenario::testing::run::{Run, id};
 
 pub(super) const SMALL: (u16, u16) = (80, 24);

@@ -5,7 +5,7 @@ use super::own_node::{assert_lacks, assert_shows, own_node};
 use super::*;
 use rumormill_node::proto::{ConnectionId, Direction, DisconnectReason, Event};
 use rumormill_node::wire::GoodbyeReason;
-use rumormill_scenario::state::model::{FaultRequest, Host, HostKind, HostReport};
+use rumormill_scenario::state::control::{FaultRequest, Host, HostKind, HostReport};
 use rumormill_scenario::state::practice_agent;
 use rumormill_scenario::testing::run::{Run, id};
 

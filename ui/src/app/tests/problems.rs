@@ -2,6 +2,7 @@
 
 use super::*;
 use rumormill_scenario::preset::Fault;
+use rumormill_scenario::state::model::Remedy;
 
 /// n2 is down, which is the worst of several problems.
 fn line(app: &mut App) -> String {
@@ -49,7 +50,7 @@ fn keys_in_the_list_apply_to_the_node_of_the_problem() {
         .iter()
         .position(|it| it.headline.contains("n3 has banned"))
         .unwrap();
-    assert!(app.ui.snapshot.assessment.problems()[ban].problem.keys.starts_with("Press 3 "));
+    assert_eq!(app.ui.snapshot.assessment.problems()[ban].problem.remedy, Some(Remedy::ShowPeers));
     press(&mut app, &format!("E{}3", "j".repeat(ban)));
     assert!(
         page(&mut app).contains("Peers of n3") && page(&mut app).contains("banned for another")

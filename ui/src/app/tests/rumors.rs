@@ -6,10 +6,9 @@ use crate::keys::CONTROL_C;
 use rumormill_node::chain::Hash256;
 use rumormill_node::proto::chat::MAX_LENGTH;
 use rumormill_node::proto::{ConnectionId, Event};
+use rumormill_scenario::state::control::{Answer, CommandEffect, Receipt, Refusal, Sent};
 use rumormill_scenario::state::limits::RELAYS;
-use rumormill_scenario::state::model::{
-    Answer, CommandEffect, Direction, Receipt, Refusal, RelayKind, Sent,
-};
+use rumormill_scenario::state::model::Direction;
 use rumormill_scenario::testing::run::{Run, id, transaction};
 
 const SMALL: (u16, u16) = (80, 24);
@@ -322,7 +321,7 @@ fn long_chat_leaves_no_rows_without_text() {
         let millis = 61_000 + number;
         let message = say(&mut run, millis, &format!("line {number}"));
 
-        let effect = CommandEffect::Sent(Sent::Known { kind: RelayKind::Message, id: message });
+        let effect = CommandEffect::Sent(Sent::Message(message));
         answer(&mut app, run.snapshot(millis), Ok(Receipt { text: String::new(), effect }));
     }
 

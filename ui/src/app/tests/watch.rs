@@ -2,7 +2,8 @@
 
 use super::*;
 use rumormill_node::proto::{DialError, Event};
-use rumormill_scenario::state::model::{Direction, Host, HostReport, RunKind};
+use rumormill_scenario::state::control::{Host, HostReport};
+use rumormill_scenario::state::model::{Direction, RunKind};
 use rumormill_scenario::state::{Happening, Incident, NamedPeer, RunEvent};
 use rumormill_scenario::testing::run::transaction;
 use rumormill_scenario::testing::run::{Run, id};
@@ -157,7 +158,8 @@ fn empty_watch_names_a_cluster_that_it_cannot_reach() {
     let page = text(&drawn(&mut dozen::showing(run.snapshot(1_000)), 80, 24));
     assert!(page.contains("None of your nodes runs"), "{page}");
 
-    run.run_state.set_unreachable(vec!["your cluster hello has no RPC server".to_owned()]);
+    run.run_state
+        .report(HostReport::Unreachable(vec!["your cluster hello has no RPC server".to_owned()]));
     let page = text(&drawn(&mut dozen::showing(run.snapshot(2_000)), 80, 24));
     assert!(
         page.contains("your cluster hello has no RPC server") && !page.contains("None of"),

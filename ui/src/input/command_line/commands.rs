@@ -12,7 +12,7 @@ use crate::state::UiState;
 use rumormill_scenario::limits::{DEFAULT_MISCONDUCT, MAX_MINED_BLOCKS};
 use rumormill_scenario::preset::{DoubleSpend, Fault};
 use rumormill_scenario::read_fault;
-use rumormill_scenario::state::model::{
+use rumormill_scenario::state::control::{
     Capability, ClassTopology, FaultRequest, HostCommand, Misconduct, NodeRequest, RunRequest,
     UndoTarget,
 };

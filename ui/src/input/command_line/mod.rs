@@ -13,7 +13,8 @@ use crate::state::{RenderContext, UiState};
 use crate::view_id::ViewId;
 use commands::{COMMANDS, Command, meant_command, words_of};
 use ratatui::layout::Rect;
-use rumormill_scenario::state::model::{ChainBlock, HostCommand, PlaybackRequest};
+use rumormill_scenario::state::control::{HostCommand, PlaybackRequest};
+use rumormill_scenario::state::model::ChainBlock;
 use rumormill_scenario::values::{self, format};
 
 /// The maximum number of completions listed above the command line.
@@ -380,7 +381,7 @@ mod tests {
     use super::*;
     use crate::input::fault_keys::{LINK_FAULT, NODE_FAULT};
     use rumormill_scenario::preset::Fault;
-    use rumormill_scenario::state::model::{NodeRequest, UndoTarget};
+    use rumormill_scenario::state::control::{NodeRequest, UndoTarget};
     use rumormill_scenario::testing::snapshots;
     use rumormill_scenario::values::LinkChange;
     use std::assert_matches;
@@ -541,7 +542,7 @@ mod tests {
         assert!(error("pause n1").contains("use pause-node n1"));
         assert!(error("disconnect").contains("name a peer"));
         let mut ui = ui();
-        ui.snapshot.host.abilities.faults = false;
+        std::sync::Arc::make_mut(&mut ui.snapshot).host.abilities.faults = false;
         assert!(
             run("kill n1", &mut ui).is_err_and(|error| error.contains("not available in this run"))
         );

@@ -14,7 +14,8 @@ use super::links::Lines;
 use super::{eclipse, matrix};
 use crate::state::RenderContext;
 use ratatui::layout::Rect;
-use rumormill_scenario::state::model::{HostKind, Layout, RunKind, Snapshot};
+use rumormill_scenario::state::control::HostKind;
+use rumormill_scenario::state::model::{Layout, RunKind, Snapshot};
 
 /// The maximum number of nodes that a large panel can draw on one ring.
 const MAX_RING: usize = 80;

@@ -1,7 +1,8 @@
 //! What the peers of a misbehaving node do about it.
 
 use super::progress::{Progress, Tone};
-use rumormill_scenario::state::model::{Misconduct, Node, Peer, Snapshot};
+use rumormill_scenario::state::control::Misconduct;
+use rumormill_scenario::state::model::{Node, Peer, Snapshot};
 use rumormill_scenario::values::format;
 
 pub(super) fn progress(snapshot: &Snapshot, node: &Node, how: Misconduct) -> Progress {

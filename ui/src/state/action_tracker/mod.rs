@@ -11,11 +11,11 @@ mod tracked_action;
 pub(super) use misconduct::latest_view;
 pub(crate) use progress::{Progress, Tone};
 
+use rumormill_node::chain::Hash256;
 use rumormill_node::util::id_prefix;
+use rumormill_scenario::state::control::{Answer, CommandEffect, Host, Sent};
 use rumormill_scenario::state::diagnosis::Assessment;
-use rumormill_scenario::state::model::{
-    Answer, CommandEffect, Host, Relay, RelayKind, Sent, Snapshot,
-};
+use rumormill_scenario::state::model::{Relay, RelayKind, Snapshot};
 use std::sync::Arc;
 use std::time::Duration;
 use tracked_action::TrackedAction;
@@ -183,13 +183,19 @@ fn push_latest<T>(list: &mut Vec<T>, item: T) {
 /// command.
 fn identifies(sent: Sent, relay: &Relay) -> bool {
     match sent {
-        Sent::Known { kind, id } => relay.kind == kind && relay.key == Some(id_prefix(&id.0)),
+        Sent::Message(id) => relay.kind == RelayKind::Message && has_id(relay, id),
+        Sent::Payment(id) => relay.kind == RelayKind::Transaction && has_id(relay, id),
+        Sent::Block(id) => relay.kind == RelayKind::Block && has_id(relay, id),
         Sent::NextBlock { node, above } => {
             let is_its_own = !relay.has_unknown_start
                 && relay.hops.iter().any(|hop| hop.node == node && hop.from.is_none());
             relay.kind == RelayKind::Block && relay.height > Some(above) && is_its_own
         }
     }
+}
+
+fn has_id(relay: &Relay, id: Hash256) -> bool {
+    relay.key == Some(id_prefix(&id.0))
 }
 
 pub(crate) fn is_same(one: &Relay, other: &Relay) -> bool {

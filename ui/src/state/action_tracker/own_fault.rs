@@ -2,8 +2,9 @@
 //! ban it.
 
 use super::progress::{Progress, Tone};
+use rumormill_scenario::state::control::Misconduct;
 use rumormill_scenario::state::diagnosis::{Assessment, Condition, Sanctions};
-use rumormill_scenario::state::model::{FaultKind, FaultLine, Misconduct, Node};
+use rumormill_scenario::state::model::{FaultKind, FaultLine, Node};
 use rumormill_scenario::values::format;
 
 pub(super) fn during(node: &Node, assessment: &Assessment, fault: &FaultLine) -> Progress {

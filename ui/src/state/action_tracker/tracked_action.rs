@@ -3,11 +3,11 @@
 use super::double_spend::Race;
 use super::progress::{Progress, Tone};
 use super::{identifies, misconduct, own_fault};
+use rumormill_scenario::state::control::{CommandEffect, Host, HostKind, Misconduct, Sent};
 use rumormill_scenario::state::describe_status;
 use rumormill_scenario::state::diagnosis::{Assessment, Condition};
 use rumormill_scenario::state::model::{
-    CommandEffect, FaultKind, FaultLine, Host, HostKind, LinkEnd, Misconduct, Node, Relay,
-    RelayKind, Sent, Snapshot, SyncPhase,
+    FaultKind, FaultLine, LinkEnd, Node, Relay, RelayKind, Snapshot, SyncPhase,
 };
 use rumormill_scenario::values::format;
 use std::sync::Arc;

@@ -15,7 +15,7 @@ use crate::widgets::frame::filter_note;
 use crate::widgets::list::Scroll;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
-use rumormill_scenario::state::model::Capability;
+use rumormill_scenario::state::control::Capability;
 
 struct HelpLine {
     indent: usize,

@@ -17,7 +17,8 @@ mod undo;
 
 use crate::limits::MAX_FAULTS;
 use crate::preset::Fault;
-use crate::state::model::{CommandEffect, EntryId, FaultKind, Misconduct, Receipt};
+use crate::state::control::{CommandEffect, EntryId, Misconduct, Receipt};
+use crate::state::model::FaultKind;
 use crate::values::{LinkChange, format_duration};
 use rumormill_node::chain::NodeId;
 use std::collections::BTreeSet;

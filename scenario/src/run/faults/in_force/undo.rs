@@ -2,7 +2,7 @@
 
 use super::{Effect, Ending, Entry, InForce, MinerSetting};
 use crate::preset::Fault;
-use crate::state::model::{
+use crate::state::control::{
     CommandEffect, EntryId, Misconduct, Receipt, Refusal, UndoTarget, Undoable,
 };
 use crate::values::NameTable;
@@ -123,7 +123,7 @@ impl Entry {
     pub(in crate::run::faults) fn undoable(&self, names: &NameTable) -> Undoable {
         let name = match &self.effect {
             Effect::Fault { .. } => {
-                &Undoable::name_of_fault(self.kind(), self.number.unwrap_or_default(), &self.text)
+                &self.kind().undo_name(self.number.unwrap_or_default(), &self.text)
             }
             Effect::Misconduct { how: Misconduct::Spam, .. } => "spam",
             Effect::Misconduct { .. } => "misbehavior",

@@ -2,7 +2,8 @@ use super::*;
 use crate::limits::MAX_FAULTS;
 use crate::preset::TrafficRate;
 use crate::run::backend::NodeAction;
-use crate::state::model::{FaultKind, FaultRequest, UndoTarget};
+use crate::state::control::{FaultRequest, UndoTarget};
+use crate::state::model::FaultKind;
 use crate::values::LinkChange;
 use rumormill_node::proto::Command;
 

@@ -3,10 +3,11 @@
 use crate::limits::{MAX_FAULTS, MAX_MISCONDUCT};
 use crate::preset::Fault;
 use crate::run::OwnFaults;
-use crate::state::model::{
-    Answer, CommandEffect, Direction, FaultRequest, Host, Misconduct, NodeRequest, Receipt,
-    Refusal, RunKind, UndoTarget,
+use crate::state::control::{
+    Answer, CommandEffect, FaultRequest, Host, Misconduct, NodeRequest, Receipt, Refusal,
+    UndoTarget,
 };
+use crate::state::model::{Direction, RunKind};
 use crate::testing::run::{Run, id};
 use crate::values::LinkChange;
 use rumormill_node::chain::SealKind;

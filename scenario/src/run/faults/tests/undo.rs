@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::preset::DoubleSpend;
-use crate::state::model::{
+use crate::state::control::{
     Answer, FaultRequest, HostCommand, Misconduct, NodeRequest, RunRequest, UndoTarget,
 };
 use rand::rngs::ChaCha8Rng;

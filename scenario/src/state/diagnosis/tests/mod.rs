@@ -3,7 +3,7 @@ mod incidents;
 use super::agreement::names;
 use super::progress::MIN_RUN_LAG;
 use super::*;
-use crate::state::model::Host;
+use crate::state::control::Host;
 use crate::state::model::Problem;
 use crate::state::model::{
     Ban, BlockLine, BlockPlace, ChainBlock, Clock, FaultKind, Fork, Link, LinkEnd, Load, Mining,

@@ -1,4 +1,4 @@
-use crate::state::model::HostKind;
+use crate::state::control::HostKind;
 use crate::state::model::{Direction, RelayKind, RunKind, SyncPhase};
 use crate::state::{Incident, RunEvent};
 use crate::testing::run::{Run, block, id};

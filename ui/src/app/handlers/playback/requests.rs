@@ -1,6 +1,7 @@
 //! The commands for another speed, or another position in a replay.
 
-use rumormill_scenario::state::model::{Clock, HostCommand, PlaybackRequest, Recording, Snapshot};
+use rumormill_scenario::state::control::{HostCommand, PlaybackRequest};
+use rumormill_scenario::state::model::{Clock, Recording, Snapshot};
 use std::time::Duration;
 
 /// Speeds that `+` and `-` step through, in percent of real time.

@@ -3,6 +3,7 @@
 use super::footprint::SizeEstimator;
 use rumormill_scenario::state::model::{ClockMode, Snapshot};
 use std::collections::VecDeque;
+use std::sync::Arc;
 use std::time::Duration;
 
 /// The memory budget in bytes for all snapshots in the rewind buffer: a minute of twelve busy

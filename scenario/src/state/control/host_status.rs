@@ -1,14 +1,12 @@
 //! The status of the host that carries out commands: its capabilities, its answers, its next undo
 //! and its settings. Only its own dashboard needs them, so recordings and watchers don't get them.
 
-use super::{Answer, EntryId, FaultKind, FaultLine, Host};
+use super::{Answer, EntryId, Host};
 use std::net::SocketAddr;
 
 /// The number of recent answers to commands that are kept: more than a held key causes between two
 /// snapshots.
 const ANSWERS: usize = 32;
-/// The most characters of a fault's description that fit beside the undo key in the footer.
-const SHORT_TEXT: usize = 12;
 
 /// A change of the [`Host`] or its [`HostStatus`].
 #[doc(hidden)]
@@ -83,32 +81,10 @@ pub struct Undoable {
     pub text: String,
 }
 
-impl Undoable {
-    /// The [`name`](Self::name) of a fault that the list of faults describes with this text.
-    pub(crate) fn name_of_fault(kind: FaultKind, number: u32, text: &str) -> String {
-        match kind {
-            FaultKind::Kill | FaultKind::Pause | FaultKind::Other
-                if text.chars().count() <= SHORT_TEXT =>
-            {
-                text.to_owned()
-            }
-            FaultKind::Other => format!("fault #{number}"),
-            kind => kind.into_str().to_owned(),
-        }
-    }
-}
-
-impl From<&FaultLine> for Undoable {
-    fn from(fault: &FaultLine) -> Self {
-        let name = Self::name_of_fault(fault.kind, fault.number, &fault.text);
-        Self { id: None, fault: Some(fault.number), name, text: fault.text.clone() }
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::state::model::Receipt;
+    use crate::state::control::Receipt;
 
     #[test]
     fn reader_that_has_fallen_behind_gets_the_latest_answers() {

@@ -1,7 +1,7 @@
 //! Chains that are too long or too large for a random trial. Their only fault is a partition, so no
 //! node may penalize another.
 
-use crate::fuzz::check::{Player, describe_tips};
+use crate::random::check::{Player, describe_tips};
 use rumormill_node::proto::{Event, NodeEvent};
 use rumormill_scenario::{NodeFactory, Preset};
 use std::sync::Arc;

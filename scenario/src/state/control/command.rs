@@ -3,9 +3,10 @@
 //! A host matches each group without a wildcard, and refuses by name what it doesn't take. So the
 //! compiler points out every host that has yet to decide about a new command.
 
-use super::{ClassTopology, Misconduct, Transfer};
+use super::{ClassTopology, Misconduct};
 use crate::preset::{DoubleSpend, Fault, TimedFault};
 use crate::values::Selection;
+use rumormill_node::chain::Transfer;
 use std::time::Duration;
 
 /// Identifies an active fault or change, so that it can be undone. Unlike the number of a fault, it
@@ -36,11 +37,11 @@ pub enum PlaybackRequest {
     /// Process a single event of a paused run.
     Step,
     /// Set the speed of the run, in percent of real time, or to
-    /// [`Clock::FULL_SPEED`](super::Clock::FULL_SPEED).
+    /// [`Clock::FULL_SPEED`](crate::state::model::Clock::FULL_SPEED).
     Speed(u32),
     /// Go to a moment of the recording.
     Seek(Duration),
-    /// Go to the [slide](super::Snapshot::slide) with this number, and pause there. A live run can
+    /// Go to the slide with this number, and pause there. A live run can
     /// only go to its next slide. Asking for that slide again while the run is heading there skips
     /// the wait.
     Slide(u32),

@@ -1,7 +1,7 @@
 //! What must hold for the core of a network that has healed.
 
 use super::trial::Trial;
-use crate::fuzz::check::{Player, describe_tips};
+use crate::random::check::{Player, describe_tips};
 use rumormill_node::chain::Transfer;
 use rumormill_node::chain::limits::{SNAPSHOT_DEPTH, SNAPSHOT_INTERVAL};
 use rumormill_node::proto::State;

@@ -1,10 +1,10 @@
 //! Files of earlier releases work.
 
+use crate::cluster::copies::assert_apart;
 use crate::common::background::{output_of, result_when, run_in, start_in, wait_for};
 use crate::common::lab::{edit_description, up};
 use crate::common::released::{files_ending_with, released, releases};
 use crate::common::{TIMEOUT, TestNodes, rumormill, run};
-use crate::copied_cluster::assert_apart;
 use flate2::read::GzDecoder;
 use rumormill::rpc::PaymentInfo;
 use rumormill::rpc::client::Client;

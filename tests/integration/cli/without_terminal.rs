@@ -90,7 +90,7 @@ fn simulated_commands_of_the_readme_match_their_transcripts() {
     let (_, story, advice) = run_in(home.path(), "cluster partition-heal --brief");
 
     insta::with_settings!({
-        snapshot_path => "../transcripts",
+        snapshot_path => "../../transcripts",
         prepend_module_to_snapshot => false,
         omit_expression => true
     }, {

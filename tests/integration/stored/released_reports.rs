@@ -4,7 +4,7 @@
 use crate::common::released::{baseline, files_ending_with, preset_of_release, released, releases};
 use crate::common::{rumormill, run};
 use rumormill_node::proto::Event;
-use rumormill_scenario::report::{RankedMember, from_full_json, to_csv};
+use rumormill_scenario::report::{RankedMember, from_json, to_csv};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 use std::fs;
@@ -93,7 +93,7 @@ fn reports_of_earlier_releases_are_read_whole() {
     for path in files_ending_with(REPORT) {
         let name = path.display();
         let text = fs::read_to_string(&path).unwrap();
-        let runs = from_full_json(&text, |report| report).unwrap();
+        let runs = from_json(&text, |report| report).unwrap();
 
         let (file, again) = (read(&path), json!(runs[0]));
         assert!(fields(&file, "").is_subset(&fields(&again, "")), "{name}");

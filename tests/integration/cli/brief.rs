@@ -115,7 +115,7 @@ fn terminal_gets_the_lines_instead_of_the_dashboard() {
 #[test]
 fn readme_shows_what_its_command_prints() {
     let command = "cluster partition-heal --brief";
-    let after_command = include_str!("../../README.md").split_once(command).unwrap().1;
+    let after_command = include_str!("../../../README.md").split_once(command).unwrap().1;
     let excerpt = after_command.split_once("```text\n").unwrap().1.split_once("```").unwrap().0;
 
     let home = tempfile::tempdir().unwrap();

@@ -4,7 +4,7 @@ use super::history::StoredBlocks;
 use super::promises::{Broken, Promises, state_of};
 use super::trial::Trial;
 use super::{disk, flood};
-use crate::fuzz::check::Player;
+use crate::random::check::Player;
 use rand::rngs::ChaCha8Rng;
 use rand::{RngExt, SeedableRng};
 use rumormill_node::chain::limits::BODIES_AT_START;

@@ -51,7 +51,7 @@ struct Page {
 
 fn pages() -> Vec<Page> {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
-    let mut pages = crate::documentation::pages();
+    let mut pages = crate::manual::documentation::pages();
     // The lessons have their own tests.
     let places = ["README.md", "docs", ASSIGNMENT].map(|place| root.join(place));
     pages.retain(|(path, _)| places.iter().any(|place| path.starts_with(place)));

@@ -1,7 +1,7 @@
 //! What must hold for a node's stored blocks at all times, whatever jumps, reorgs and restarts do.
 
 use super::promises::Broken;
-use crate::fuzz::check::Player;
+use crate::random::check::Player;
 use rumormill_node::chain::BlockId;
 use rumormill_node::store::Store;
 use std::collections::BTreeSet;

@@ -1,7 +1,7 @@
 //! What a host answers to a [`HostCommand`](super::HostCommand).
 
+use super::Misconduct;
 use super::host::NO_PROOF_OF_WORK;
-use super::{Misconduct, RelayKind};
 use crate::preset::DoubleSpend;
 use rumormill_node::chain::{Hash256, NodeId};
 use std::time::Duration;
@@ -72,10 +72,9 @@ pub enum CommandEffect {
 #[doc(hidden)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Sent {
-    Known {
-        kind: RelayKind,
-        id: Hash256,
-    },
+    Message(Hash256),
+    Payment(Hash256),
+    Block(Hash256),
     /// The next block that a node finds above a height. It has no id until then.
     NextBlock {
         node: u32,

@@ -5,7 +5,8 @@ use ratatui::layout::Rect;
 use rumormill_node::chain::{Hash256, NodeId};
 use rumormill_node::proto::{Command, Counters, EventSink, Time};
 use rumormill_scenario::preset::EngineKind;
-use rumormill_scenario::state::model::{Answer, HostReport, Snapshot};
+use rumormill_scenario::state::control::{Answer, HostReport};
+use rumormill_scenario::state::model::Snapshot;
 use rumormill_scenario::state::{RunEvent, RunInfo, RunState};
 use rumormill_scenario::{
     Backend, NodeAction, NodeFactory, Plan, Preset, Readers, RunListener, RunSettings, Scenario,

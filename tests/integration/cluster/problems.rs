@@ -2,9 +2,8 @@
 //! ended.
 
 use rumormill_node::proto::{EventSink, Time};
-use rumormill_scenario::state::model::{
-    HostCommand, PlaybackRequest, Problem, ProblemKind, Severity,
-};
+use rumormill_scenario::state::control::{HostCommand, PlaybackRequest};
+use rumormill_scenario::state::model::{Problem, ProblemKind, Severity};
 use rumormill_scenario::state::{RunEvent, RunInfo, RunState};
 use rumormill_scenario::{
     Backend, NodeFactory, Plan, Preset, Readers, RunListener, RunSettings, Scenario,

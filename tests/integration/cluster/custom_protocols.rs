@@ -41,7 +41,7 @@ fn simulation(protocols: &ProtocolFactories) -> (Simulation, Reports) {
 
 #[allow(dead_code, reason = "the tests do not call `main`")]
 mod epidemic {
-    include!("../../examples/epidemic.rs");
+    include!("../../../examples/epidemic.rs");
 
     #[test]
     fn rumor_reaches_all_nodes_in_all_ways() {
@@ -57,7 +57,7 @@ mod epidemic {
 
 #[allow(dead_code, reason = "the tests do not call `main`")]
 mod leader_election {
-    include!("../../examples/leader_election.rs");
+    include!("../../../examples/leader_election.rs");
     use std::collections::BTreeSet;
 
     #[test]

@@ -4,7 +4,7 @@
 //! them harsher, and demands more afterwards.
 //!
 //! A seed that fails is shrunk and printed as a preset. To test more seeds:
-//! `SCENARIOS=1000 cargo test --release --test integration fuzz -- --ignored`
+//! `SCENARIOS=1000 cargo test --release --test integration random -- --ignored`
 
 mod check;
 mod finality;

@@ -3,7 +3,7 @@
 use crate::common::TestNodes;
 use crate::common::background::{Background, output_of, program, result_when, run_in, start_in};
 use crate::common::lab::{edit_description, error_of};
-use crate::released::unpack;
+use crate::stored::released::unpack;
 use rand::rngs::ChaCha8Rng;
 use rand::{RngExt, SeedableRng};
 use serde_json::{Value, json};

@@ -1,7 +1,7 @@
 //! Draws a network, its hardships and its core from a seed.
 
-use crate::fuzz::generate::{edges, generate, timeline};
-use crate::fuzz::scenario::{BLOCK_TIME, Scenario};
+use crate::random::generate::{edges, generate, timeline};
+use crate::random::scenario::{BLOCK_TIME, Scenario};
 use rand::rngs::ChaCha8Rng;
 use rand::seq::IndexedRandom;
 use rand::{RngExt, SeedableRng};

@@ -16,7 +16,6 @@ use rumormill_scenario::{
 use rumormill_ui::{App, Options};
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::sync::Arc;
 use std::time::Duration;
 
 const SECOND: Duration = Duration::from_secs(1);

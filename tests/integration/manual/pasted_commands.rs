@@ -1,7 +1,7 @@
 //! Every command that the project shows can be pasted into bash, and into zsh as macOS sets it up.
 
 use crate::common::{rumormill, run};
-use crate::documentation::pages;
+use crate::manual::documentation::pages;
 use clap::{CommandFactory, Parser};
 use rumormill::cli::Arguments;
 use std::fs;
